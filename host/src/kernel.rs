@@ -1,4 +1,4 @@
-//! Where libraries ask the operating system: connections, and sleep.
+//! Where libraries ask the operating system: connections, files, threads and sleep.
 //!
 //! A binary may define functions of the C library itself, and libraries then call these. On the thread of a machine a connection to a known
 //! port becomes one end of a pair of sockets, and whoever would sleep is told that nothing has happened, while the machine learns until when
@@ -77,7 +77,12 @@ mod linux {
 
     /// Linkers leave out what nobody asks for.
     pub fn link() {
-        std::hint::black_box((connect as *const (), setsockopt as *const (), epoll_wait as *const ()));
+        std::hint::black_box((
+            connect as *const (),
+            setsockopt as *const (),
+            epoll_wait as *const (),
+            open64 as *const (),
+        ));
         std::hint::black_box((clock_nanosleep as *const (), pthread_create as *const (), recv as *const ()));
     }
 
@@ -144,6 +149,26 @@ mod linux {
                 unsafe { *libc::__errno_location() = libc::ECONNREFUSED };
                 -1
             }
+        }
+    }
+
+    /// A file that is written would be shared by all clients and all runs, outside the world. One that is only read is a constant.
+    ///
+    /// # Safety
+    /// As the C library's: the path ends in a zero. There the mode is a variadic argument, which Linux passes as any other.
+    #[unsafe(no_mangle)]
+    unsafe extern "C" fn open64(path: *const libc::c_char, flags: libc::c_int, mode: libc::mode_t) -> libc::c_int {
+        // SAFETY: the caller's path is there; the place of this thread's error; the kernel's own call, with the caller's arguments.
+        unsafe {
+            if is_on_machine() && flags & (libc::O_ACCMODE | libc::O_CREAT) != libc::O_RDONLY {
+                let path = std::ffi::CStr::from_ptr(path).to_string_lossy();
+                REFUSED.set(Some(format!(
+                    "writing to the file {path}, which is no part of the world: keep that data in memory or on one of its servers"
+                )));
+                *libc::__errno_location() = libc::EROFS;
+                return -1;
+            }
+            libc::syscall(libc::SYS_openat, libc::AT_FDCWD, path, flags | libc::O_LARGEFILE, mode) as libc::c_int
         }
     }
 

@@ -207,7 +207,12 @@ fn what_a_machine_does_not_have_is_said() {
         let client = redis::Client::open(host.redis_url()).unwrap();
         let _ = client.get_connection();
     }
+    async fn writes_a_file(_: Context) {
+        let _ = std::fs::write(std::env::temp_dir().join("orders.lock"), "mine");
+    }
+    assert_proved(&one(|_| async { assert!(std::fs::read("Cargo.toml").is_ok()) }));
     for (program, why) in [
+        (one(writes_a_file), "orders.lock, which is no part of the world"),
         (one(elsewhere), "a server at 127.0.0.1:5432, which this world does not have"),
         (one(starts_a_thread), "a thread, whose steps nobody controls"),
         (one(needs_a_thread), "a thread, whose steps nobody controls"),
