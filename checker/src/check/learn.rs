@@ -89,7 +89,7 @@ pub(crate) fn learning<T>(
         let (was_shown, coalesced) = (shown(), world.automaton().coalesced());
         let lists = was_shown.0;
         let visit = |space: &WorldSpace<'_>| breadth_first(space, &limits);
-        // There is no end to the memories of machines: once learning is given up, so is the search.
+        // There may be no end to the memories of machines: once learning is given up, one more search is the last.
         let given_up = machines && round > 0 && matches!(over, Over::Memories(_));
         let most_observed = if cap.is_some() || given_up { world.automaton().observed() + dear } else { u64::MAX };
         let searched = || search(world, options.reductions, properties, limits.threads, most_observed, visit);
@@ -151,7 +151,8 @@ fn next<'w>(
     match plain.learnt(effort, endless).filter(|_| round < MOST && (!*hard || endless)) {
         Some(world) => Over::Classes(Box::new(world)),
         None => {
-            *dear = if plain.automaton().has_machines() { DEAR_ON_MACHINES } else { 6 * DEAR };
+            // The histories of a machine may still end by themselves: they get as much as learning had.
+            *dear = if plain.automaton().has_machines() { DEAR } else { 6 * DEAR };
             *hard = true;
             Over::Memories(plain)
         }
