@@ -46,6 +46,7 @@ struct Machine {
     /// Taken apart when the program is over.
     runtime: Option<Runtime>,
     main: Ends,
+    logs: Dispatch,
     peers: Vec<Box<dyn Peer>>,
     zookeeper: Option<Rc<RefCell<zookeeper::Client>>>,
     #[cfg(feature = "mongodb")]
@@ -87,6 +88,7 @@ pub fn machine(ctx: Context, code: Code) -> Ends {
         ctx,
         runtime,
         main,
+        logs: Dispatch::new(Events),
         peers,
         zookeeper,
         #[cfg(feature = "mongodb")]
@@ -106,11 +108,11 @@ fn interrupted(ctx: &Context) -> Waits<()> {
 impl Machine {
     /// Runs the program's tasks until all of them wait. An answer is the end of the program.
     fn run_tasks(&mut self, last: bool) -> Result<Idle, Result<(), String>> {
-        let Self { runtime, main, .. } = self;
+        let Self { runtime, main, logs, .. } = self;
         let runtime = runtime.as_ref().expect("it runs");
         let (mut is_pinned, mut polls) = (false, 0);
         kernel::glances();
-        let logs = tracing_core::dispatcher::set_default(&Dispatch::new(Events));
+        let logs = tracing_core::dispatcher::set_default(logs);
         let tasks = poll_fn(|cx| {
             if !std::mem::replace(&mut is_pinned, true) {
                 start::pin(last);

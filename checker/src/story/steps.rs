@@ -44,6 +44,12 @@ pub(super) fn step(moment: &Moment<'_>) -> String {
             let word = if *taken { "accepts" } else { "refuses" };
             format!("the storage {word} {name}'s write (lock node {path}, {token})")
         }
+        Action::Receipt { token, taken } => {
+            format!(
+                "{name} learns that the storage has {} its write ({token})",
+                if *taken { "accepted" } else { "refused" }
+            )
+        }
         Action::Disconnect { .. } => format!("the connection between {name} and ZooKeeper breaks"),
         Action::Crash if moment.without_zookeeper() => format!("{name}'s process dies"),
         Action::Crash => format!("{name}'s process dies; ZooKeeper does not know it yet"),
@@ -94,7 +100,7 @@ pub(super) fn step(moment: &Moment<'_>) -> String {
         }
         Action::Sweep { path } => format!("ZooKeeper deletes the empty container {path}"),
     };
-    let said = said + detail.first_node();
+    let said = said + detail.way();
     if detail.unpolled { said + "; it does not look before more has come" } else { said }
 }
 

@@ -1,11 +1,17 @@
 //! What a program keeps in its memory is its state, whatever way it came there.
 
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex};
+
 use futures_util::stream::FuturesUnordered;
 use futures_util::{FutureExt, StreamExt};
 use overtake_models::properties::{at_most_one_live_holder, everybody_is_done, nobody_waits_forever, somebody_holds};
 use overtake_models::{Options, Scenario, Verdict, check, scenario};
-use overtake_recipes::{CreateMode, Environment, Watch, ZkError, ZooKeeper};
+use overtake_recipes::client::stores::documents::eq;
+use overtake_recipes::client::stores::{DataEnvironment, DocumentsClient, doc};
+use overtake_recipes::{CreateMode, Environment, FencedResource, Token, Watch, ZkError, ZooKeeper};
 use overtake_sim::program::{Context, ProgramResult};
+use overtake_sim::stores::Documents;
 use overtake_sim::world::Reductions;
 
 fn world<F, Fut>(clients: usize, program: F) -> Scenario
@@ -239,4 +245,73 @@ fn three_answers_may_come_before_a_program_looks() {
         }
     };
     assert!(matches!(check(&world(1, program), &Options::default()).unwrap().verdict, Verdict::Falsified(_)));
+}
+
+#[test]
+fn answers_of_the_resource_overtake_each_other_and_come_together() {
+    /// The lower token is refused only after the higher one was taken.
+    async fn writes_twice(ctx: Context, is_wrong: fn(&[bool]) -> bool) {
+        let resource = ctx.resource();
+        let writes: FuturesUnordered<_> =
+            [1, 2].map(|n| resource.write("/lock", Token::Counter(n))).into_iter().collect();
+        let mut answers = writes.map(|answer| answer.is_ok()).ready_chunks(2);
+        assert!(!is_wrong(&answers.next().await.expect("there are two")));
+    }
+    let first_answers = |is_wrong| violated(&world(1, move |ctx| writes_twice(ctx, is_wrong)).resource());
+    assert_eq!(first_answers(|taken| taken == [false]), "no program panics");
+    assert_eq!(first_answers(|taken| taken.len() == 2), "no program panics");
+    assert_eq!(first_answers(|taken| taken == [false, false]), "proved");
+}
+
+#[test]
+fn ids_of_documents_do_not_tell_which_came_first() {
+    async fn inserts(ctx: Context, holds: fn(i64, i64) -> bool) {
+        let documents = ctx.documents();
+        documents.insert_one("bids", doc([("by", "late".into())])).await.unwrap();
+        let id = async |by: &str| documents.find_one("bids", eq("by", by)).await.unwrap().unwrap().int("_id");
+        assert!(holds(id("early").await, id("late").await));
+    }
+    let bids = || Documents::from([("bids", doc([("by", "early".into())]))]);
+    let verdict = |holds| violated(&world(1, move |ctx| inserts(ctx, holds)).documents(bids()));
+    assert_eq!(verdict(|early, late| early < late), "no program panics");
+    assert_eq!(verdict(|early, late| early != late), "proved");
+}
+
+#[test]
+fn nobody_may_count_on_a_background_task_after_the_end() {
+    async fn program(ctx: Context, joins: bool) {
+        let zk = ctx.zookeeper();
+        let task = ctx.spawn_background(async move { zk.set_data("/lock", b"", None).await.is_ok() });
+        if joins {
+            task.await;
+        }
+    }
+    let leaves = world(1, |ctx| program(ctx, false));
+    assert!(verdict(&leaves).why().is_some_and(|why| why.contains("writes after the program has returned")));
+    assert_eq!(violated(&leaves.crashes(1)), "proved");
+    assert_eq!(violated(&world(1, |ctx| program(ctx, true))), "proved");
+}
+
+#[cfg(all(target_os = "linux", target_env = "gnu"))]
+#[test]
+fn a_captured_flag_that_only_the_first_run_finds_is_named() {
+    fn fails_later(is_first: impl Fn() -> bool + Send + Sync + 'static) -> Verdict {
+        let program = move |ctx: Context| {
+            let is_first = is_first();
+            async move {
+                ctx.work("work").await;
+                assert!(!is_first);
+            }
+        };
+        check(&world(2, program), &Options::default()).unwrap().verdict
+    }
+    let (flag, token) = (AtomicBool::new(true), Arc::new(Mutex::new(Some(7))));
+    for verdict in [
+        fails_later(move || flag.swap(false, Ordering::Relaxed)),
+        fails_later(move || token.lock().unwrap().take().is_some()),
+    ] {
+        assert!(verdict.why().is_some_and(|why| why.contains("its closure has captured")), "{verdict:?}");
+    }
+    let setting = Arc::new(Mutex::new(false));
+    assert_eq!(fails_later(move || *Arc::clone(&setting).lock().unwrap()).word(), "proved");
 }

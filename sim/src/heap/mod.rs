@@ -9,6 +9,7 @@
 //! programs that depend on it are caught when their runs are repeated.
 
 mod arena;
+mod captured;
 mod image;
 mod machine;
 mod select;
@@ -19,6 +20,7 @@ mod tests;
 mod variables;
 
 pub use arena::Heap;
+pub(crate) use captured::Captured;
 pub(crate) use image::{FIRST_SEQ, FIRST_ZXID, Image, Known, Value, image};
 pub(crate) use select::{ORDERS, can_pin, made_selects};
 pub(crate) use statics::Statics;
@@ -137,7 +139,7 @@ pub(crate) fn wiped<T>(code: impl FnOnce() -> T) -> T {
         code()
     }
     let end = run(code);
-    if arena::runs() {
+    if arena::runs() && !arena::is_machine() {
         machine::wipe();
     }
     end

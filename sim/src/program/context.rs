@@ -98,7 +98,8 @@ impl Context {
     }
 
     /// As [`spawn_task`](Self::spawn_task), for a task that may watch for ever: the program is over although it still waits. What it
-    /// does otherwise it does to its end, as in a process that lives on after its job.
+    /// does otherwise it does to its end, as in a process that lives on after its job. A real one may exit instead, so a task
+    /// that still writes then is proved only where crashes are allowed.
     ///
     /// ```
     /// use overtake_recipes::{Environment, SessionState, Watch, WatchedEvent, ZooKeeper};

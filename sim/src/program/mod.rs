@@ -38,6 +38,7 @@ pub use stores::{SimDocuments, SimHashTable, SimQueues, SimSearch};
 pub use table::{End, Faults, Naming, NodeId};
 
 use self::stores::Service;
+use crate::heap::Captured;
 use crate::stores::{Redis, Stores};
 
 /// What a program ends with: nothing, or a result whose error is reported as a failure.
@@ -65,6 +66,7 @@ type Body = dyn Fn(Context) -> Pin<Box<dyn Future<Output = Result<(), String>>>>
 pub struct Program {
     name: Arc<str>,
     body: Arc<Body>,
+    captured: Arc<Captured>,
     connected: bool,
     absent: u8,
     redis: usize,
@@ -88,6 +90,7 @@ impl Program {
         let body = Arc::new(body);
         Self {
             name: name.into(),
+            captured: Arc::new(Captured::of(&*body)),
             body: Arc::new(move |ctx| {
                 let future = body(ctx);
                 Box::pin(async move { future.await.into_outcome() })
@@ -193,6 +196,11 @@ pub enum ProgramError {
         /// What the second run did.
         second: String,
     },
+    /// The program changes what its closure has captured, and may have kept what it found there.
+    ChangesCaptured {
+        /// The program.
+        program: String,
+    },
     /// The program goes on differently with another clock or other random numbers.
     DependsOnSurroundings {
         /// The program.
@@ -285,6 +293,11 @@ impl fmt::Display for ProgramError {
                 f,
                 "program {program:?} depends on more than the order of sequence numbers and zxids and the equality of owners: after {observation} it did {first}, \
                  with other numbers in the same order it did {second}; compare names only, or say literal_numbers() or literal_owners() (and zxids() if it reads them) in the scenario"
+            ),
+            Self::ChangesCaptured { program } => write!(
+                f,
+                "program {program:?} is not deterministic: it changes a value that its closure has captured (an atomic, a mutex), which all runs of all its \
+                 clients share; make the value inside the closure, and show facts to properties with marks"
             ),
             Self::Stopped => write!(f, "the check was to end"),
             Self::LearntMore { program } => {

@@ -104,6 +104,34 @@ pub(super) fn run(
     table: Option<&Arc<HashTable>>,
     history: &History,
 ) -> Result<RunEnd, ProgramError> {
+    let captured = program.captured.now();
+    let (end, first) = run_in(room, program, spec, table, history)?;
+    if program.captured.now() != captured {
+        // That is harmless only if the next run, which finds something else there, is left with the same memory.
+        let again = run_in(room, program, spec, table, history)?.0;
+        if spec.on_machine || first.as_ref().unwrap_or(&end).key != again.key {
+            return Err(ProgramError::ChangesCaptured { program: program.name().into() });
+        }
+    }
+    match first.filter(|first| first.seen() != end.seen()) {
+        None => Ok(end),
+        Some(first) => Err(ProgramError::NotDeterministic {
+            program: program.name().into(),
+            observation: history.observations.last().map_or("its start".into(), ToString::to_string),
+            first: first.key.to_string(),
+            second: end.key.to_string(),
+        }),
+    }
+}
+
+/// Also the end of a first attempt, where the run had to be repeated: it may have found what only the first run of all finds.
+fn run_in(
+    room: &Room,
+    program: &Program,
+    spec: RunSpec,
+    table: Option<&Arc<HashTable>>,
+    history: &History,
+) -> Result<(RunEnd, Option<RunEnd>), ProgramError> {
     if program.machine.is_some() {
         let ids = (!program.learnt.draws()).then_some(unique_bytes as fn() -> _);
         let seed = numbers(program, spec);
@@ -125,9 +153,8 @@ pub(super) fn run(
         if heap::drew_numbers().1 {
             program.learnt.note_drawn();
         }
-        return end;
+        return Ok((end?, None));
     }
-    // What a run finds that is only there for the first of all (a flag that the code has captured) shows in one that is repeated, too.
     let mut first = None;
     let mut once = || {
         quietly(|| {
@@ -136,7 +163,7 @@ pub(super) fn run(
                     // What is kept of a run outlives its memory.
                     run_loudly(program, spec, table, history).map_err(|error| heap::outside(|| error.clone()))
                 };
-                room.run(spec.surroundings, run, |end| first = end.ok().map(|(end, _)| end.seen()))
+                room.run(spec.surroundings, run, |end| first = first.take().or(end.ok().map(|(end, _)| end)))
             })
         })
     };
@@ -146,15 +173,7 @@ pub(super) fn run(
         let what = "it keeps a file open (a pipe, a socket), and what is in there is no part of its memory".into();
         return Err(ProgramError::Limit { program: program.name().into(), what });
     }
-    match first.filter(|first| *first != end.seen()) {
-        None => Ok(end),
-        Some(first) => Err(ProgramError::NotDeterministic {
-            program: program.name().into(),
-            observation: history.observations.last().map_or("its start".into(), ToString::to_string),
-            first: first.key.to_string(),
-            second: end.key.to_string(),
-        }),
-    }
+    Ok((end, first))
 }
 
 /// Which random numbers a program on a machine is given: others where a run is repeated elsewhere, unless it is known to make something of them.

@@ -13,6 +13,8 @@ pub enum Arrival {
     Answer(u8),
     /// The end of a timer or of a piece of work, at the position.
     End(u8),
+    /// The resource's answer to the write at the position.
+    Receipt(u8),
 }
 
 impl Client {
@@ -25,6 +27,7 @@ impl Client {
                 self.take_answer(automaton, at.into(), result)
             }
             Arrival::End(at) => Obs::Fire(at),
+            Arrival::Receipt(at) => self.take_receipt(automaton, at),
         };
         if !automaton.coalesces(self.node, &obs) {
             return None;
@@ -49,7 +52,11 @@ impl Client {
         let is_answered = |flight: &Flight| matches!(flight, Flight::Answered(_));
         let answers = (0u8..).zip(&self.flights).filter(move |flight| is_answered(flight.1));
         let ends = self.key(automaton).into_iter().flat_map(local_ops);
-        let ends = ends.filter(|(_, op)| matches!(op, OpView::Timer(_) | OpView::Work(_)));
-        frame.into_iter().chain(answers.map(|(at, _)| Arrival::Answer(at))).chain(ends.map(|(at, _)| Arrival::End(at)))
+        let ends = ends.filter_map(move |(at, op)| match op {
+            OpView::Timer(_) | OpView::Work(_) => Some(Arrival::End(at)),
+            OpView::Effect(_) => self.receipt(automaton, at).map(|_| Arrival::Receipt(at)),
+            _ => None,
+        });
+        frame.into_iter().chain(answers.map(|(at, _)| Arrival::Answer(at))).chain(ends)
     }
 }

@@ -1,9 +1,12 @@
 //! What a store does with a client's call, worked out on values.
 
-use super::client::{Client, Flight, LateCall};
+use overtake_recipes::StoreError;
+
+use super::client::{Client, Flight, LateCall, Moved};
 use super::serve::LATE;
 use super::{Services, World};
 use crate::names::{OwnerId, who};
+use crate::program::{Automaton, Obs};
 use crate::stores::{Answer, Call, Progress, Served};
 
 /// What one step of a store with a call gives.
@@ -11,7 +14,7 @@ pub(super) struct Called {
     pub services: Services,
     pub client: Client,
     /// The answer, in the world's names; `None` while there is more to do.
-    pub answer: Option<Result<Answer, overtake_recipes::StoreError>>,
+    pub answer: Option<Result<Answer, StoreError>>,
 }
 
 /// The name under which stores know that life of the client at the slot.
@@ -20,6 +23,22 @@ pub(super) fn caller(slot: usize, life: u8) -> OwnerId {
 }
 
 impl World {
+    /// As [`call`](Self::call), but documents that come without an `_id` get one below all earlier ones. Drivers make ids of their own
+    /// clock and a random number, so ids do not tell what was inserted first.
+    pub(super) fn call_with_low_ids(
+        &self,
+        services: &Services,
+        client: &Client,
+        slot: usize,
+        at: u8,
+    ) -> Option<Called> {
+        let mut services = services.clone();
+        services.stores.documents.as_mut()?.draw_low_ids(true);
+        let mut called = self.call(&services, client, slot, at)?;
+        called.services.stores.documents.as_mut()?.draw_low_ids(false);
+        Some(called)
+    }
+
     /// The call of that number (from [`LATE`] on: of those that nobody waits for) and how far it has come, in the world's names.
     pub(super) fn call_at(&self, client: &Client, slot: usize, at: u8) -> (Call, Option<Progress>) {
         let (mut call, mut progress) = match at.checked_sub(LATE) {
@@ -83,5 +102,51 @@ impl World {
             }
         }
         Some(Called { services, client, answer })
+    }
+}
+
+impl Client {
+    /// Position, call, and whether the program has dropped it, of the open call of that number.
+    pub fn open_call<'a>(&self, automaton: &'a Automaton, at: usize) -> (u8, &'a Call, bool) {
+        automaton.node(self.node).calls().nth(at).expect("each flight is an open call")
+    }
+
+    /// The open call as one that nobody waits for; `None` when it does nothing by itself, or is done.
+    pub(super) fn late_call(&self, automaton: &Automaton, at: usize) -> Option<LateCall> {
+        let progress = match &self.flights[at] {
+            Flight::Sent => None,
+            Flight::Going(progress) => Some(progress.clone()),
+            Flight::Answered(_) => return None,
+        };
+        let (_, call, _) = self.open_call(automaton, at);
+        let mut call = call.clone();
+        self.resolve(automaton, &mut call);
+        call.outlives_its_caller().then_some(LateCall { call, progress, life: self.lives })
+    }
+
+    /// The answer to the open call of that number reaches the program.
+    pub fn receive_answer(&mut self, automaton: &Automaton, at: usize, result: Result<Answer, StoreError>) -> Moved {
+        let obs = self.take_answer(automaton, at, result);
+        self.observe(automaton, obs)
+    }
+
+    pub(super) fn take_answer(&mut self, automaton: &Automaton, at: usize, result: Result<Answer, StoreError>) -> Obs {
+        let (pos, _, dropped) = self.open_call(automaton, at);
+        self.flights.remove(at);
+        Obs::Answer(pos, (!dropped).then_some(result))
+    }
+
+    /// The caller of the open call of that number gets no answer. Unless the call (or its answer) is lost it arrives later.
+    pub fn gives_up(&mut self, automaton: &Automaton, at: usize, lost: bool) {
+        if !lost && let Some(late) = self.late_call(automaton, at) {
+            self.late_calls.push(late);
+        }
+        self.receive_answer(automaton, at, Err(StoreError::Unknown));
+    }
+
+    /// A second copy of the open call of that number is on its way.
+    pub fn duplicates(&mut self, automaton: &Automaton, at: usize) {
+        let copy = self.late_call(automaton, at);
+        self.late_calls.extend(copy.map(|copy| LateCall { progress: None, ..copy }));
     }
 }

@@ -6,7 +6,7 @@ use smallvec::SmallVec;
 use crate::names::{Id, OwnerId, Text, VisitIds, slot_of, who};
 use crate::program::{Automaton, Bind, NodeId, NodeKey, OWN, Obs, OpView, Unread};
 use crate::stores::{Answer, Call, Progress};
-use crate::world::resource::Effect;
+use crate::world::resource::{Effect, Receipts};
 use crate::zookeeper::ensemble::Quirks;
 use crate::zookeeper::{Failure, Reply, Request, Response, WatchTable};
 
@@ -71,6 +71,8 @@ pub struct Client {
     pub last_zxid: u32,
     /// Writes to the resource that a process has sent before it died.
     pub late: SmallVec<[Effect; 1]>,
+    /// Answers of the resource on their way.
+    pub receipts: Receipts,
     /// How far the open calls of the node have come, in its order.
     pub flights: Vec<Flight>,
     /// Calls on their way that nobody waits for any more: of a dead process, or given up, or a second copy.
@@ -167,6 +169,7 @@ impl Client {
             incoming: SmallVec::new(),
             last_zxid: 0,
             late: SmallVec::new(),
+            receipts: Receipts::default(),
             flights: Vec::new(),
             late_calls: Vec::new(),
         };
@@ -280,50 +283,6 @@ impl Client {
         Obs::Reply(pos, waits.then_some(result))
     }
 
-    /// Position, call, and whether the program has dropped it, of the open call of that number.
-    pub fn open_call<'a>(&self, automaton: &'a Automaton, at: usize) -> (u8, &'a Call, bool) {
-        automaton.node(self.node).calls().nth(at).expect("each flight is an open call")
-    }
-
-    /// The open call as one that nobody waits for; `None` when it does nothing by itself, or is done.
-    fn late_call(&self, automaton: &Automaton, at: usize) -> Option<LateCall> {
-        let progress = match &self.flights[at] {
-            Flight::Sent => None,
-            Flight::Going(progress) => Some(progress.clone()),
-            Flight::Answered(_) => return None,
-        };
-        let (_, call, _) = self.open_call(automaton, at);
-        let mut call = call.clone();
-        self.resolve(automaton, &mut call);
-        call.outlives_its_caller().then_some(LateCall { call, progress, life: self.lives })
-    }
-
-    /// The answer to the open call of that number reaches the program.
-    pub fn receive_answer(&mut self, automaton: &Automaton, at: usize, result: Result<Answer, StoreError>) -> Moved {
-        let obs = self.take_answer(automaton, at, result);
-        self.observe(automaton, obs)
-    }
-
-    pub(super) fn take_answer(&mut self, automaton: &Automaton, at: usize, result: Result<Answer, StoreError>) -> Obs {
-        let (pos, _, dropped) = self.open_call(automaton, at);
-        self.flights.remove(at);
-        Obs::Answer(pos, (!dropped).then_some(result))
-    }
-
-    /// The caller of the open call of that number gets no answer. Unless the call (or its answer) is lost it arrives later.
-    pub fn gives_up(&mut self, automaton: &Automaton, at: usize, lost: bool) {
-        if !lost && let Some(late) = self.late_call(automaton, at) {
-            self.late_calls.push(late);
-        }
-        self.receive_answer(automaton, at, Err(StoreError::Unknown));
-    }
-
-    /// A second copy of the open call of that number is on its way.
-    pub fn duplicates(&mut self, automaton: &Automaton, at: usize) {
-        let copy = self.late_call(automaton, at);
-        self.late_calls.extend(copy.map(|copy| LateCall { progress: None, ..copy }));
-    }
-
     /// The frame at the head of the wire reaches the program.
     pub fn deliver(&mut self, automaton: &Automaton, quirks: Quirks) -> Moved {
         match self.take_frame(automaton, quirks) {
@@ -397,8 +356,10 @@ impl Client {
     pub fn dies(&mut self, automaton: &Automaton, server: u8) {
         let ops = self.key(automaton).map_or(&[][..], |key| &key.ops);
         let mut late = self.late.clone();
-        for op in ops {
-            if let OpView::Effect(effect) = op {
+        for (pos, op) in (0..).zip(ops) {
+            if let OpView::Effect(effect) = op
+                && self.receipt(automaton, pos).is_none()
+            {
                 let mut effect = *effect;
                 self.resolve(automaton, &mut effect);
                 late.push(effect);
@@ -418,6 +379,7 @@ impl Client {
             incoming: SmallVec::new(),
             last_zxid: 0,
             late,
+            receipts: Receipts::default(),
             flights: Vec::new(),
             late_calls,
         };

@@ -21,7 +21,7 @@ pub struct Detail {
     pub client: String,
     /// What happens.
     pub action: Action,
-    /// In which order a list of children comes, or the nodes of a session that ends go.
+    /// In which of several ways it happens, such as the order of a list of children; 0 is the usual one.
     pub order: u8,
     /// The client's tasks are polled only once more has come.
     pub unpolled: bool,
@@ -63,6 +63,8 @@ pub enum Action {
     GiveUp,
     /// The resource takes a write, or refuses it.
     Write { path: String, token: String, taken: bool },
+    /// The resource's delayed answer reaches the client.
+    Receipt { token: String, taken: bool },
     /// Where calls are steps: the client learns at once that its session is over.
     Notice,
     /// The connection breaks, with what is lost.
@@ -116,6 +118,7 @@ impl World {
         let plain = step.usual_way();
         let mut action = match plain.kind.is_of_servers() {
             true => self.action_of_servers(self.services.get(words[1]), plain),
+            false if plain.kind == StepKind::Call => self.action_of_call(words, step),
             false => self.action_of_client(words, plain),
         };
         let client = if plain.kind.is_of_servers() { "" } else { &self.setup.clients[usize::from(step.slot)].name };
@@ -188,6 +191,10 @@ impl World {
                 let taken = self.write(self.services.get(words[1]), client, slot, step.arg as u8).1;
                 Action::Write { path: effect.path.short(), token: effect.token.to_string(), taken }
             }
+            StepKind::Receipt => Action::Receipt {
+                token: self.effect(client, slot, step.arg as u8).token.to_string(),
+                taken: client.receipt(&self.automaton, step.arg as u8) == Some(true),
+            },
             StepKind::Notice => Action::Notice,
             StepKind::Cut => {
                 let mut client = client.clone();
@@ -232,7 +239,8 @@ impl World {
         let flight = || &client.flights[usize::from(at)];
         match step.kind {
             StepKind::Call => {
-                let outcome = self.call(services, client, slot, at).and_then(|called| called.answer);
+                let take = if step.way() > 0 { Self::call_with_low_ids } else { Self::call };
+                let outcome = take(self, services, client, slot, at).and_then(|called| called.answer);
                 Action::Call { call, late: at >= LATE, outcome: outcome.as_ref().map(told) }
             }
             StepKind::Answer => {
@@ -332,6 +340,9 @@ impl fmt::Display for Detail {
                 let word = if *taken { "taken" } else { "refused" };
                 write!(f, "{name} → resource: write as {path} with {token}: {word}")
             }
+            Action::Receipt { token, taken } => {
+                write!(f, "{name} ← resource: the write with {token} was {}", if *taken { "taken" } else { "refused" })
+            }
             Action::Notice => write!(f, "{name} ← the session is expired"),
             Action::Disconnect { unserved, undelivered } => {
                 write!(f, "{name}: connection breaks")?;
@@ -385,15 +396,22 @@ impl fmt::Display for Detail {
             }
             Action::Sweep { path } => write!(f, "server: the empty container {path} is swept away"),
         }?;
-        f.write_str(self.first_node())?;
+        f.write_str(self.way())?;
         f.write_str(if self.unpolled { UNPOLLED } else { "" })
     }
 }
 
 impl Detail {
-    /// Which of several nodes comes first, if that is not the usual one.
-    pub fn first_node(&self) -> &'static str {
-        ["", "; the last node first", "; the second node first", "; the third node first"][usize::from(self.order)]
+    /// What is unusual about the way in which it happens, as the end of a sentence.
+    pub fn way(&self) -> &'static str {
+        match (&self.action, self.order) {
+            (_, 0) => "",
+            (Action::Write { .. }, _) => "; the answer is delayed",
+            (Action::Call { .. }, _) => "; the new _id is lower than earlier ones",
+            (_, 1) => "; the last node first",
+            (_, 2) => "; the second node first",
+            _ => "; the third node first",
+        }
     }
 }
 

@@ -85,37 +85,25 @@ fn permute(value: &mut impl VisitIds, to: &[u8]) {
     });
 }
 
-/// A client to be sorted: group, what it is, how the server looks from it, its number, its slot.
-type Place = (u8, u64, u64, u32, u8);
+/// A client to be sorted: group, what it is, how the server looks from it, its slot.
+type Place = (u8, u64, u64, u8);
 
 impl Engine<'_> {
-    /// What the other clients say of the client at the slot.
-    fn mentions_hash(&mut self, order: &[Place], slot: usize) -> u64 {
-        let mut sum = 0u64;
-        for &(_, key, view, cid, _) in order {
-            if self.client(cid).foreign >> slot & 1 == 0 {
-                continue;
-            }
-            let said = match self.mentions.get(&(cid, slot as u8)) {
-                Some(&said) => said,
-                None => {
-                    let mut client = self.world.clients.get(cid).clone();
-                    client.names(&mut |name| {
-                        if let Id::Owner(w) = name
-                            && slot_of(*w) != OWN
-                        {
-                            let place = if slot_of(*w) == slot { OWN - 2 } else { OWN - 1 };
-                            *w = who(place, *w as usize % 16);
-                        }
-                    });
-                    let said = self.content(client);
-                    self.mentions.insert((cid, slot as u8), said);
-                    said
+    /// For each of the `foreign` slots, the lowest first, a hash of what the client says of the one there.
+    pub(super) fn mentions(&self, client: &Client, foreign: u16) -> SmallVec<[u64; 3]> {
+        let of = |slot: usize| {
+            let mut client = client.clone();
+            client.names(&mut |name| {
+                if let Id::Owner(w) = name
+                    && slot_of(*w) != OWN
+                {
+                    let place = if slot_of(*w) == slot { OWN - 2 } else { OWN - 1 };
+                    *w = who(place, *w as usize % 16);
                 }
-            };
-            sum = sum.wrapping_add(FxBuildHasher.hash_one((said, key, view)));
-        }
-        sum
+            });
+            self.content(client)
+        };
+        (0..MOST_CLIENTS).filter(|slot| foreign >> slot & 1 == 1).map(of).collect()
     }
 
     /// A hash of what a client is, the same in every run: the number of its node is not.
@@ -197,24 +185,27 @@ impl Engine<'_> {
     /// Sorts the clients of each group; the service's and the other clients' names follow.
     pub(super) fn sort_clients(&mut self, next: &mut Words, n: usize) {
         let clients = n - 2;
-        let mut order: SmallVec<[Place; MOST_CLIENTS]> = SmallVec::new();
-        let mut foreign = 0;
-        for slot in 0..clients {
-            let cid = next[2 + slot];
-            let info = self.client(cid);
-            let key = info.sort_key;
+        let mut order: [Place; MOST_CLIENTS] = Default::default();
+        let order = &mut order[..clients];
+        order.iter_mut().zip(&self.service(next[1]).views).for_each(|(place, view)| place.2 = *view);
+        let (mut foreign, mut mentioned) = (0, [0u64; MOST_CLIENTS]);
+        for (slot, place) in order.iter_mut().enumerate() {
+            let group = self.groups[slot];
+            let info = self.client(next[2 + slot]);
+            *place = (group, info.sort_key, place.2, slot as u8);
             foreign |= info.foreign;
-            let view = self.service(next[1]).views[slot];
-            order.push((self.groups[slot], key, view, cid, slot as u8));
+            let mut others = info.foreign;
+            for said in &info.mentions {
+                let sum = &mut mentioned[others.trailing_zeros() as usize];
+                *sum = sum.wrapping_add(FxBuildHasher.hash_one((said, place.1, place.2)));
+                others &= others - 1;
+            }
         }
-        if foreign != 0 {
-            // Clients that are alike may still differ in who speaks of them.
-            let spoken: SmallVec<[u64; MOST_CLIENTS]> = (0..clients).map(|s| self.mentions_hash(&order, s)).collect();
-            order.iter_mut().for_each(|o| o.2 = o.2.wrapping_add(spoken[o.4 as usize]));
-        }
+        // Clients that are alike may still differ in who speaks of them.
+        order.iter_mut().zip(mentioned).for_each(|(place, sum)| place.2 = place.2.wrapping_add(sum));
         order.sort_by_key(|o| (o.0, o.1, o.2));
         let alike = |a: &Place, b: &Place| (a.0, a.1, a.2) == (b.0, b.1, b.2);
-        let slots: Slots = order.iter().map(|o| o.4).collect();
+        let slots: Slots = order.iter().map(|o| o.3).collect();
         let mut ties: SmallVec<[(usize, usize); 2]> = SmallVec::new();
         let mut from = 0;
         for at in 1..=clients {
@@ -241,16 +232,19 @@ impl Engine<'_> {
         for (at, slot) in order.iter().enumerate() {
             to[*slot as usize] = at as u8;
         }
-        let code = to.iter().fold(0u64, |code, &at| code << 4 | u64::from(at));
+        // The permutation's Lehmer code, which leaves half of a key for the value.
+        let lower = |at: usize| order[at + 1..].iter().filter(|later| **later < order[at]).count();
+        let code = (0..order.len()).fold(0, |code, at| code * (order.len() - at) + lower(at));
+        let key = |id: u32| u64::from(id) | (code as u64) << 32;
         let world: &World = self.world;
-        next[1] = match self.permuted.get(&(next[1], code, true)) {
-            Some(&zid) => zid,
+        next[1] = match self.permuted_services.get(key(next[1])) {
+            Some(zid) => zid,
             None => {
                 let mut service = world.services.get(next[1]).clone();
                 permute(&mut service, &to);
                 service.normalise();
                 let zid = world.services.intern(service);
-                self.permuted.insert((next[1], code, true), zid);
+                self.permuted_services.insert(key(next[1]), zid);
                 zid
             }
         };
@@ -258,13 +252,13 @@ impl Engine<'_> {
         for (at, slot) in order.iter().enumerate() {
             let mut cid = before[2 + *slot as usize];
             if foreign && self.client(cid).foreign != 0 {
-                cid = match self.permuted.get(&(cid, code, false)) {
-                    Some(&cid) => cid,
+                cid = match self.permuted_clients.get(key(cid)) {
+                    Some(cid) => cid,
                     None => {
                         let mut client = world.clients.get(cid).clone();
                         permute(&mut client, &to);
                         let renamed = world.clients.intern(client);
-                        self.permuted.insert((cid, code, false), renamed);
+                        self.permuted_clients.insert(key(cid), renamed);
                         renamed
                     }
                 };

@@ -1,9 +1,14 @@
 //! The resource that a lock protects: it takes writes and compares their tokens.
 
-use overtake_recipes::Token as Shown;
+use std::hash::{Hash, Hasher};
 
+use overtake_recipes::Token as Shown;
+use smallvec::SmallVec;
+
+use super::client::Client;
 use super::looks;
 use crate::names::{Id, OwnerId, Text, VisitIds};
+use crate::program::{Automaton, Obs, OpView};
 
 /// A token on the wire, with names kept apart.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
@@ -38,6 +43,45 @@ pub struct Effect {
     pub path: Text,
     /// What it shows to the resource.
     pub token: Token,
+}
+
+/// The resource's answers on their way to a client: whether each of its open writes was taken, `None` while it has not arrived.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Receipts(SmallVec<[Option<bool>; 4]>);
+
+/// Without the length: hashes decide which of several shortest counterexamples is told, and most worlds have no resource.
+impl Hash for Receipts {
+    fn hash<H: Hasher>(&self, state: &mut H) {
+        Hash::hash_slice(&self.0, state);
+    }
+}
+
+impl Client {
+    /// Which of the open writes is at the position. Positions move as other operations end.
+    fn nth_write(&self, automaton: &Automaton, pos: u8) -> usize {
+        automaton.node(self.node).ops[..pos.into()].iter().filter(|op| matches!(op, OpView::Effect(_))).count()
+    }
+
+    /// Whether the write at the position was taken, if the answer is on its way.
+    pub(super) fn receipt(&self, automaton: &Automaton, pos: u8) -> Option<bool> {
+        *self.receipts.0.get(self.nth_write(automaton, pos))?
+    }
+
+    /// Puts the answer to the write at the position on its way.
+    pub(super) fn send_receipt(&mut self, automaton: &Automaton, pos: u8, taken: bool) {
+        let nth = self.nth_write(automaton, pos);
+        self.receipts.0.resize(self.receipts.0.len().max(nth + 1), None);
+        self.receipts.0[nth] = Some(taken);
+    }
+
+    /// Takes that answer off its way, for the program to observe.
+    pub(super) fn take_receipt(&mut self, automaton: &Automaton, pos: u8) -> Obs {
+        let taken = self.receipts.0.remove(self.nth_write(automaton, pos)).expect("the write is answered");
+        while self.receipts.0.last() == Some(&None) {
+            self.receipts.0.pop();
+        }
+        Obs::Written(pos, taken)
+    }
 }
 
 /// A grant, for the judge: the resource itself sees tokens only.

@@ -17,7 +17,8 @@ impl World {
     pub fn made(&self, words: &[u32], step: Step) -> Option<usize> {
         let slot = usize::from(step.slot);
         let moves = match step.kind {
-            StepKind::Deliver | StepKind::Local | StepKind::Interrupt | StepKind::Write => true,
+            StepKind::Deliver | StepKind::Local | StepKind::Interrupt | StepKind::Receipt => true,
+            StepKind::Write => step.way() == 0 && pos_of(step) < LATE,
             StepKind::Answer | StepKind::NoAnswer | StepKind::Ring => true,
             StepKind::Call => self.setup.calls_are_steps && pos_of(step) < LATE,
             _ => false,
@@ -29,6 +30,10 @@ impl World {
             StepKind::Write => {
                 let (_, taken) = self.write(self.services.get(words[1]), &client, slot, pos);
                 client.observe(&self.automaton, Obs::Written(pos, taken))
+            }
+            StepKind::Receipt => {
+                let obs = client.take_receipt(&self.automaton, pos);
+                client.observe(&self.automaton, obs)
             }
             StepKind::Answer => {
                 let Flight::Answered(result) = client.flights.get(usize::from(pos))?.clone() else { return None };

@@ -14,7 +14,7 @@ pub enum StepKind {
     Serve,
     /// A timer, a piece of work or a choice of a client's own is over.
     Local,
-    /// What one of the steps `Deliver`, `Answer` and `Local` brings has come, but the client's tasks are polled only once more has come.
+    /// What one of the steps `Deliver`, `Answer`, `Receipt` and `Local` brings has come, but the client's tasks are polled only once more has come.
     Unpolled,
     /// A call of a client is interrupted.
     Interrupt,
@@ -38,6 +38,8 @@ pub enum StepKind {
     Sweep,
     /// The resource takes a client's write, or refuses it.
     Write,
+    /// The resource's answer, which was delayed, reaches a client's program.
+    Receipt,
     /// A client's library gives its session up by its own clock.
     GiveUp,
     /// A client asks a follower for its session and goes away before the answer.
@@ -101,15 +103,17 @@ impl Step {
     }
 
     /// The same in another way: a list of children, or the nodes of a session that ends, come in the order of that number; or the client
-    /// reaches a server only at its second attempt, and what it has called while it was disconnected fails with the first.
+    /// reaches a server only at its second attempt, and what it has called while it was disconnected fails with the first; or the
+    /// resource's answer is delayed; or a new document gets a low id.
     pub(super) fn in_way(self, way: u8) -> Self {
         Self { arg: self.arg | u16::from(way) << FIRST_OF_WAY, ..self }
     }
 
     /// In which way it happens; 0 is the usual one.
     pub(super) fn way(self) -> u8 {
-        use StepKind::{Accept, Apply, Commit, Expire, Lapse, Reconnect, Serve};
-        let has_several = matches!(self.kind, Serve | Reconnect | Accept | Commit | Apply | Expire | Lapse);
+        use StepKind::{Accept, Apply, Call, Commit, Expire, Lapse, Reconnect, Serve, Write};
+        let has_several =
+            matches!(self.kind, Serve | Reconnect | Accept | Commit | Apply | Expire | Lapse | Write | Call);
         if has_several { (self.arg >> FIRST_OF_WAY) as u8 } else { 0 }
     }
 
@@ -124,6 +128,7 @@ impl Step {
             Arrival::End(at) => at.into(),
             Arrival::Answer(at) => 1 << 8 | u16::from(at),
             Arrival::Frame => 2 << 8,
+            Arrival::Receipt(at) => 3 << 8 | u16::from(at),
         };
         Self::new(StepKind::Unpolled, slot, arg)
     }
@@ -133,6 +138,7 @@ impl Step {
         match what {
             Arrival::End(at) => Self::new(StepKind::Local, slot, at.into()),
             Arrival::Answer(at) => Self::new(StepKind::Answer, slot, at.into()),
+            Arrival::Receipt(at) => Self::new(StepKind::Receipt, slot, at.into()),
             Arrival::Frame => Self::new(StepKind::Deliver, slot, 0),
         }
     }
@@ -143,7 +149,8 @@ impl Step {
         match self.arg >> 8 {
             0 => Arrival::End(at),
             1 => Arrival::Answer(at),
-            _ => Arrival::Frame,
+            2 => Arrival::Frame,
+            _ => Arrival::Receipt(at),
         }
     }
 
@@ -206,11 +213,12 @@ impl Step {
             StepKind::Reconnect | StepKind::Notice => 3,
             StepKind::Apply | StepKind::Lapse => 4,
             StepKind::Write => 5,
+            StepKind::Receipt => 8,
             // What a standalone server takes of gone connections it may as well never read.
             StepKind::Accept if self.slot != LEADER => 6,
             StepKind::Commit => 7,
             // Each call by itself: others of the client, again and again, do not keep one from being served.
-            StepKind::Call if u8::try_from(self.arg).is_ok_and(|at| at < LATE) => OF_CALLS | self.arg.min(31),
+            StepKind::Call if (self.arg as u8) < LATE => OF_CALLS | (self.arg & !WAY).min(31),
             StepKind::Answer => OF_ANSWERS | self.arg.min(31),
             StepKind::Ring => 10,
             StepKind::Store => 11,

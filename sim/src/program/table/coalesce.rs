@@ -201,7 +201,7 @@ impl Table {
 /// Whether it comes by itself, whatever the program does.
 fn comes(key: &NodeKey, obs: &Obs) -> bool {
     match obs {
-        Obs::Reply(_, Some(_)) | Obs::Answer(_, Some(_)) | Obs::Event(..) => true,
+        Obs::Reply(_, Some(_)) | Obs::Answer(_, Some(_)) | Obs::Event(..) | Obs::Written(..) => true,
         Obs::Fire(at) => matches!(key.ops[usize::from(*at)], OpView::Timer(_) | OpView::Work(_)),
         _ => false,
     }

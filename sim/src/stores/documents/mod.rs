@@ -50,6 +50,8 @@ struct Settings {
     leaves_indexes: bool,
     majority: bool,
     for_machines: bool,
+    /// Set only while a step is worked out.
+    low_ids: bool,
 }
 
 /// Documents in the order of their making, and the number that is drawn next.
@@ -317,6 +319,17 @@ impl Documents {
         self.open.iter_mut().filter(|open| open.caller == caller).for_each(|open| open.orphan = true);
     }
 
+    /// Whether ids that are drawn from now on lie below all earlier ones.
+    pub(crate) fn draw_low_ids(&mut self, low: bool) {
+        self.settings.low_ids = low;
+    }
+
+    /// Whether an id was drawn since then that could as well lie below an earlier one. Production code draws its ids by itself.
+    pub(crate) fn drew_id_since(&self, before: &Self) -> bool {
+        let drawn = |name| before.data.collections.get(name).map_or(0, |collection| collection.next);
+        !self.settings.for_machines && self.data.collections.iter().any(|(name, now)| now.next > drawn(name).max(1))
+    }
+
     /// The document with an `_id` in front, drawn if it has none.
     fn identified(&mut self, collection: &'static str, document: Value) -> Value {
         let Value::Doc(mut doc) = document else { return document };
@@ -326,7 +339,8 @@ impl Documents {
                 mine || self.open.iter().any(|open| open.written(collection, id).is_some())
             };
             let next = self.data.collections.get(collection).map_or(0, |collection| collection.next);
-            let name = |number| if self.settings.for_machines { object_id(number) } else { Value::Int(number) };
+            let sign = if self.settings.low_ids { -1 } else { 1 };
+            let name = |number| if self.settings.for_machines { object_id(number) } else { Value::Int(sign * number) };
             let number = (next + 1..).find(|number| !taken(&name(*number))).expect("a number is free");
             doc.insert_first("_id", name(number));
             self.data.collections.entry(collection).or_default().next = number;

@@ -14,6 +14,8 @@ use crate::world::step::{Step, StepKind};
 pub(super) struct Called {
     pub service: u32,
     pub client: u32,
+    /// A document was given an id that could have been lower.
+    drew_id: bool,
 }
 
 /// In a step that a caller is not answered: what becomes of the call.
@@ -35,7 +37,11 @@ impl Engine<'_> {
             self.stats.computed += 1;
             let world = self.world;
             let called = world.call(world.services.get(zid), world.clients.get(cid), slot, at);
-            let called = called.map_or(Called { service: UNKNOWN, client: UNKNOWN }, |called| Called {
+            let before = world.services.get(zid).stores.documents.as_ref();
+            let called = called.map_or(Called { service: UNKNOWN, client: UNKNOWN, drew_id: false }, |called| Called {
+                drew_id: before
+                    .zip(called.services.stores.documents.as_ref())
+                    .is_some_and(|(before, now)| now.drew_id_since(before)),
                 service: world.services.intern(called.services),
                 client: world.clients.intern(called.client),
             });
@@ -114,11 +120,7 @@ impl Engine<'_> {
                     forced += 1;
                     visit(self, Step::new(StepKind::Answer, slot, number));
                 }
-                _ if self.called(words[1], cid, slot, at as u8).is_some() => {
-                    forced += 1;
-                    visit(self, Step::new(StepKind::Call, slot, number));
-                }
-                _ => {}
+                FlightKind::Open { .. } => forced += usize::from(self.call_step(words, slot, at as u8, visit)),
             }
             if hit && may(Fault::Timeout) {
                 // A call that may arrive later may also never do so.
@@ -130,13 +132,24 @@ impl Engine<'_> {
             }
         }
         for late in 0..late {
-            if self.called(words[1], cid, slot, LATE + late).is_some() {
+            if self.call_step(words, slot, LATE + late, visit) {
                 // One that the store has begun goes on; one that is on its way may never arrive.
                 forced += usize::from(self.world.clients.get(cid).late_calls[usize::from(late)].progress.is_some());
-                visit(self, Step::new(StepKind::Call, slot, u16::from(LATE + late)));
             }
         }
         forced + self.ring_step(words, slot, hot, visit)
+    }
+
+    /// Visits the ways in which a store takes the call of that number further; `false` when the call has to wait.
+    #[inline]
+    fn call_step(&mut self, words: &Words, slot: usize, at: u8, visit: &mut impl FnMut(&mut Self, Step)) -> bool {
+        let Some(called) = self.called(words[1], words[2 + slot], slot, at) else { return false };
+        let step = Step::new(StepKind::Call, slot, at.into());
+        visit(self, step);
+        if called.drew_id {
+            visit(self, step.in_way(1));
+        }
+        true
     }
 
     /// The client may learn which nodes the hash table has now.
@@ -197,6 +210,13 @@ impl Engine<'_> {
         let (slot, place) = (step.slot as usize, 2 + step.slot as usize);
         let at = (step.arg & 0xFF) as u8;
         match step.kind {
+            StepKind::Call if step.way() > 0 => {
+                let world = self.world;
+                let called =
+                    world.call_with_low_ids(world.services.get(next[1]), world.clients.get(next[place]), slot, at);
+                let called = called.expect("the step is enabled");
+                (next[1], next[place]) = (world.services.intern(called.services), world.clients.intern(called.client));
+            }
             StepKind::Call => {
                 let called = self.called(next[1], next[place], slot, at).expect("the step is enabled");
                 (next[1], next[place]) = (called.service, called.client);

@@ -11,7 +11,7 @@ use crate::program::{NodeKey, OpView, Outcome, local_ops};
 use crate::stores::Inner;
 use crate::world::intern::prefetch;
 use crate::world::serve::LATE;
-use crate::world::{FAILED, PANICKED};
+use crate::world::{FAILED, PANICKED, Step, StepKind};
 use crate::zookeeper::{Request, Response};
 
 /// What is needed of a client's value in every state.
@@ -61,6 +61,7 @@ impl HotClient {
 pub(in crate::world) struct ClientInfo {
     pub zxid: u64,
     pub foreign: u16,
+    pub mentions: SmallVec<[u64; 3]>,
     pub sort_key: u64,
     pub(super) deliver: u32,
     pub(super) deliver_silent: bool,
@@ -69,8 +70,8 @@ pub(in crate::world) struct ClientInfo {
     pub(super) interrupts: bool,
     /// What it does by itself: the position, and how many choices there are, or [`WORK`].
     pub(super) local: SmallVec<[(u8, u8); 2]>,
-    /// Positions of writes on their way to the resource.
-    pub(super) effects: SmallVec<[u8; 2]>,
+    /// The steps of its writes to the resource, but for the slot.
+    pub(super) effects: SmallVec<[Step; 2]>,
     /// Calls to stores.
     pub(super) flights: SmallVec<[FlightKind; 2]>,
     /// How many calls nobody waits for.
@@ -201,6 +202,7 @@ impl Engine<'_> {
         let (masks, foreign, sort_key) = self.client_masks(client);
         let key = client.key(&world.automaton);
         let (mut local, mut effects) = (SmallVec::new(), SmallVec::new());
+        let write = |pos: u8| Step::new(StepKind::Write, 0, pos.into());
         let (mut interrupts, mut waits) = (false, false);
         for (pos, op) in key.iter().flat_map(|key| local_ops(key)) {
             match op {
@@ -209,13 +211,20 @@ impl Engine<'_> {
                     continue;
                 }
                 OpView::Choice(n) => local.push((pos, *n)),
-                OpView::Effect(_) => effects.push(pos),
+                OpView::Effect(_) if client.receipt(&world.automaton, pos).is_some() => {
+                    effects.push(Step::new(StepKind::Receipt, 0, pos.into()));
+                }
+                OpView::Effect(_) => {
+                    effects.push(write(pos));
+                    // Only a program that waits for something else can tell that the answer takes time.
+                    effects.extend(key.filter(|key| key.ops.len() > 1).map(|_| write(pos).in_way(1)));
+                }
                 OpView::Work(_) => local.push((pos, WORK)),
                 _ => local.push((pos, 1)),
             }
             waits = true;
         }
-        effects.extend((0..client.late.len()).map(|at| LATE + at as u8));
+        effects.extend((0..client.late.len()).map(|at| write(LATE + at as u8)));
         let marked = |name: &&str| {
             key.is_some_and(|key| match &key.outcome {
                 Some(Outcome::Panicked(_)) if **name == *PANICKED => true,
@@ -268,6 +277,7 @@ impl Engine<'_> {
         let info = ClientInfo {
             zxid: masks.zxid,
             foreign,
+            mentions: self.mentions(client, foreign),
             sort_key,
             deliver: UNKNOWN,
             deliver_silent: false,

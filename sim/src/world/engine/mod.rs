@@ -99,8 +99,8 @@ pub struct Engine<'w> {
     simple: Memo,
     pub(super) renamed: FxHashMap<(u32, Masks), u32>,
     pub(super) renamed_services: FxHashMap<(u32, Masks), u32>,
-    pub(super) permuted: FxHashMap<(u32, u64, bool), u32>,
-    pub(super) mentions: FxHashMap<(u32, u8), u64>,
+    pub(super) permuted_services: Memo,
+    pub(super) permuted_clients: Memo,
     /// Clients of one number are interchangeable.
     pub(super) groups: SmallVec<[u8; MOST_CLIENTS]>,
     mark_names: Vec<&'static str>,
@@ -156,8 +156,8 @@ impl<'w> Engine<'w> {
             simple: Memo::default(),
             renamed: FxHashMap::default(),
             renamed_services: FxHashMap::default(),
-            permuted: FxHashMap::default(),
-            mentions: FxHashMap::default(),
+            permuted_services: Memo::default(),
+            permuted_clients: Memo::default(),
             mark_names: Vec::new(),
             stats: EngineStats::default(),
         }

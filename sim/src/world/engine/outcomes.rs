@@ -115,17 +115,23 @@ impl Engine<'_> {
             && (before.over, before.session, before.link) == (after.over, after.session, after.link)
     }
 
-    /// The client after the resource has taken its write at the position, or refused it.
-    pub(super) fn written(&mut self, next: &mut Words, slot: usize, pos: u8) {
-        let world = self.world;
+    /// The resource takes or refuses a write, or its answer reaches the client, or (as is usual) both at once.
+    pub(super) fn written(&mut self, next: &mut Words, step: Step) {
+        let (world, slot, pos) = (self.world, usize::from(step.slot), step.arg as u8);
         let mut client = world.clients.get(next[2 + slot]).clone();
-        let (services, taken) = world.write(world.services.get(next[1]), &client, slot, pos);
-        match pos.checked_sub(LATE) {
-            // Nobody is there to be answered.
-            Some(at) => drop(client.late.remove(at.into())),
-            None => drop(client.observe(&world.automaton, Obs::Written(pos, taken))),
+        if step.kind == StepKind::Write {
+            let (services, taken) = world.write(world.services.get(next[1]), &client, slot, pos);
+            next[1] = world.services.intern(services);
+            match pos.checked_sub(LATE) {
+                // Nobody is there to be answered.
+                Some(at) => drop(client.late.remove(at.into())),
+                None => client.send_receipt(&world.automaton, pos, taken),
+            }
         }
-        next[1] = world.services.intern(services);
+        if pos < LATE && step.way() == 0 {
+            let obs = client.take_receipt(&world.automaton, pos);
+            client.observe(&world.automaton, obs);
+        }
         next[2 + slot] = world.clients.intern(client);
     }
 

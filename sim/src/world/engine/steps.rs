@@ -259,8 +259,8 @@ impl Engine<'_> {
         let interrupts = info.interrupts && Fault::Interrupt.left(words[0]) > 0;
         let (local, effects) = (info.local.clone(), info.effects.clone());
         let mut forced = effects.len();
-        for pos in effects {
-            visit(self, Step::new(StepKind::Write, slot, pos.into()));
+        for step in effects {
+            visit(self, Step { slot: slot as u8, ..step });
         }
         for (pos, choices) in local {
             if choices == WORK {
@@ -457,7 +457,7 @@ impl Engine<'_> {
                 return notified;
             }
             StepKind::Apply => return self.ended(next[1], step, next),
-            StepKind::Write => self.written(next, slot, step.arg as u8),
+            StepKind::Write | StepKind::Receipt => self.written(next, step),
             StepKind::GiveUp => next[place] = self.simple(Simple::GiveUp, cid, slot),
             StepKind::Ask => {
                 Fault::Disconnect.spend(&mut next[0]);

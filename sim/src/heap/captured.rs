@@ -1,0 +1,68 @@
+//! What the closure of a program has captured.
+//!
+//! All runs of all its clients share that, and nobody can set it back: a flag that the first run clears is never found set again, so no
+//! repeated run shows what it does. The one chance to notice is the run that changes it.
+//!
+//! A closure does not tell which of its words are pointers. So the kernel is asked for the memory, which answers a bad address with an error,
+//! and only what has the shape of an `Arc` in a block of glibc's allocator is followed. Elsewhere nothing is seen.
+
+/// Where a closure's own bytes lie, and the contents of the `Arc`s that it can reach: address and length.
+#[derive(Debug, Default)]
+pub(crate) struct Captured(Vec<(u64, usize)>);
+
+/// So many `Arc`s are followed, and of each so many bytes.
+const MOST_ARCS: usize = 16;
+const MOST_BYTES: usize = 4096;
+
+impl Captured {
+    /// The closure must stay where it is.
+    pub fn of<F>(closure: &F) -> Self {
+        if size_of::<F>() == 0 {
+            return Self::default();
+        }
+        let mut places = vec![(std::ptr::from_ref(closure) as u64, size_of::<F>().min(MOST_BYTES))];
+        let mut next = 0;
+        while std::mem::needs_drop::<F>() && next < places.len() {
+            for contents in words(places[next]).into_iter().filter_map(contents_of_arc) {
+                if places.len() <= MOST_ARCS && !places.contains(&contents) {
+                    places.push(contents);
+                }
+            }
+            next += 1;
+        }
+        Self(places)
+    }
+
+    /// What is there now. The counts of references are left out: clones come and go.
+    pub fn now(&self) -> Vec<Option<Vec<u8>>> {
+        self.0.iter().copied().map(read).collect()
+    }
+}
+
+/// The allocator keeps the size of a block before it, with three flags. An `Arc` begins with two small counts; a free block does not.
+fn contents_of_arc(at: u64) -> Option<(u64, usize)> {
+    let [size, strong, weak] = words((at.checked_sub(8)?, 24))[..] else { return None };
+    let is_count = |count| (1..1024).contains(&count);
+    let is_arc = at % 16 == 0 && size & 8 == 0 && (32..1 << 17).contains(&size) && is_count(strong) && is_count(weak);
+    is_arc.then(|| (at + 16, ((size & !7) as usize - 24).min(MOST_BYTES)))
+}
+
+fn words(place: (u64, usize)) -> Vec<u64> {
+    read(place).unwrap_or_default().as_chunks().0.iter().copied().map(u64::from_ne_bytes).collect()
+}
+
+#[cfg(all(target_os = "linux", target_env = "gnu", target_pointer_width = "64", not(miri)))]
+fn read((at, len): (u64, usize)) -> Option<Vec<u8>> {
+    use std::fs::File;
+    use std::os::unix::fs::FileExt as _;
+    use std::sync::LazyLock;
+
+    static MEMORY: LazyLock<Option<File>> = LazyLock::new(|| File::open("/proc/self/mem").ok());
+    let mut bytes = vec![0; len];
+    MEMORY.as_ref()?.read_exact_at(&mut bytes, at).ok().map(|()| bytes)
+}
+
+#[cfg(not(all(target_os = "linux", target_env = "gnu", target_pointer_width = "64", not(miri))))]
+fn read(_: (u64, usize)) -> Option<Vec<u8>> {
+    None
+}
