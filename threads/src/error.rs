@@ -18,9 +18,6 @@ pub enum Error {
     /// `InterruptedException`. The interrupt stays set.
     #[error("interrupted")]
     Interrupted,
-    /// `IllegalStateException` of a latch: started twice, or closed when it was not open.
-    #[error("{0}")]
-    State(&'static str),
     /// `KeeperException`.
     #[error(transparent)]
     Zk(#[from] ZkError),

@@ -30,11 +30,6 @@ impl<S: Threads> Env<S> {
         Self { client, tasks, created_in: Rc::default(), pauses: Rc::default() }
     }
 
-    /// The client.
-    pub fn client(&self) -> &Client<S> {
-        &self.client
-    }
-
     /// The session in which the last create of this run was sent, 0 for none. The client may have another one by now: what
     /// was created is not of that.
     pub fn created_in(&self) -> i64 {

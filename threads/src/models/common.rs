@@ -3,11 +3,11 @@
 use std::sync::Arc;
 
 use overtake_recipes::client::library::RetryPolicy;
-use overtake_recipes::{CreateMode, Environment, Watch, ZkError, ZooKeeper as _};
+use overtake_recipes::{CreateMode, Environment, ZkError, ZooKeeper as _};
 use overtake_sim::names::Text;
 use overtake_sim::zookeeper::ZooKeeper;
 
-use crate::checker::{Program, explain, holds, in_the_end, program, settle};
+use crate::checker::{explain, holds, in_the_end, settle};
 use crate::client::{Client, Server, short};
 use crate::recipes::mutex::InterProcessMutex;
 use crate::sync::{Shuttle, Threads};
@@ -55,11 +55,6 @@ pub fn delete(client: &TestClient, path: &str) -> Result<(), ZkError> {
     client.run(|env| async move { env.zookeeper().delete(path, None).await })
 }
 
-/// Waits for the next event of the watch.
-pub fn next(client: &TestClient, mut watch: impl Watch) {
-    client.run(|_| async move { watch.next().await });
-}
-
 /// The names of the nodes below the path.
 pub fn below(server: &TestServer, path: &str) -> Vec<String> {
     let names = |zk: &ZooKeeper| zk.children(Text::new(path)).iter().map(|child| child.leaf().full()).collect();
@@ -70,11 +65,6 @@ pub fn below(server: &TestServer, path: &str) -> Vec<String> {
 pub fn no_orphan(server: &TestServer, path: &str) {
     let left = below(server, path);
     holds(left.is_empty(), NO_ORPHAN, || format!("everybody is done, and {} is still there", short(&left.join(", "))));
-}
-
-/// A rule of a recipe, by its page in Curator's wiki.
-pub(super) fn rule(name: &str, page: &str, body: impl Fn() + Send + Sync + 'static) -> Program {
-    program(name, body).source(format!("https://github.com/Netflix/curator/wiki/{page}"))
 }
 
 /// A monitor: what it guards, and where threads sleep on it.

@@ -3,7 +3,6 @@
 pub mod common;
 mod mutex;
 mod notes;
-mod others;
 pub(crate) mod parts;
 mod reports;
 
@@ -11,7 +10,7 @@ use crate::checker::Program;
 
 /// All of them, in the order of the expected verdicts.
 pub fn all() -> Vec<Program> {
-    [notes::all(), mutex::all(), others::all(), reports::all(), parts::all()].concat()
+    [notes::all(), mutex::all(), reports::all(), parts::all()].concat()
 }
 
 /// Those with too many orders of events to try them all: they are sampled.

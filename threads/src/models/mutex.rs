@@ -1,19 +1,16 @@
-//! The rules of `InterProcessMutex` and of its client: time-outs, interrupts, closed clients, revocation, lost sessions, listeners.
+//! The rules of `InterProcessMutex` and of its client: time-outs, interrupts, closed clients, lost sessions, listeners.
 
 use std::sync::Arc;
-use std::sync::atomic::Ordering::SeqCst;
 use std::time::Duration;
 
 use overtake_recipes::client::library::ConnectionState;
-use overtake_recipes::{Environment, ZooKeeper};
 use overtake_sim::names::Text;
 
 use super::common::*;
-use crate::checker::{Program, fault, holds, reached, rest, settle, thread};
+use crate::checker::{Program, fault, holds, program, reached, rest, settle, thread};
 use crate::error::Error;
 use crate::executor::Interrupt;
 use crate::recipes::mutex::{InterProcessLock, InterProcessMutex};
-use crate::recipes::revoke::attempt_revoke;
 use crate::sync::{Shuttle, Threads};
 
 const PAGE: &str = "Shared-Reentrant-Lock";
@@ -35,9 +32,6 @@ pub(super) fn all() -> Vec<Program> {
         rule("an interrupted acquire", PAGE, interrupted)
             .about("A thread is interrupted while it waits for a lock: its node goes, and the interrupt stays set.")
             .sometimes(&["interrupted"]),
-        rule("revocation", PAGE, revocation)
-            .about("The listener is called once for each grant that another client asks for, after a broken connection too.")
-            .sometimes(&["asked for twice"]),
         reentry("re-entry after the end of the session, as shipped", true)
             .expect_violation(HAS_A_NODE)
             .fixed_by(REENTERS),
@@ -49,6 +43,11 @@ pub(super) fn all() -> Vec<Program> {
             .about("A listener never comes back. It runs on a thread of its own, so another thread still gets the lock.")
             .sometimes(&["the listener blocks"]),
     ]
+}
+
+/// A rule of a recipe, by its page in Curator's wiki.
+fn rule(name: &str, page: &str, body: impl Fn() + Send + Sync + 'static) -> Program {
+    program(name, body).source(format!("https://github.com/Netflix/curator/wiki/{page}"))
 }
 
 fn timed() {
@@ -114,43 +113,6 @@ fn interrupted() {
     thread("interrupter", move || interrupt.interrupt());
     rest();
     assert_eq!(below(&server, LOCK).len(), 1, "only the holder's node is left");
-}
-
-fn revocation() {
-    let (server, clients) = clients(2);
-    let (mutex, asked) = (mutex(&clients[0]), Arc::new(Shuttle::word("requests", 0)));
-    let expect = |times| {
-        settle();
-        assert_eq!(Shuttle::load(&asked, SeqCst), times);
-    };
-    let acquire = || {
-        mutex.acquire().expect("granted");
-        let counts = asked.clone();
-        let listener = move || {
-            Shuttle::fetch_add(&counts, 1, SeqCst);
-        };
-        mutex.make_revocable(listener).expect("it holds");
-        settle();
-        mutex.node().expect("it holds")
-    };
-    let first = acquire();
-    assert_eq!(mutex.participant_nodes(), Ok(vec![first.clone()]));
-    let path = &first;
-    let written = clients[1].run(|env| async move { env.zookeeper().set_data(path, b"something else", None).await });
-    written.expect("the node is there");
-    expect(0);
-    // Nobody hears of it now: it is told when the connection is back.
-    server.disconnect(0);
-    attempt_revoke(&clients[1], &first).expect("the node is there");
-    expect(0);
-    server.reconnect(0);
-    expect(1);
-    mutex.release().expect("given back");
-    attempt_revoke(&clients[1], &first).expect("a node that is gone is no error");
-    expect(1);
-    attempt_revoke(&clients[1], &acquire()).expect("the node is there");
-    expect(2);
-    reached("asked for twice");
 }
 
 fn reentry(name: &str, as_shipped: bool) -> Program {

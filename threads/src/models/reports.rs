@@ -5,7 +5,6 @@
 use std::collections::VecDeque;
 use std::sync::Arc;
 use std::sync::atomic::Ordering::SeqCst;
-use std::time::Duration;
 
 use overtake_recipes::CreateMode;
 use overtake_recipes::client::names::{contenders, leaf};
@@ -14,7 +13,7 @@ use super::common::*;
 use crate::checker::{NO_HANG, Program, daemon, holds, in_the_end, program, reached, rest, thread};
 use crate::error::Error;
 use crate::recipes::mutex::InterProcessLock;
-use crate::recipes::semaphore::{InterProcessSemaphoreMutex, InterProcessSemaphoreV2, Lease};
+use crate::recipes::semaphore::{InterProcessSemaphoreMutex, Lease};
 use crate::sync::{Shuttle, Threads};
 
 const EPHEMERAL: CreateMode = CreateMode::EphemeralSequential;
@@ -232,10 +231,7 @@ fn next_lease_cleared(repaired: bool) {
     let (_, clients) = clients(1);
     let lock: Arc<dyn InterProcessLock> = match repaired {
         true => Arc::new(InterProcessSemaphoreMutex::new(&clients[0], LOCK)),
-        false => Arc::new(LeaseInAField {
-            semaphore: InterProcessSemaphoreV2::new(&clients[0], LOCK, 1),
-            lease: Shuttle::mutex("lease field", None),
-        }),
+        false => Arc::new(LeaseInAField { client: clients[0].clone(), lease: Shuttle::mutex("lease field", None) }),
     };
     lock.acquire().expect("nobody else is there");
     let first = lock.clone();
@@ -250,19 +246,15 @@ fn next_lease_cleared(repaired: bool) {
 
 /// Closing the lease lets the next thread store its own in the field, and then the first one empties it.
 struct LeaseInAField {
-    semaphore: InterProcessSemaphoreV2<Shuttle>,
+    client: TestClient,
     lease: Mutex<Option<Arc<Lease<Shuttle>>>>,
 }
 
 impl InterProcessLock for LeaseInAField {
     fn acquire(&self) -> Result<(), Error> {
-        let lease = self.semaphore.acquire()?;
+        let lease = Lease::acquire(&self.client, LOCK)?;
         *Shuttle::lock(&self.lease) = Some(Arc::new(lease));
         Ok(())
-    }
-
-    fn acquire_timeout(&self, _: Duration) -> Result<bool, Error> {
-        self.acquire().map(|()| true)
     }
 
     fn release(&self) -> Result<(), Error> {
@@ -270,9 +262,5 @@ impl InterProcessLock for LeaseInAField {
         lease.ok_or(Error::NotAcquired)?.close()?;
         *Shuttle::lock(&self.lease) = None;
         Ok(())
-    }
-
-    fn is_acquired_in_this_process(&self) -> bool {
-        Shuttle::lock(&self.lease).is_some()
     }
 }

@@ -3,13 +3,11 @@
 use std::collections::HashMap;
 use std::time::Duration;
 
-use futures_util::FutureExt;
-use futures_util::future::LocalBoxFuture;
+use overtake_recipes::Lock;
 use overtake_recipes::client::library::{Options, RetryPolicy};
 use overtake_recipes::locks::{CuratorMutex, Patience};
-use overtake_recipes::{Acquired, Lock, LockError};
 
-use crate::client::{Client, Env};
+use crate::client::Client;
 use crate::error::Error;
 use crate::executor::Interrupt;
 use crate::sync::Threads;
@@ -18,21 +16,12 @@ use crate::sync::Threads;
 pub trait InterProcessLock: Send + Sync {
     /// Waits until the calling thread holds the lock.
     fn acquire(&self) -> Result<(), Error>;
-    /// As [`acquire`](Self::acquire), for so long at most. `false`: the time was up, or the client was closed.
-    fn acquire_timeout(&self, time: Duration) -> Result<bool, Error>;
     /// Releases it once.
     ///
     /// # Errors
     /// When the calling thread may not, or the service did not answer.
     fn release(&self) -> Result<(), Error>;
-    /// Whether any thread of this process holds it, as far as the object knows.
-    fn is_acquired_in_this_process(&self) -> bool;
 }
-
-/// How a node is acquired under the path, for so long at most. `None`: the time was up.
-type Acquire<S> = dyn Fn(Env<S>, String, Option<Duration>) -> LocalBoxFuture<'static, Result<Option<Acquired>, LockError>>
-    + Send
-    + Sync;
 
 /// Curator's re-entrant mutex for threads.
 ///
@@ -45,7 +34,6 @@ pub struct InterProcessMutex<S: Threads> {
     base: String,
     /// A thread changes its own entry only.
     owners: S::Mutex<HashMap<S::Id, Hold>>,
-    acquire: Box<Acquire<S>>,
     policy: RetryPolicy,
     /// A holder may acquire again in any session, as Curator has it.
     pub(crate) reenters_in_any_session: bool,
@@ -76,48 +64,26 @@ impl<S: Threads> InterProcessMutex<S> {
 
     /// As [`new`](Self::new), with another rule for calls that fail.
     pub fn with_policy(client: &Client<S>, base: &str, policy: RetryPolicy) -> Self {
-        let retries = policy.clone();
-        Self::over(client, base, policy, move |env, base, time| {
-            let lock = CuratorMutex::with_policy(env, &base, retries.clone());
-            async move { lock.acquire_within(patience(time)).await }.boxed_local()
-        })
+        let owners = S::mutex("owner table", HashMap::new());
+        Self { client: client.clone(), base: base.into(), owners, policy, reenters_in_any_session: false }
     }
 
-    /// A mutex over another recipe.
-    pub(crate) fn over(
-        client: &Client<S>,
-        base: &str,
-        policy: RetryPolicy,
-        acquire: impl Fn(Env<S>, String, Option<Duration>) -> LocalBoxFuture<'static, Result<Option<Acquired>, LockError>>
-        + Send
-        + Sync
-        + 'static,
-    ) -> Self {
-        let (acquire, owners) = (Box::new(acquire), S::mutex("owner table", HashMap::new()));
-        let (client, base) = (client.clone(), base.into());
-        Self { client, base, owners, acquire, policy, reenters_in_any_session: false }
-    }
-
-    pub(crate) fn client(&self) -> &Client<S> {
-        &self.client
-    }
-
-    /// The path.
-    pub fn base(&self) -> &str {
-        &self.base
-    }
-
-    /// The path of the node by which the calling thread holds, if it does.
-    pub fn node(&self) -> Option<String> {
-        S::lock(&self.owners).get(&S::id()).map(|hold| hold.node.clone())
+    /// Whether any thread of this process holds it, as far as the object knows.
+    pub fn is_acquired_in_this_process(&self) -> bool {
+        !S::lock(&self.owners).is_empty()
     }
 
     /// Whether the calling thread holds it, as far as the object knows.
     pub fn is_owned_by_current_thread(&self) -> bool {
-        self.node().is_some()
+        S::lock(&self.owners).contains_key(&S::id())
     }
 
-    /// As [`acquire_timeout`](InterProcessLock::acquire_timeout), or without a limit of time, until the thread is interrupted. Then
+    /// As [`acquire`](InterProcessLock::acquire), with a time-out. `false`: the time was up, or the client was closed.
+    pub fn acquire_timeout(&self, time: Duration) -> Result<bool, Error> {
+        self.acquire_or(None, Some(time))
+    }
+
+    /// As [`acquire_timeout`](Self::acquire_timeout), or without a limit of time, until the thread is interrupted. Then
     /// the node is deleted in the background, and the interrupt stays set.
     pub fn acquire_or(&self, interrupt: Option<&Interrupt<S>>, time: Option<Duration>) -> Result<bool, Error> {
         let held_in = S::lock(&self.owners).get(&S::id()).map(|hold| hold.session);
@@ -129,8 +95,8 @@ impl<S: Threads> InterProcessMutex<S> {
             S::lock(&self.owners).remove(&S::id());
         }
         let attempt = self.client.run_or(interrupt, |env| async move {
-            let granted = (self.acquire)(env.clone(), self.base.clone(), time).await;
-            match granted {
+            let lock = CuratorMutex::with_policy(env.clone(), &self.base, self.policy.clone());
+            match lock.acquire_within(patience(time)).await {
                 // A timed wait ends quietly when the client is closed.
                 Err(_) if self.client.is_closed() && time.is_some() => Ok(None),
                 Err(_) if self.client.is_closed() => Err(Error::Lost(self.base.clone())),
@@ -151,10 +117,6 @@ impl<S: Threads> InterProcessLock for InterProcessMutex<S> {
         self.acquire_or(None, None).map(drop)
     }
 
-    fn acquire_timeout(&self, time: Duration) -> Result<bool, Error> {
-        self.acquire_or(None, Some(time))
-    }
-
     fn release(&self) -> Result<(), Error> {
         let node = match S::lock(&self.owners).get_mut(&S::id()) {
             None => return Err(Error::NotOwner(self.base.clone())),
@@ -169,9 +131,5 @@ impl<S: Threads> InterProcessLock for InterProcessMutex<S> {
         // Whatever became of the delete, the thread holds no more.
         S::lock(&self.owners).remove(&S::id());
         deleted
-    }
-
-    fn is_acquired_in_this_process(&self) -> bool {
-        !S::lock(&self.owners).is_empty()
     }
 }
