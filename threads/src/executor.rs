@@ -6,14 +6,12 @@ use std::pin::{Pin, pin};
 use std::rc::{Rc, Weak};
 use std::sync::Arc;
 use std::task::{Context, Poll, Waker};
-use std::time::Duration;
 
 use crate::error::Error;
 use crate::sync::Threads;
 use crate::wake::{INTERRUPT, WakeCell};
 
-/// Java's threads have a flag that Rust's have not: it makes a thread that waits, or will wait, give up. It stays set until it is
-/// [cleared](Self::clear).
+/// Java's threads have a flag that Rust's have not: it makes a thread that waits, or will wait, give up. It stays set.
 pub struct Interrupt<S: Threads>(S::Mutex<Flag<S>>);
 
 /// Whether it is set, and the thread that waits.
@@ -41,11 +39,6 @@ impl<S: Threads> Interrupt<S> {
         S::lock(&self.0).0
     }
 
-    /// Takes the flag away.
-    pub fn clear(&self) {
-        S::lock(&self.0).0 = false;
-    }
-
     /// A thread waits by the cell, unless it is interrupted already.
     fn waits(&self, cell: Option<Arc<WakeCell<S>>>) -> Result<(), Error> {
         let mut state = S::lock(&self.0);
@@ -60,11 +53,8 @@ impl<S: Threads> Default for Interrupt<S> {
     }
 }
 
-struct Timer {
-    due: Duration,
-    fired: Cell<bool>,
-}
-
+/// Whether it has fired.
+type Timer = Cell<bool>;
 type Task = Pin<Box<dyn Future<Output = ()>>>;
 
 /// What a thread runs beside a future: tasks and timers.
@@ -80,11 +70,11 @@ impl Tasks {
         self.tasks.borrow_mut().push(Box::pin(task));
     }
 
-    /// Completes after the duration, or at any moment where time is a choice.
-    pub async fn sleep<S: Threads>(&self, duration: Duration) {
-        let timer = Rc::new(Timer { due: S::now() + duration, fired: Cell::new(false) });
+    /// Completes at any moment: a search has no clock.
+    pub async fn sleep(&self) {
+        let timer = Rc::new(Timer::new(false));
         self.timers.borrow_mut().push(Rc::downgrade(&timer));
-        poll_fn(|_| if timer.fired.get() { Poll::Ready(()) } else { Poll::Pending }).await;
+        poll_fn(|_| if timer.get() { Poll::Ready(()) } else { Poll::Pending }).await;
     }
 
     /// Polls each task. `true`: all are over.
@@ -109,17 +99,15 @@ impl Tasks {
     /// Waits until the cell is posted to or a timer is due, and returns the notes.
     pub fn wait<S: Threads>(&self, cell: &WakeCell<S>) -> usize {
         let mut timers: Vec<Rc<Timer>> = self.timers.borrow().iter().filter_map(Weak::upgrade).collect();
-        timers.retain(|timer| !timer.fired.get());
+        timers.retain(|timer| !timer.get());
         *self.timers.borrow_mut() = timers.iter().map(Rc::downgrade).collect();
-        let Some(due) = timers.iter().map(|timer| timer.due).min() else { return cell.wait() };
-        if let Some(notes) = cell.wait_timeout(due.saturating_sub(S::now())) {
+        if timers.is_empty() {
+            return cell.wait();
+        }
+        if let Some(notes) = cell.wait_timeout() {
             return notes;
         }
-        if S::TIMELESS {
-            timers[S::choose(timers.len(), |which| format!("timer {} is the first", which + 1))].fired.set(true);
-        } else {
-            timers.iter().filter(|timer| timer.due <= S::now()).for_each(|timer| timer.fired.set(true));
-        }
+        timers[S::choose(timers.len(), |which| format!("timer {} is the first", which + 1))].set(true);
         0
     }
 }

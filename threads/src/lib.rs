@@ -2,38 +2,27 @@
 //!
 //! There is one implementation of each protocol, in `overtake-recipes`. Here the calling thread runs its future and sleeps
 //! on a wake-up cell until the client's event thread has something for it. Everything that locks or waits goes
-//! through the trait [`Threads`], so the same code runs on real threads, under shuttle and under loom.
+//! through the trait [`Threads`], so that shuttle or loom decides which thread goes on.
 //!
-//! The only [`Server`](client::Server) today is the simulated one: an adapter to a real one is still to be written.
+//! The [`Server`](client::Server) is simulated: these mutexes are for checking code that uses Curator's, not for production.
 //!
 //! ```
-//! use overtake_threads::client::Server;
-//! use overtake_threads::{Client, Error, InterProcessLock, InterProcessMutex, Std};
+//! use overtake_threads::checker::{NO_HANG, program, thread};
+//! use overtake_threads::models::common::{LOCK, clients};
+//! use overtake_threads::{InterProcessLock, InterProcessMutex};
 //!
-//! // Threads of the operating system, over a simulated server.
-//! let server = Server::<Std>::new(2, &["/lock"]);
-//! let work = |place| {
-//!     let client = Client::start(&server, place);
-//!     std::thread::spawn(move || {
-//!         let mutex = InterProcessMutex::new(&client, "/lock");
-//!         mutex.acquire()?;
-//!         // The critical section: one thread at a time, of all clients.
-//!         mutex.release()?;
-//!         client.close();
-//!         Ok::<(), Error>(())
-//!     })
-//! };
-//! for thread in [work(0), work(1)] {
-//!     thread.join().expect("it does not panic").expect("it gets the lock");
-//! }
+//! let forgetful = program("nobody releases", || {
+//!     for client in clients(2).1 {
+//!         thread("worker", move || InterProcessMutex::new(&client, LOCK).acquire());
+//!     }
+//! });
+//! forgetful.falsify(NO_HANG);
 //! ```
 pub mod checker;
 pub mod client;
 mod error;
 mod executor;
 pub mod models;
-#[cfg(test)]
-mod races;
 mod recipes;
 pub mod sync;
 mod wake;
@@ -43,4 +32,4 @@ pub use error::Error;
 pub use executor::Interrupt;
 pub use recipes::mutex::{InterProcessLock, InterProcessMutex};
 pub use recipes::semaphore::InterProcessSemaphoreMutex;
-pub use sync::{Std, Threads};
+pub use sync::Threads;

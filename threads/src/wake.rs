@@ -3,7 +3,6 @@
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::task::Wake;
-use std::time::Duration;
 
 use crate::sync::Threads;
 
@@ -47,9 +46,9 @@ impl<S: Threads> WakeCell<S> {
         }
     }
 
-    /// As [`wait`](Self::wait), for so long at most; `None` may also come too early.
-    pub fn wait_timeout(&self, time: Duration) -> Option<usize> {
-        S::park_timeout(time);
+    /// As [`wait`](Self::wait), with a time-out that may strike at any moment.
+    pub fn wait_timeout(&self) -> Option<usize> {
+        S::park_timeout();
         self.take()
     }
 
@@ -60,10 +59,6 @@ impl<S: Threads> WakeCell<S> {
 
 impl<S: Threads> Wake for WakeCell<S> {
     fn wake(self: Arc<Self>) {
-        self.post(EVENT);
-    }
-
-    fn wake_by_ref(self: &Arc<Self>) {
         self.post(EVENT);
     }
 }

@@ -9,24 +9,24 @@ use overtake_recipes::{Environment, Watch, ZooKeeper};
 use super::server::{Link, part};
 use super::{Client, Handle};
 use crate::executor::Tasks;
-use crate::sync::{Part, Threads};
+use crate::sync::Part;
 
 /// What a recipe sees of its surroundings: the client, and the thread that it runs on.
 #[derive(Clone)]
-pub struct Env<S: Threads> {
-    client: Client<S>,
+pub struct Env {
+    client: Client,
     tasks: Tasks,
     created_in: Rc<Cell<i64>>,
     /// Pauses in a row while the connection was broken.
     pauses: Rc<Cell<usize>>,
 }
 
-/// Where time is a choice: so many pauses end in a row while a connection is broken. Each ends in another failure, and without a bound
+/// How many pauses may end in a row while a connection is broken. Each ends in another failure, and without a bound
 /// there would be no end to them.
 const MOST_WHILE_DOWN: usize = 4;
 
-impl<S: Threads> Env<S> {
-    pub(super) fn new(client: Client<S>, tasks: Tasks) -> Self {
+impl Env {
+    pub(super) fn new(client: Client, tasks: Tasks) -> Self {
         Self { client, tasks, created_in: Rc::default(), pauses: Rc::default() }
     }
 
@@ -37,16 +37,16 @@ impl<S: Threads> Env<S> {
     }
 }
 
-impl<S: Threads> Environment for Env<S> {
-    type ZooKeeper = Handle<S>;
+impl Environment for Env {
+    type ZooKeeper = Handle;
 
-    fn zookeeper(&self) -> Handle<S> {
+    fn zookeeper(&self) -> Handle {
         Handle { client: self.client.clone(), created_in: self.created_in.clone() }
     }
 
-    async fn sleep(&self, duration: Duration) {
+    async fn sleep(&self, _: Duration) {
         // Before the look, so that no change of the connection goes unseen after it.
-        let enough = S::TIMELESS && self.pauses.get() >= MOST_WHILE_DOWN;
+        let enough = self.pauses.get() >= MOST_WHILE_DOWN;
         let events = enough.then(|| self.zookeeper().session_events());
         match self.client.link() {
             Link::Closed => return,
@@ -56,7 +56,7 @@ impl<S: Threads> Environment for Env<S> {
         if let Some(mut events) = events.filter(|_| self.pauses.get() > 0) {
             events.next().await;
         }
-        self.tasks.sleep::<S>(duration).await;
+        self.tasks.sleep().await;
     }
 
     fn unique_id(&self) -> String {

@@ -23,48 +23,43 @@ pub use zookeeper::{Handle, HandleWatch};
 use crate::error::Error;
 use crate::executor::{Interrupt, Tasks, block_on};
 use crate::recipes::gate::Gate;
-use crate::sync::{Part, Role, Threads};
+use crate::sync::{Mutex, Part, Role, Shuttle, Threads};
 use server::{Link, part};
 use worker::{Listener, Worker};
 
 /// A client. Clones are the same client.
-pub struct Client<S: Threads> {
-    inner: Arc<Inner<S>>,
+#[derive(Clone)]
+pub struct Client {
+    inner: Arc<Inner>,
 }
 
-impl<S: Threads> Clone for Client<S> {
-    fn clone(&self) -> Self {
-        Self { inner: self.inner.clone() }
-    }
-}
-
-struct Inner<S: Threads> {
-    server: Arc<Server<S>>,
+struct Inner {
+    server: Arc<Server>,
     place: usize,
-    background: Worker<S>,
-    teller: Worker<S>,
-    listeners: S::Mutex<Vec<Listener>>,
+    background: Worker,
+    teller: Worker,
+    listeners: Mutex<Vec<Listener>>,
     /// No call of a listener begins after it is closed.
-    gate: Gate<S>,
+    gate: Gate<Shuttle>,
 }
 
-impl<S: Threads> Client<S> {
+impl Client {
     /// The client at that place of the server, connected.
     ///
     /// # Panics
     /// When the server has no such place.
-    pub fn start(server: &Arc<Server<S>>, place: usize) -> Self {
+    pub fn start(server: &Arc<Server>, place: usize) -> Self {
         let inner = Inner {
             server: server.clone(),
             place,
             background: Worker::new("background queue"),
             teller: Worker::new("state queue"),
-            listeners: S::mutex("listeners", Vec::new()),
+            listeners: Shuttle::mutex("listeners", Vec::new()),
             gate: Gate::new(),
         };
         let client = Self { inner: Arc::new(inner) };
         let this = client.clone();
-        S::spawn(Role::Daemon, format!("event thread {}", place + 1), move || {
+        Shuttle::spawn(Role::Daemon, format!("event thread {}", place + 1), move || {
             while let Some((wakers, change)) = this.inner.server.next_event(place) {
                 change.into_iter().for_each(|change| this.tell_listeners(change));
                 wakers.into_iter().for_each(|waker| waker.wake());
@@ -89,15 +84,15 @@ impl<S: Threads> Client<S> {
     }
 
     /// Runs what `make` makes of the surroundings, on the calling thread.
-    pub fn run<F: Future>(&self, make: impl FnOnce(Env<S>) -> F) -> F::Output {
+    pub fn run<F: Future>(&self, make: impl FnOnce(Env) -> F) -> F::Output {
         self.run_or(None, make).unwrap_or_else(|_| unreachable!("nothing can interrupt it"))
     }
 
     /// As [`run`](Self::run), until it is interrupted.
     pub fn run_or<F: Future>(
         &self,
-        interrupt: Option<&Interrupt<S>>,
-        make: impl FnOnce(Env<S>) -> F,
+        interrupt: Option<&Interrupt<Shuttle>>,
+        make: impl FnOnce(Env) -> F,
     ) -> Result<F::Output, Error> {
         let tasks = Tasks::default();
         let future = make(Env::new(self.clone(), tasks.clone()));

@@ -10,7 +10,7 @@ use overtake_sim::names::{OwnerId, Text, many_ids, session_number, slot_of, uniq
 use overtake_sim::zookeeper::{Notification, Request, Response, WatchTable, ZooKeeper};
 
 use super::waits::short;
-use crate::sync::{Part, Threads};
+use crate::sync::{Condvar, Mutex, Part, Shuttle, Threads};
 
 /// How a client is connected.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -123,13 +123,13 @@ pub(crate) struct Shared {
 }
 
 /// A simulated ZooKeeper and its clients.
-pub struct Server<S: Threads> {
-    shared: S::Mutex<Shared>,
+pub struct Server {
+    shared: Mutex<Shared>,
     /// For each client: something is on its way.
-    arrivals: Vec<S::Condvar>,
+    arrivals: Vec<Condvar>,
 }
 
-impl<S: Threads> Server<S> {
+impl Server {
     /// A server with these nodes, and places for so many clients.
     ///
     /// # Panics
@@ -141,8 +141,8 @@ impl<S: Threads> Server<S> {
         }
         let members = (0..clients).map(|_| Member::default()).collect();
         Arc::new(Self {
-            shared: S::mutex("server", Shared { zk, members, makers: Vec::new(), told: Vec::new() }),
-            arrivals: (0..clients).map(|_| S::condvar("event queue")).collect(),
+            shared: Shuttle::mutex("server", Shared { zk, members, makers: Vec::new(), told: Vec::new() }),
+            arrivals: (0..clients).map(|_| Shuttle::condvar("event queue")).collect(),
         })
     }
 
@@ -159,14 +159,14 @@ impl<S: Threads> Server<S> {
         what: impl FnOnce() -> String,
         act: impl FnOnce(&mut Shared) -> R,
     ) -> R {
-        let mut shared = S::lock_parts(&self.shared, parts, what);
+        let mut shared = Shuttle::lock_parts(&self.shared, parts, what);
         let done = act(&mut shared);
         let mut told = std::mem::take(&mut shared.told);
         told.sort_unstable();
         told.dedup();
-        told.iter().for_each(|client| S::wrote(&self.shared, part::inbox(*client)));
+        told.iter().for_each(|client| Shuttle::wrote(&self.shared, part::inbox(*client)));
         drop(shared);
-        told.iter().for_each(|client| S::notify_all(&self.arrivals[*client]));
+        told.iter().for_each(|client| Shuttle::notify_all(&self.arrivals[*client]));
         done
     }
 
@@ -195,7 +195,7 @@ impl<S: Threads> Server<S> {
             let before = shared.members[client].link;
             let answer = shared.serve(client, request);
             if shared.members[client].link != before {
-                S::wrote(&self.shared, part::link(client));
+                Shuttle::wrote(&self.shared, part::link(client));
             }
             let done = more(shared, &answer);
             (answer, done)
@@ -205,9 +205,9 @@ impl<S: Threads> Server<S> {
     /// Waits for the next event for a client and delivers it; `None` when the client is closed.
     pub(super) fn next_event(&self, client: usize) -> Option<Delivered> {
         let inbox = [Part::written(part::inbox(client))];
-        let mut shared = S::lock_parts(&self.shared, &inbox, || "looks for events".into());
+        let mut shared = Shuttle::lock_parts(&self.shared, &inbox, || "looks for events".into());
         while shared.members[client].events.is_empty() && shared.members[client].link != Link::Closed {
-            shared = S::wait(&self.arrivals[client], shared);
+            shared = Shuttle::wait(&self.arrivals[client], shared);
         }
         let event = shared.members[client].events.pop_front()?;
         Some(shared.members[client].deliver(&event))

@@ -3,9 +3,8 @@
 use overtake_sim::zookeeper::WatchTable;
 
 use super::server::Server;
-use crate::sync::Threads;
 
-impl<S: Threads> Server<S> {
+impl Server {
     /// Which threads wait for which nodes, in a sentence; a circle is described as one. `None`: nobody waits for a node.
     pub fn who_waits(&self) -> Option<String> {
         self.step(

@@ -8,29 +8,29 @@ use overtake_recipes::client::library::ConnectionState;
 
 use super::{Client, Env, Inner};
 use crate::executor::Tasks;
-use crate::sync::{Role, Threads};
+use crate::sync::{Mutex, Role, Shuttle, Threads};
 use crate::wake::{EVENT, WakeCell};
 
-type Job<S> = Box<dyn FnOnce(Env<S>, &Tasks) + Send>;
+type Job = Box<dyn FnOnce(Env, &Tasks) + Send>;
 pub(super) type Listener = Arc<dyn Fn(ConnectionState) + Send + Sync>;
 
 /// The jobs that wait for a thread, which is started with the first one.
-pub(super) struct Worker<S: Threads>(S::Mutex<Queue<S>>);
+pub(super) struct Worker(Mutex<Queue>);
 
-struct Queue<S: Threads> {
-    jobs: Vec<Job<S>>,
-    cell: Option<Arc<WakeCell<S>>>,
+struct Queue {
+    jobs: Vec<Job>,
+    cell: Option<Arc<WakeCell<Shuttle>>>,
     runs: bool,
     stopped: bool,
 }
 
-impl<S: Threads> Worker<S> {
+impl Worker {
     pub fn new(name: &'static str) -> Self {
-        Self(S::mutex(name, Queue { jobs: Vec::new(), cell: None, runs: false, stopped: false }))
+        Self(Shuttle::mutex(name, Queue { jobs: Vec::new(), cell: None, runs: false, stopped: false }))
     }
 
     pub fn stop(&self) {
-        let mut queue = S::lock(&self.0);
+        let mut queue = Shuttle::lock(&self.0);
         queue.stopped = true;
         let cell = queue.cell.clone();
         drop(queue);
@@ -40,14 +40,14 @@ impl<S: Threads> Worker<S> {
     }
 }
 
-impl<S: Threads> Client<S> {
+impl Client {
     /// Hands a job to the background thread.
-    pub(crate) fn in_background(&self, job: impl FnOnce(Env<S>, &Tasks) + Send + 'static) {
+    pub(crate) fn in_background(&self, job: impl FnOnce(Env, &Tasks) + Send + 'static) {
         self.hand_over("background", |inner| &inner.background, Box::new(job));
     }
 
-    fn hand_over(&self, name: &str, worker: fn(&Inner<S>) -> &Worker<S>, job: Job<S>) {
-        let mut queue = S::lock_parts(&worker(&self.inner).0, &[], || format!("hands work to the {name}"));
+    fn hand_over(&self, name: &str, worker: fn(&Inner) -> &Worker, job: Job) {
+        let mut queue = Shuttle::lock_parts(&worker(&self.inner).0, &[], || format!("hands work to the {name}"));
         if queue.stopped {
             return;
         }
@@ -59,17 +59,19 @@ impl<S: Threads> Client<S> {
         }
         if !runs {
             let this = self.clone();
-            S::spawn(Role::Daemon, format!("{name} {}", self.inner.place + 1), move || this.work(worker(&this.inner)));
+            Shuttle::spawn(Role::Daemon, format!("{name} {}", self.inner.place + 1), move || {
+                this.work(worker(&this.inner))
+            });
         }
     }
 
     /// The body of the thread.
-    fn work(&self, worker: &Worker<S>) {
-        let cell = Arc::new(WakeCell::<S>::new());
+    fn work(&self, worker: &Worker) {
+        let cell = Arc::new(WakeCell::<Shuttle>::new());
         let waker = Waker::from(cell.clone());
         let tasks = Tasks::default();
         loop {
-            let mut queue = S::lock_parts(&worker.0, &[], || "looks for work".into());
+            let mut queue = Shuttle::lock_parts(&worker.0, &[], || "looks for work".into());
             queue.cell.get_or_insert_with(|| cell.clone());
             if queue.stopped {
                 return;
@@ -84,12 +86,12 @@ impl<S: Threads> Client<S> {
 
     /// Calls the listener with each change of the connection from now on, on the thread of the listeners.
     pub fn listen(&self, listener: impl Fn(ConnectionState) + Send + Sync + 'static) {
-        S::lock(&self.inner.listeners).push(Arc::new(listener));
+        Shuttle::lock(&self.inner.listeners).push(Arc::new(listener));
     }
 
     /// The connection has changed. No listener is called after the client was closed.
     pub(super) fn tell_listeners(&self, change: ConnectionState) {
-        let listeners = S::lock(&self.inner.listeners).clone();
+        let listeners = Shuttle::lock(&self.inner.listeners).clone();
         if listeners.is_empty() {
             return;
         }

@@ -13,23 +13,23 @@ use overtake_sim::zookeeper::{self as wire, Request, Response, Write};
 
 use super::Client;
 use super::server::{Link, Member, part};
-use crate::sync::{Part, Threads};
+use crate::sync::{Part, Shuttle, Threads};
 
 /// The client's handle, on one thread.
 #[derive(Clone)]
-pub struct Handle<S: Threads> {
-    pub(super) client: Client<S>,
+pub struct Handle {
+    pub(super) client: Client,
     /// The session in which the last create was sent.
     pub(super) created_in: Rc<Cell<i64>>,
 }
 
 /// A watch of a client.
-pub struct HandleWatch<S: Threads> {
-    client: Client<S>,
+pub struct HandleWatch {
+    client: Client,
     number: u64,
 }
 
-impl<S: Threads> Client<S> {
+impl Client {
     /// Does something with what is on the way to the client and what waits for it.
     fn at_inbox<R>(&self, what: impl FnOnce() -> String, act: impl FnOnce(&mut Member) -> R) -> R {
         let place = self.inner.place;
@@ -38,7 +38,7 @@ impl<S: Threads> Client<S> {
     }
 }
 
-impl<S: Threads> Watch for HandleWatch<S> {
+impl Watch for HandleWatch {
     fn next(&mut self) -> impl Future<Output = WatchedEvent> {
         poll_fn(|context| {
             let what = || format!("looks at its watch {}", self.number);
@@ -53,14 +53,14 @@ impl<S: Threads> Watch for HandleWatch<S> {
                     return over;
                 }
                 watch.waker = Some(context.waker().clone());
-                watch.waits = Some(S::name());
+                watch.waits = Some(Shuttle::name());
                 Poll::Pending
             })
         })
     }
 }
 
-impl<S: Threads> Drop for HandleWatch<S> {
+impl Drop for HandleWatch {
     fn drop(&mut self) {
         let what = || format!("forgets its watch {}", self.number);
         self.client.at_inbox(what, |member| drop(member.watches.remove(&self.number)));
@@ -68,11 +68,11 @@ impl<S: Threads> Drop for HandleWatch<S> {
 }
 
 /// The answer to a request, and the watch that came with it.
-type Answered<S> = Result<(Response, Option<HandleWatch<S>>), ZkError>;
+type Answered = Result<(Response, Option<HandleWatch>), ZkError>;
 
-impl<S: Threads> Handle<S> {
+impl Handle {
     /// Makes a request, which `what` puts into words.
-    fn call(&self, what: &str, request: &Request) -> Answered<S> {
+    fn call(&self, what: &str, request: &Request) -> Answered {
         let client = &self.client;
         let place = client.inner.place;
         let (answer, watch) = client.inner.server.serve(place, what, request, |shared, answer| {
@@ -80,7 +80,7 @@ impl<S: Threads> Handle<S> {
                 self.created_in.set(shared.members[place].session_id());
             }
             if let Ok(Response::Created(path)) = answer {
-                shared.makers.push((path.full(), S::name()));
+                shared.makers.push((path.full(), Shuttle::name()));
             }
             let left = request.leaves_watch(answer.as_ref().ok()?);
             left.map(|(table, path)| shared.members[place].watch(Some(table), path))
@@ -101,8 +101,8 @@ fn unexpected<T>() -> T {
     unreachable!("an answer to another request")
 }
 
-impl<S: Threads> ZooKeeper for Handle<S> {
-    type Watch = HandleWatch<S>;
+impl ZooKeeper for Handle {
+    type Watch = HandleWatch;
 
     async fn create(&self, path: &str, data: &[u8], mode: CreateMode) -> Result<String, ZkError> {
         let write = Write::Create { path: Text::new(path), data: Some(Text::from_bytes(data)), mode };

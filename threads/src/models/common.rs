@@ -10,14 +10,7 @@ use overtake_sim::zookeeper::ZooKeeper;
 use crate::checker::{explain, holds, in_the_end, settle};
 use crate::client::{Client, Server, short};
 use crate::recipes::mutex::InterProcessMutex;
-use crate::sync::{Shuttle, Threads};
-
-/// A client of a program.
-pub type TestClient = Client<Shuttle>;
-/// The server of a program.
-pub type TestServer = Arc<Server<Shuttle>>;
-/// A mutex of a program.
-pub type Mutex<T> = <Shuttle as Threads>::Mutex<T>;
+use crate::sync::{Condvar, Mutex, Shuttle, Threads};
 
 /// The node that everything is about.
 pub const LOCK: &str = "/curator/lock";
@@ -28,9 +21,9 @@ pub(super) const ONE_HOLDER: &str = "at most one live holder";
 pub(super) const NO_ORPHAN: &str = "no node is left behind";
 
 /// A server with the node, and clients that are connected and know it.
-pub fn clients(number: usize) -> (TestServer, Vec<TestClient>) {
+pub fn clients(number: usize) -> (Arc<Server>, Vec<Client>) {
     let server = Server::new(number, &["/curator", LOCK]);
-    let clients: Vec<TestClient> = (0..number).map(|place| Client::start(&server, place)).collect();
+    let clients: Vec<Client> = (0..number).map(|place| Client::start(&server, place)).collect();
     for client in clients.clone() {
         in_the_end(move || client.close());
     }
@@ -41,28 +34,28 @@ pub fn clients(number: usize) -> (TestServer, Vec<TestClient>) {
 }
 
 /// A mutex without retries: fewer steps, the same rules.
-pub fn mutex(client: &TestClient) -> InterProcessMutex<Shuttle> {
+pub fn mutex(client: &Client) -> InterProcessMutex {
     InterProcessMutex::with_policy(client, LOCK, RetryPolicy::never())
 }
 
 /// Creates a node.
-pub fn create(client: &TestClient, path: &str, mode: CreateMode) -> Result<String, ZkError> {
+pub fn create(client: &Client, path: &str, mode: CreateMode) -> Result<String, ZkError> {
     client.run(|env| async move { env.zookeeper().create(path, b"", mode).await })
 }
 
 /// Deletes a node.
-pub fn delete(client: &TestClient, path: &str) -> Result<(), ZkError> {
+pub fn delete(client: &Client, path: &str) -> Result<(), ZkError> {
     client.run(|env| async move { env.zookeeper().delete(path, None).await })
 }
 
 /// The names of the nodes below the path.
-pub fn below(server: &TestServer, path: &str) -> Vec<String> {
+pub fn below(server: &Server, path: &str) -> Vec<String> {
     let names = |zk: &ZooKeeper| zk.children(Text::new(path)).iter().map(|child| child.leaf().full()).collect();
     server.with("looks at the nodes", names)
 }
 
 /// No node is left below the path when everybody is done.
-pub fn no_orphan(server: &TestServer, path: &str) {
+pub fn no_orphan(server: &Server, path: &str) {
     let left = below(server, path);
     holds(left.is_empty(), NO_ORPHAN, || format!("everybody is done, and {} is still there", short(&left.join(", "))));
 }
@@ -70,7 +63,7 @@ pub fn no_orphan(server: &TestServer, path: &str) {
 /// A monitor: what it guards, and where threads sleep on it.
 pub struct Monitor<T: Send + 'static> {
     guarded: Mutex<T>,
-    changed: <Shuttle as Threads>::Condvar,
+    changed: Condvar,
 }
 
 /// A locked monitor.

@@ -3,7 +3,7 @@
 pub mod common;
 mod mutex;
 mod notes;
-pub(crate) mod parts;
+mod parts;
 mod reports;
 
 use crate::checker::Program;

@@ -8,6 +8,7 @@ use overtake_sim::names::Text;
 
 use super::common::*;
 use crate::checker::{Program, fault, holds, program, reached, rest, settle, thread};
+use crate::client::{Client, Server};
 use crate::error::Error;
 use crate::executor::Interrupt;
 use crate::recipes::mutex::{InterProcessLock, InterProcessMutex};
@@ -127,13 +128,13 @@ fn reentry(name: &str, as_shipped: bool) -> Program {
     built.about("A thread that holds a lock acquires it again, when its session has ended and another one was opened.")
 }
 
-fn replace_session(server: &TestServer, client: &TestClient) {
+fn replace_session(server: &Server, client: &Client) {
     server.expire(0);
     server.reconnect(0);
     client.connect().expect("the connection is there");
 }
 
-fn reenter(server: &TestServer, lock: &InterProcessMutex<Shuttle>) {
+fn reenter(server: &Server, lock: &InterProcessMutex) {
     lock.acquire().expect("nothing goes wrong any more");
     holds(!below(server, LOCK).is_empty(), HAS_A_NODE, || "it holds again, and there is no node".into());
     reached("holds by a new node");
@@ -178,11 +179,11 @@ fn blocked_listener() {
 }
 
 pub(super) fn sampled() -> Vec<Program> {
-    let breaks = |server: &TestServer| {
+    let breaks = |server: &Server| {
         server.disconnect(0);
         server.reconnect(0);
     };
-    let expires = |server: &TestServer| {
+    let expires = |server: &Server| {
         server.expire(0);
         server.reconnect(0);
     };
@@ -212,7 +213,7 @@ fn reentry_meanwhile() {
 }
 
 /// Whatever the thread was at when the fault struck, the lock is free in the end.
-fn under_a_fault(name: &'static str, happens: fn(&TestServer)) -> Program {
+fn under_a_fault(name: &'static str, happens: fn(&Server)) -> Program {
     let built = rule(&format!("a mutex and {name}"), PAGE, move || {
         let (server, clients) = clients(2);
         let faulty = server.clone();

@@ -66,18 +66,18 @@ fn two_posts(post: fn(&WakeCell<Loom>, usize), wait: fn(&WakeCell<Loom>) -> usiz
     });
 }
 
-pub(crate) fn posts_relaxed<S: Threads>(cell: &WakeCell<S>, notes: usize) {
-    S::fetch_or(&cell.notes, notes, Relaxed);
-    if S::swap(&cell.woken, 1, Relaxed) == 0 {
-        S::unpark(&cell.thread);
+fn posts_relaxed(cell: &WakeCell<Loom>, notes: usize) {
+    Loom::fetch_or(&cell.notes, notes, Relaxed);
+    if Loom::swap(&cell.woken, 1, Relaxed) == 0 {
+        Loom::unpark(&cell.thread);
     }
 }
 
-pub(crate) fn waits_relaxed<S: Threads>(cell: &WakeCell<S>) -> usize {
-    while S::swap(&cell.woken, 0, Relaxed) == 0 {
-        S::park();
+fn waits_relaxed(cell: &WakeCell<Loom>) -> usize {
+    while Loom::swap(&cell.woken, 0, Relaxed) == 0 {
+        Loom::park();
     }
-    S::load(&cell.notes, Relaxed)
+    Loom::load(&cell.notes, Relaxed)
 }
 
 fn clears_late(cell: &WakeCell<Loom>) -> usize {

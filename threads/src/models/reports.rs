@@ -11,10 +11,11 @@ use overtake_recipes::client::names::{contenders, leaf};
 
 use super::common::*;
 use crate::checker::{NO_HANG, Program, daemon, holds, in_the_end, program, reached, rest, thread};
+use crate::client::Client;
 use crate::error::Error;
 use crate::recipes::mutex::InterProcessLock;
 use crate::recipes::semaphore::{InterProcessSemaphoreMutex, Lease};
-use crate::sync::{Shuttle, Threads};
+use crate::sync::{Mutex, Shuttle, Threads};
 
 const EPHEMERAL: CreateMode = CreateMode::EphemeralSequential;
 
@@ -168,7 +169,7 @@ fn node_after_close(repaired: bool) {
     let (server, clients) = clients(1);
     let open = Arc::new(Shuttle::word("mark that the latch is open", 1));
     let node = Arc::new(Shuttle::mutex("node", None::<String>));
-    let forget = |client: TestClient, node: Arc<Mutex<Option<String>>>| {
+    let forget = |client: Client, node: Arc<Mutex<Option<String>>>| {
         move || {
             let node = Shuttle::lock(&node).take();
             node.into_iter().for_each(|node| delete(&client, &node).expect("it is there"));
@@ -246,8 +247,8 @@ fn next_lease_cleared(repaired: bool) {
 
 /// Closing the lease lets the next thread store its own in the field, and then the first one empties it.
 struct LeaseInAField {
-    client: TestClient,
-    lease: Mutex<Option<Arc<Lease<Shuttle>>>>,
+    client: Client,
+    lease: Mutex<Option<Arc<Lease>>>,
 }
 
 impl InterProcessLock for LeaseInAField {

@@ -10,7 +10,7 @@ use overtake_recipes::locks::{CuratorMutex, Patience};
 use crate::client::Client;
 use crate::error::Error;
 use crate::executor::Interrupt;
-use crate::sync::Threads;
+use crate::sync::{Mutex, Shuttle, Threads};
 
 /// A lock that a thread of this process can hold.
 pub trait InterProcessLock: Send + Sync {
@@ -29,11 +29,11 @@ pub trait InterProcessLock: Send + Sync {
 ///   release as often.
 /// - Each *object* has its own owners: a thread that acquires by a second object on the same path waits for itself.
 /// - A lost session changes nothing here: the object goes on saying that it is held. Listen to the connection.
-pub struct InterProcessMutex<S: Threads> {
-    client: Client<S>,
+pub struct InterProcessMutex {
+    client: Client,
     base: String,
     /// A thread changes its own entry only.
-    owners: S::Mutex<HashMap<S::Id, Hold>>,
+    owners: Mutex<HashMap<usize, Hold>>,
     policy: RetryPolicy,
     /// A holder may acquire again in any session, as Curator has it.
     pub(crate) reenters_in_any_session: bool,
@@ -56,26 +56,26 @@ fn patience(time: Option<Duration>) -> Patience {
     }
 }
 
-impl<S: Threads> InterProcessMutex<S> {
+impl InterProcessMutex {
     /// A mutex on the path. Sends nothing.
-    pub fn new(client: &Client<S>, base: &str) -> Self {
+    pub fn new(client: &Client, base: &str) -> Self {
         Self::with_policy(client, base, Options::default().policy)
     }
 
     /// As [`new`](Self::new), with another rule for calls that fail.
-    pub fn with_policy(client: &Client<S>, base: &str, policy: RetryPolicy) -> Self {
-        let owners = S::mutex("owner table", HashMap::new());
+    pub fn with_policy(client: &Client, base: &str, policy: RetryPolicy) -> Self {
+        let owners = Shuttle::mutex("owner table", HashMap::new());
         Self { client: client.clone(), base: base.into(), owners, policy, reenters_in_any_session: false }
     }
 
     /// Whether any thread of this process holds it, as far as the object knows.
     pub fn is_acquired_in_this_process(&self) -> bool {
-        !S::lock(&self.owners).is_empty()
+        !Shuttle::lock(&self.owners).is_empty()
     }
 
     /// Whether the calling thread holds it, as far as the object knows.
     pub fn is_owned_by_current_thread(&self) -> bool {
-        S::lock(&self.owners).contains_key(&S::id())
+        Shuttle::lock(&self.owners).contains_key(&Shuttle::id())
     }
 
     /// As [`acquire`](InterProcessLock::acquire), with a time-out. `false`: the time was up, or the client was closed.
@@ -85,14 +85,14 @@ impl<S: Threads> InterProcessMutex<S> {
 
     /// As [`acquire_timeout`](Self::acquire_timeout), or without a limit of time, until the thread is interrupted. Then
     /// the node is deleted in the background, and the interrupt stays set.
-    pub fn acquire_or(&self, interrupt: Option<&Interrupt<S>>, time: Option<Duration>) -> Result<bool, Error> {
-        let held_in = S::lock(&self.owners).get(&S::id()).map(|hold| hold.session);
+    pub fn acquire_or(&self, interrupt: Option<&Interrupt<Shuttle>>, time: Option<Duration>) -> Result<bool, Error> {
+        let held_in = Shuttle::lock(&self.owners).get(&Shuttle::id()).map(|hold| hold.session);
         if let Some(session) = held_in {
             if self.reenters_in_any_session || session == self.client.session() {
-                S::lock(&self.owners).entry(S::id()).and_modify(|hold| hold.times += 1);
+                Shuttle::lock(&self.owners).entry(Shuttle::id()).and_modify(|hold| hold.times += 1);
                 return Ok(true);
             }
-            S::lock(&self.owners).remove(&S::id());
+            Shuttle::lock(&self.owners).remove(&Shuttle::id());
         }
         let attempt = self.client.run_or(interrupt, |env| async move {
             let lock = CuratorMutex::with_policy(env.clone(), &self.base, self.policy.clone());
@@ -107,18 +107,18 @@ impl<S: Threads> InterProcessMutex<S> {
             }
         });
         let Some(hold) = attempt?? else { return Ok(false) };
-        S::lock(&self.owners).insert(S::id(), hold);
+        Shuttle::lock(&self.owners).insert(Shuttle::id(), hold);
         Ok(true)
     }
 }
 
-impl<S: Threads> InterProcessLock for InterProcessMutex<S> {
+impl InterProcessLock for InterProcessMutex {
     fn acquire(&self) -> Result<(), Error> {
         self.acquire_or(None, None).map(drop)
     }
 
     fn release(&self) -> Result<(), Error> {
-        let node = match S::lock(&self.owners).get_mut(&S::id()) {
+        let node = match Shuttle::lock(&self.owners).get_mut(&Shuttle::id()) {
             None => return Err(Error::NotOwner(self.base.clone())),
             Some(hold) if hold.times > 1 => {
                 hold.times -= 1;
@@ -129,7 +129,7 @@ impl<S: Threads> InterProcessLock for InterProcessMutex<S> {
         let options = Options { policy: self.policy.clone(), ..Options::default() };
         let deleted = self.client.delete_for_certain(node, options);
         // Whatever became of the delete, the thread holds no more.
-        S::lock(&self.owners).remove(&S::id());
+        Shuttle::lock(&self.owners).remove(&Shuttle::id());
         deleted
     }
 }

@@ -8,11 +8,10 @@
 //! what loom finds.
 
 use std::sync::{Arc, Mutex as Slot};
-use std::time::Duration;
 
 use ::loom::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use ::loom::sync::{Condvar, Mutex, MutexGuard};
-use ::loom::thread::{self, Thread, ThreadId};
+use ::loom::thread::{self, Thread};
 
 use super::{Role, Threads};
 use crate::checker::execution::{MAIN, with};
@@ -46,12 +45,9 @@ impl Threads for Loom {
     type Guard<'a, T: Send + 'static> = MutexGuard<'a, T>;
     type Condvar = Named<Condvar>;
     type Word = Named<AtomicUsize>;
-    type Id = ThreadId;
     type Thread = Thread;
     /// Whether the thread is over, and where it leaves its result.
     type Join<T: Send + 'static> = Arc<(AtomicBool, Slot<Option<T>>)>;
-
-    const TIMELESS: bool = true;
 
     fn mutex<T: Send + 'static>(name: &'static str, value: T) -> Self::Mutex<T> {
         Named { inner: Mutex::new(value), name }
@@ -128,10 +124,6 @@ impl Threads for Loom {
         value.expect("a thread that is over has left its result")
     }
 
-    fn id() -> ThreadId {
-        thread::current().id()
-    }
-
     fn name() -> String {
         thread::current().name().unwrap_or(MAIN).into()
     }
@@ -147,16 +139,12 @@ impl Threads for Loom {
     }
 
     /// loom has no time: the wait ends at once.
-    fn park_timeout(_: Duration) {
+    fn park_timeout() {
         thread::yield_now();
     }
 
     fn unpark(thread: &Thread) {
         thread.unpark();
         did(format!("unparks {}", thread.name().unwrap_or(MAIN)));
-    }
-
-    fn now() -> Duration {
-        Duration::ZERO
     }
 }

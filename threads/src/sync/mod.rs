@@ -1,25 +1,26 @@
 //! What threads are made of, behind one trait.
 //!
-//! Everything in this crate that locks, waits or is woken does it through [`Threads`], so that the same code runs on the
-//! threads of the operating system ([`Std`]), under shuttle's scheduler and under loom's memory model ([`Shuttle`] and
+//! Everything in this crate that locks, waits or is woken does it through [`Threads`], so that the same code runs
+//! under shuttle's scheduler and under loom's memory model ([`Shuttle`] and
 //! [`Loom`]). The choice is a type parameter: no `--cfg` is needed.
 //!
 //! `Arc` is the standard library's everywhere: wakers are made of it, and shuttle has none of its own either.
 mod loom;
 mod shuttle;
-mod std;
 
-use ::std::fmt;
-use ::std::hash::Hash;
-use ::std::ops::DerefMut;
-use ::std::sync::atomic::Ordering;
-use ::std::time::Duration;
+use std::fmt;
+use std::ops::DerefMut;
+use std::sync::atomic::Ordering;
 
 pub use self::loom::Loom;
 pub use self::shuttle::Shuttle;
-pub use self::std::Std;
 
-/// What a thread is there for. A search treats them differently; real threads are all alike.
+/// A mutex under shuttle.
+pub type Mutex<T> = <Shuttle as Threads>::Mutex<T>;
+/// A condition variable under shuttle.
+pub type Condvar = <Shuttle as Threads>::Condvar;
+
+/// What a thread is there for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Role {
     /// Runs the program. If it never ends, that is a finding.
@@ -53,7 +54,7 @@ impl Part {
 ///
 /// Names are for traces: things of the same name are numbered.
 pub trait Threads: Copy + Default + fmt::Debug + Send + Sync + 'static {
-    /// A mutex. Nothing here poisons: a thread that panics while it holds one ends the process or the execution.
+    /// A mutex. Nothing here poisons: a thread that panics while it holds one ends the execution.
     type Mutex<T: Send + 'static>: Send + Sync;
     /// A locked mutex.
     type Guard<'a, T: Send + 'static>: DerefMut<Target = T>;
@@ -61,36 +62,15 @@ pub trait Threads: Copy + Default + fmt::Debug + Send + Sync + 'static {
     type Condvar: Send + Sync;
     /// A number that threads share.
     type Word: Send + Sync;
-    /// The identity of a thread.
-    type Id: Copy + Eq + Hash + fmt::Debug + Send + Sync;
     /// A thread that can be unparked.
     type Thread: Clone + Send + Sync;
     /// A thread that can be joined.
     type Join<T: Send + 'static>: Send;
 
-    /// Whether time is a choice: a timed wait may end at any moment, whatever its length.
-    const TIMELESS: bool;
-
     /// A new mutex.
     fn mutex<T: Send + 'static>(name: &'static str, value: T) -> Self::Mutex<T>;
     /// Waits until the mutex is free and locks it.
     fn lock<T: Send + 'static>(mutex: &Self::Mutex<T>) -> Self::Guard<'_, T>;
-    /// As [`lock`](Self::lock), by a thread that will only touch these parts of what the mutex guards; no parts are all of them.
-    /// `what` says in a trace what it is for. A search does not try both orders of two threads that touch nothing in
-    /// common, so nothing else may be looked at; and while the mutex is locked nothing may be locked, waited for or
-    /// woken but through the mutex itself (`Shuttle` panics).
-    fn lock_parts<'a, T: Send + 'static>(
-        mutex: &'a Self::Mutex<T>,
-        parts: &[Part],
-        what: impl FnOnce() -> String,
-    ) -> Self::Guard<'a, T> {
-        let _ = (parts, what);
-        Self::lock(mutex)
-    }
-    /// The calling thread, which has locked the mutex, has also written this part of what it guards.
-    fn wrote<T: Send + 'static>(mutex: &Self::Mutex<T>, part: u32) {
-        let _ = (mutex, part);
-    }
 
     /// A new condition variable.
     fn condvar(name: &'static str) -> Self::Condvar;
@@ -121,8 +101,6 @@ pub trait Threads: Copy + Default + fmt::Debug + Send + Sync + 'static {
     fn spawn<T: Send + 'static>(role: Role, name: String, body: impl FnOnce() -> T + Send + 'static) -> Self::Join<T>;
     /// Waits for a thread's end.
     fn join<T: Send + 'static>(handle: Self::Join<T>) -> T;
-    /// Which thread this is.
-    fn id() -> Self::Id;
     /// The name of this thread.
     fn name() -> String;
     /// This thread, to be unparked by another.
@@ -130,15 +108,13 @@ pub trait Threads: Copy + Default + fmt::Debug + Send + Sync + 'static {
     /// Waits until another thread unparks this one, or has done so already. May end without a reason; a search does not try
     /// that, so it does not find a program wrong that parks once and does not look again at what it waits for.
     fn park();
-    /// As [`park`](Self::park), for so long at most; whoever calls it must look why it ended.
-    fn park_timeout(time: Duration);
+    /// As [`park`](Self::park), with a time-out that may strike at any moment; the caller must look why it ended.
+    fn park_timeout();
     /// Lets a thread's next or present [`park`](Self::park) end. Two of them before it has ended may count as one, as in the
     /// standard library.
     fn unpark(thread: &Self::Thread);
 
-    /// Time since the process began; zero where time is a choice.
-    fn now() -> Duration;
-    /// One of so many things that may happen, each with its name for a trace. Without a search the first.
+    /// One of so many things that may happen, each with its name for a trace. Under loom the first.
     fn choose(among: usize, names: impl Fn(usize) -> String) -> usize {
         let _ = (among, names);
         0

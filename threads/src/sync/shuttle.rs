@@ -6,14 +6,13 @@
 use std::ops::{Deref, DerefMut};
 use std::sync::PoisonError;
 use std::sync::atomic::Ordering::{self, SeqCst};
-use std::time::Duration;
 
 use ::shuttle::sync::atomic::{AtomicBool, AtomicUsize};
 use ::shuttle::sync::{Condvar, Mutex, MutexGuard};
 use ::shuttle::thread::{self, JoinHandle, Thread};
 
 use super::{Part, Role, Threads};
-use crate::checker::execution::{Kind, Task, with};
+use crate::checker::execution::{Kind, with};
 use crate::checker::op::{Op, STARTS, Use, Uses, What, life, part, token};
 
 /// shuttle's coroutines; inside one of its executions only.
@@ -70,49 +69,19 @@ impl<T> Drop for Guard<'_, T> {
     }
 }
 
-/// A thread that can be joined, with its number.
-#[derive(Debug)]
-pub struct Join<T> {
-    handle: JoinHandle<T>,
-    task: Task,
-}
-
-/// A thread that can be unparked, with its number.
-#[derive(Clone, Debug)]
-pub struct Parked {
-    thread: Thread,
-    task: Task,
-}
-
 fn locked<'a, T>(mutex: &'a Numbered<Mutex<T>>, inner: MutexGuard<'a, T>, uses: Uses) -> Guard<'a, T> {
     // A thread that locks the whole writes the mutex; one that locks parts reads it.
     with(|execution| execution.hold(mutex.number, !uses[0].writes));
     Guard { mutex, inner: Some(inner), uses }
 }
 
-impl Threads for Shuttle {
-    type Mutex<T: Send + 'static> = Numbered<Mutex<T>>;
-    type Guard<'a, T: Send + 'static> = Guard<'a, T>;
-    type Condvar = Numbered<Condvar>;
-    type Word = Numbered<AtomicUsize>;
-    type Id = usize;
-    type Thread = Parked;
-    type Join<T: Send + 'static> = Join<T>;
-
-    const TIMELESS: bool = true;
-
-    fn mutex<T: Send + 'static>(name: &'static str, value: T) -> Self::Mutex<T> {
-        Numbered::new(name, Kind::Mutex, Mutex::new(value))
-    }
-
-    fn lock<T: Send + 'static>(mutex: &Self::Mutex<T>) -> Guard<'_, T> {
-        let op = Op::of(What::Lock, mutex.number);
-        with(|execution| execution.announce(op));
-        locked(mutex, mutex.inner.lock().unwrap_or_else(PoisonError::into_inner), op.uses)
-    }
-
-    fn lock_parts<'a, T: Send + 'static>(
-        mutex: &'a Self::Mutex<T>,
+impl Shuttle {
+    /// As [`lock`](Self::lock), by a thread that will only touch these parts of what the mutex guards; no parts are all of them.
+    /// `what` says in a trace what it is for. A search does not try both orders of two threads that touch nothing in
+    /// common, so nothing else may be looked at; and while the mutex is locked nothing may be locked, waited for or
+    /// woken but through the mutex itself (that panics).
+    pub fn lock_parts<'a, T: Send + 'static>(
+        mutex: &'a super::Mutex<T>,
         parts: &[Part],
         what: impl FnOnce() -> String,
     ) -> Guard<'a, T> {
@@ -127,8 +96,33 @@ impl Threads for Shuttle {
         locked(mutex, mutex.inner.lock().unwrap_or_else(PoisonError::into_inner), op.uses)
     }
 
-    fn wrote<T: Send + 'static>(mutex: &Self::Mutex<T>, number: u32) {
+    /// The calling thread, which has locked the mutex, has also written this part of what it guards.
+    pub fn wrote<T: Send + 'static>(mutex: &super::Mutex<T>, number: u32) {
         with(|execution| execution.uses(Use::writes(part(mutex.number, number))));
+    }
+
+    /// Which thread this is.
+    pub fn id() -> usize {
+        with(|execution| execution.current.get())
+    }
+}
+
+impl Threads for Shuttle {
+    type Mutex<T: Send + 'static> = Numbered<Mutex<T>>;
+    type Guard<'a, T: Send + 'static> = Guard<'a, T>;
+    type Condvar = Numbered<Condvar>;
+    type Word = Numbered<AtomicUsize>;
+    type Thread = Thread;
+    type Join<T: Send + 'static> = JoinHandle<T>;
+
+    fn mutex<T: Send + 'static>(name: &'static str, value: T) -> Self::Mutex<T> {
+        Numbered::new(name, Kind::Mutex, Mutex::new(value))
+    }
+
+    fn lock<T: Send + 'static>(mutex: &Self::Mutex<T>) -> Guard<'_, T> {
+        let op = Op::of(What::Lock, mutex.number);
+        with(|execution| execution.announce(op));
+        locked(mutex, mutex.inner.lock().unwrap_or_else(PoisonError::into_inner), op.uses)
     }
 
     fn condvar(name: &'static str) -> Self::Condvar {
@@ -174,7 +168,7 @@ impl Threads for Shuttle {
         word.about_to(What::Write).fetch_add(more, SeqCst)
     }
 
-    fn spawn<T: Send + 'static>(role: Role, name: String, body: impl FnOnce() -> T + Send + 'static) -> Join<T> {
+    fn spawn<T: Send + 'static>(role: Role, name: String, body: impl FnOnce() -> T + Send + 'static) -> JoinHandle<T> {
         with(|execution| execution.announce(Op::of(What::Spawn, STARTS)));
         let handle = thread::spawn(move || {
             let value = body();
@@ -184,27 +178,24 @@ impl Threads for Shuttle {
         // The new thread has not run yet: starting one is the last thing that this step does.
         let task = usize::from(handle.thread().id());
         with(|execution| execution.start(task, name, role));
-        Join { handle, task }
+        handle
     }
 
-    fn join<T: Send + 'static>(handle: Join<T>) -> T {
-        with(|execution| execution.announce(Op::of(What::Join, life(handle.task))));
-        let value = handle.handle.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic));
+    fn join<T: Send + 'static>(handle: JoinHandle<T>) -> T {
+        let life = life(handle.thread().id().into());
+        with(|execution| execution.announce(Op::of(What::Join, life)));
+        let value = handle.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic));
         // shuttle switches only where the thread has to wait.
-        with(|execution| execution.uses(Use::follows(life(handle.task))));
+        with(|execution| execution.uses(Use::follows(life)));
         value
-    }
-
-    fn id() -> usize {
-        with(|execution| execution.current.get())
     }
 
     fn name() -> String {
         with(|execution| execution.name())
     }
 
-    fn current() -> Parked {
-        Parked { thread: thread::current(), task: Self::id() }
+    fn current() -> Thread {
+        thread::current()
     }
 
     fn park() {
@@ -220,18 +211,14 @@ impl Threads for Shuttle {
     }
 
     /// Ends as soon as the scheduler likes: later is the same as not having been scheduled.
-    fn park_timeout(_: Duration) {
+    fn park_timeout() {
         with(|execution| execution.announce(Op::new(What::Pass)));
         thread::yield_now();
     }
 
-    fn unpark(thread: &Parked) {
-        with(|execution| execution.announce(Op::of(What::Unpark, token(thread.task))));
-        thread.thread.unpark();
-    }
-
-    fn now() -> Duration {
-        Duration::ZERO
+    fn unpark(thread: &Thread) {
+        with(|execution| execution.announce(Op::of(What::Unpark, token(thread.id().into()))));
+        thread.unpark();
     }
 
     fn choose(among: usize, names: impl Fn(usize) -> String) -> usize {

@@ -4,7 +4,6 @@
 use std::collections::BTreeSet;
 use std::sync::atomic::Ordering::SeqCst;
 use std::sync::{Arc, Mutex as Plain};
-use std::time::Duration;
 
 use overtake_threads::checker::{Engine, Limits, Verdict, program, rest, search, settle};
 use overtake_threads::sync::{Part, Role, Shuttle, Threads};
@@ -123,7 +122,7 @@ impl Things {
                 *locked += Shuttle::fetch_add(&self.words[1 - which], 100, SeqCst);
                 return *locked;
             }
-            Act::TimedPark => Shuttle::park_timeout(Duration::ZERO),
+            Act::TimedPark => Shuttle::park_timeout(),
             Act::Notify => Shuttle::notify_all(&self.changed),
             Act::NotifyWithin(which) => {
                 let mut locked = Shuttle::lock(&self.guarded[which]);

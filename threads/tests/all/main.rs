@@ -2,4 +2,3 @@
 mod checker;
 mod engines;
 mod programs;
-mod std_threads;
