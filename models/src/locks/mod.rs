@@ -1,14 +1,11 @@
-//! Locks, and elections, which are locks in other clothes: which one is worth what under which faults, and what a lock does not do for you.
+//! Locks: which one is worth what under which faults, and what a lock does not do for you.
 pub mod fencing;
 pub mod herd;
-pub mod leader_election;
-pub mod leader_latch;
 pub mod lease_by_clock;
 pub mod matrix;
 pub mod native_code;
 pub mod peers;
 pub mod programs;
-pub mod read_write;
 pub mod semaphore;
 pub mod shipped;
 pub mod step_aside;
@@ -22,12 +19,9 @@ pub fn scenarios() -> Vec<Scenario> {
         native_code::scenarios(),
         herd::scenarios(),
         fencing::scenarios(),
-        read_write::scenarios(),
         semaphore::scenarios(),
         step_aside::scenarios(),
         lease_by_clock::scenarios(),
-        leader_latch::scenarios(),
-        leader_election::scenarios(),
     ]
     .concat()
 }
