@@ -74,10 +74,10 @@ fn by_the_recipe(clients: usize, attempts: u32) -> Scenario {
     adders(clients, async move |ctx, by| adds(ctx, by, &RetryPolicy::attempts(attempts)).await)
 }
 
-/// The talk's helper, with a hundred attempts or fewer.
-fn as_written(mistake: Option<Mistake>, attempts: u32) -> Scenario {
+/// The talk's helper, with its hundred attempts.
+fn as_written(mistake: Option<Mistake>) -> Scenario {
     adders(2, async move |ctx, by| {
-        talk::update(ctx, DOCS, id(), &RetryPolicy::attempts(attempts), mistake, async |item| plus(item, by)).await
+        talk::update(ctx, DOCS, id(), &RetryPolicy::attempts(100), mistake, async |item| plus(item, by)).await
     })
 }
 
@@ -85,14 +85,14 @@ fn helpers() -> Vec<Scenario> {
     let right = "optimistic lock: two clients";
     let three = "optimistic lock: three clients, three attempts";
     let wrong = |mistake, name: &str, about: &str| {
-        as_written(Some(mistake), 100).called(name).about(about).expect_violation(COUNTS).fixed_by(right)
+        as_written(Some(mistake)).called(name).about(about).expect_violation(COUNTS).fixed_by(right)
     };
     vec![
-        as_written(None, 100).called("optimistic lock: as written").about(
+        as_written(None).called("optimistic lock: as written").about(
             "The talk's helper: read the document with its version, change it, replace it if the version is still the same. Two clients, no \
              change is lost.",
         ),
-        as_written(None, 100)
+        as_written(None)
             .timeouts(1)
             .called("optimistic lock: as written, no answer")
             .about("When no answer comes the helper says so. The change is in or not, and nobody is told that it is."),
@@ -122,16 +122,11 @@ fn helpers() -> Vec<Scenario> {
             "The replace asks for the version, and writes the same version back.",
         ),
         wrong(
-            Mistake::StaleObject,
-            "optimistic lock: retried with the stale object",
-            "After a conflict the version is read again, and the change is made to the object of the first read.",
-        ),
-        wrong(
             Mistake::ConflictIgnored,
             "optimistic lock: the conflict ignored",
             "The replace matches nothing, and the update counts as done.",
         ),
-        as_written(Some(Mistake::LostAnswerIsConflict), 100)
+        as_written(Some(Mistake::LostAnswerIsConflict))
             .timeouts(1)
             .called("optimistic lock: no answer taken for a conflict")
             .about(
@@ -139,14 +134,6 @@ fn helpers() -> Vec<Scenario> {
             )
             .expect_violation(COUNTS)
             .fixed_by("optimistic lock: answers are lost"),
-        as_written(Some(Mistake::ReplaceAloneRetried), 3)
-            .called("optimistic lock: the replace alone is tried again")
-            .about(
-                "A retry library stands around the replace: after a conflict it sends the same replace again. Its version never comes back. Around \
-                 read, change and replace the same policy is enough.",
-            )
-            .expect_violation(FAILS)
-            .fixed_by(right),
     ]
 }
 
@@ -257,33 +244,6 @@ fn filter_repeated(repaired: bool) -> Scenario {
         ])
 }
 
-/// A program that knows `version` and `x`, beside a newer one that gives the document a colour.
-fn unknown_fields(repaired: bool) -> Scenario {
-    with_document()
-        .client("the old program", move |ctx: Context| async move {
-            let add = async |item: Value| match repaired {
-                true => plus(item, 1),
-                false => doc([("_id", 1.into()), ("x", (item.int("x") + 1).into())]),
-            };
-            optimistic::update(&ctx, DOCS, id(), &RetryPolicy::forever(), 1, add).await.map(drop)
-        })
-        .client("the new program", |ctx: Context| async move {
-            let paint = async |mut item: Value| {
-                item.set("colour", "red");
-                item
-            };
-            optimistic::update(&ctx, DOCS, id(), &RetryPolicy::forever(), 1, paint).await?;
-            ctx.mark("painted");
-            Ok::<(), OptimisticError>(())
-        })
-        .property(Property::always("a field that is not known stays", SOURCE, |view| {
-            match view.client(1).is_marked("painted") && the_document(view).at("colour").is_none() {
-                true => Err("the new program has written a colour, and the old one has dropped it".into()),
-                false => Ok(()),
-            }
-        }))
-}
-
 /// The picture: client 1 adds 1, client 2 adds 2, and client 2 needs a second attempt.
 fn picture(atomic: bool) -> Scenario {
     let adds = move |by: i64| {
@@ -347,13 +307,6 @@ pub fn scenarios() -> Vec<Scenario> {
              for id and version, finds them as they were, and writes the order as it was read: open. With the filter repeated the order does \
              not match any more.",
             filter_repeated,
-        ),
-        pair(
-            "optimistic lock: fields that the program does not know",
-            "a field that is not known stays",
-            "A newer program gives the document a colour. The old one reads the document into a class that has no colour and replaces it by \
-             that, at the right version: there is no conflict, and the colour is gone.",
-            unknown_fields,
         ),
         pair(
             "optimistic lock: the picture",

@@ -10,7 +10,7 @@ use overtake_recipes::{ParentLock, PredecessorLock};
 use overtake_sim::program::Context;
 
 use super::programs::{Call, LOCK, take};
-use super::shipped::{self, KazooLock, WriteLock, ZookeeperClientLock};
+use super::shipped::{self, KazooLock, ZookeeperClientLock};
 use crate::properties::*;
 
 /// What every lock must keep.
@@ -189,10 +189,6 @@ pub fn scenarios() -> Vec<Scenario> {
     const CURATOR_AS_SHIPPED: Named =
         ("Curator mutex as shipped", "https://curator.apache.org/docs/recipes-shared-reentrant-lock");
     const KAZOO: Named = ("kazoo lock as shipped", "https://kazoo.readthedocs.io/en/latest/api/recipe/lock.html");
-    const WRITE_LOCK: Named = (
-        "ZooKeeper WriteLock as shipped",
-        "https://github.com/apache/zookeeper/tree/master/zookeeper-recipes/zookeeper-recipes-lock",
-    );
     const CRATE: Named = ("zookeeper-client lock as shipped", "https://docs.rs/zookeeper-client");
 
     const OK: Expected = None;
@@ -202,8 +198,6 @@ pub fn scenarios() -> Vec<Scenario> {
     const HANGS: Expected = Some("nobody waits forever");
     /// The node of a call that failed is left.
     const LEFT: Expected = Some("a failed call leaves no node");
-    /// A watch is left on a node that never comes back.
-    const WATCH: Expected = Some("no watch is left behind");
 
     let right = [OK; CASES.len()];
     let mut all = [
@@ -212,7 +206,6 @@ pub fn scenarios() -> Vec<Scenario> {
         row(CURATOR, curator, right),
         row(CURATOR_AS_SHIPPED, curator_as_shipped, [OK, OLD, OK, OLD, OK, OK, OK, OK, OK, OK, HANGS]),
         row(KAZOO, KazooLock::new, [OK, OLD, OK, OLD, OK, LEFT, OK, LEFT, LEFT, OK, HANGS]),
-        row(WRITE_LOCK, WriteLock::new, [HANGS, HANGS, HANGS, HANGS, HANGS, WATCH, WATCH, WATCH, LEFT, HANGS, HANGS]),
         row(CRATE, ZookeeperClientLock::new, [OK, OK, OK, OK, OK, OK, OK, OK, OK, OK, HANGS]),
     ]
     .concat();

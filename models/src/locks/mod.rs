@@ -8,7 +8,6 @@ pub mod peers;
 pub mod programs;
 pub mod semaphore;
 pub mod shipped;
-pub mod step_aside;
 
 use overtake_checker::scenario::Scenario;
 
@@ -20,7 +19,6 @@ pub fn scenarios() -> Vec<Scenario> {
         herd::scenarios(),
         fencing::scenarios(),
         semaphore::scenarios(),
-        step_aside::scenarios(),
         lease_by_clock::scenarios(),
     ]
     .concat()

@@ -91,12 +91,6 @@ pub fn scenarios() -> Vec<Scenario> {
             .about("Two clients count the leases, both find room for one more, and both create.")
             .expect_violation("no more leases than permits")
             .fixed_by("semaphore"),
-        users::<BlindLease<_>>("lease created again blindly", 2, 1)
-            .about("After a lost reply the lease is made again; the first one is nobody's, and counts.")
-            .source("https://github.com/Netflix/curator/issues/3")
-            .disconnects(1)
-            .expect_violation("nobody waits while a permit is free")
-            .fixed_by("semaphore, 1 permit, 1 disconnect"),
         with_a_keeper::<WaitsByIndex<_>>("waits for a lease by its index")
             .about(
                 "With two permits a third client watches the first lease. The second is given back, and it waits on.",

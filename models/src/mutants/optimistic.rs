@@ -14,14 +14,10 @@ pub enum Mistake {
     VersionNotCompared,
     /// The replace asks for the version, and writes the same version back.
     VersionNotRaised,
-    /// After a conflict the version is read again, and the object of the first read is changed.
-    StaleObject,
     /// A replace that matches nothing counts as done.
     ConflictIgnored,
     /// When no answer comes the loop goes on as after a conflict. The replace may have been applied.
     LostAnswerIsConflict,
-    /// The policy stands around the replace alone: its version never comes back, however long the pauses are.
-    ReplaceAloneRetried,
 }
 
 /// `optimisticLock` of the talk. The replace asks for id and version, but not for the filter again, and a missing answer is an error like any
@@ -35,29 +31,19 @@ pub async fn update(
     change: impl AsyncFn(Value) -> Value,
 ) -> Result<(), OptimisticError> {
     let is = |one| mistake == Some(one);
-    let (mut attempt, mut stale, mut replace) = (Attempt::default(), None, None);
+    let mut attempt = Attempt::default();
     loop {
-        let (condition, updated) = match replace.take() {
-            Some(same) => same,
-            None => {
-                let item = match read(ctx, collection, &filter).await {
-                    Err(OptimisticError::Store(StoreError::Unknown)) if is(Mistake::LostAnswerIsConflict) => continue,
-                    item => item?,
-                };
-                let condition = match is(Mistake::VersionNotCompared) {
-                    true => eq("_id", item.at("_id").cloned().unwrap_or_default()),
-                    false => unchanged(&item),
-                };
-                let version = item.int("version") + i64::from(!is(Mistake::VersionNotRaised));
-                let item = if is(Mistake::StaleObject) { stale.get_or_insert(item).clone() } else { item };
-                let mut updated = change(item).await;
-                updated.set("version", version);
-                (condition, updated)
-            }
+        let item = match read(ctx, collection, &filter).await {
+            Err(OptimisticError::Store(StoreError::Unknown)) if is(Mistake::LostAnswerIsConflict) => continue,
+            item => item?,
         };
-        if is(Mistake::ReplaceAloneRetried) {
-            replace = Some((condition.clone(), updated.clone()));
-        }
+        let condition = match is(Mistake::VersionNotCompared) {
+            true => eq("_id", item.at("_id").cloned().unwrap_or_default()),
+            false => unchanged(&item),
+        };
+        let version = item.int("version") + i64::from(!is(Mistake::VersionNotRaised));
+        let mut updated = change(item).await;
+        updated.set("version", version);
         match ctx.documents().replace_one(collection, condition, updated).await {
             Ok(result) if result.modified > 0 || is(Mistake::ConflictIgnored) => return Ok(()),
             Err(StoreError::Unknown) if is(Mistake::LostAnswerIsConflict) => {}

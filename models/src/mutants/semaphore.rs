@@ -1,11 +1,11 @@
 //! Mutants of the semaphore.
 
 use overtake_recipes::client::events::node_event;
-use overtake_recipes::client::names::{contenders, leaf};
+use overtake_recipes::client::names::contenders;
 use overtake_recipes::client::retry::retry;
 use overtake_recipes::locks::semaphore::{LeaseSemaphore, Semaphore};
-use overtake_recipes::locks::{Acquired, Contender, LockError, PredecessorLock, Queue};
-use overtake_recipes::{CreateMode, Environment, Watch, ZooKeeper};
+use overtake_recipes::locks::{Acquired, LockError, PredecessorLock, Queue};
+use overtake_recipes::{Environment, Watch, ZooKeeper};
 
 /// What every variant has.
 macro_rules! with_leases {
@@ -22,22 +22,6 @@ macro_rules! with_leases {
             self.0.mutex()
         }
     };
-}
-
-/// After a lost reply the lease is created again without a look: the first one is nobody's, and counts. *Cure:* look for it by an id in
-/// its name.
-#[derive(Clone)]
-pub struct BlindLease<E: Environment>(LeaseSemaphore<E>);
-
-impl<E: Environment> Semaphore<E> for BlindLease<E> {
-    with_leases!();
-
-    async fn join(&self) -> Result<Contender<E>, LockError> {
-        let (leases, _) = self.leases();
-        let (zk, path) = (leases.env().zookeeper(), leases.path("lease-"));
-        let made = retry(leases.env(), || zk.create(&path, b"", CreateMode::EphemeralSequential)).await?;
-        Ok(leases.place_of(leaf(&made)))
-    }
 }
 
 /// The leases are counted before one is made, without the lock. *Cure:* create first, then count.

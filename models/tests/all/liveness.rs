@@ -54,13 +54,13 @@ fn what_cannot_be_told_apart_makes_no_loop_longer() {
 #[test]
 fn two_who_step_aside_for_each_other_can_do_so_for_ever() {
     let all = all();
-    let polite = all.iter().find(|s| s.name() == "polite lock").unwrap();
-    let checked = check(polite, &Options::default()).unwrap();
+    let livelock = all.iter().find(|s| s.name() == "a candidate stands again when its predecessor goes").unwrap();
+    let checked = check(livelock, &Options::default()).unwrap();
     let Verdict::Falsified(findings) = &checked.verdict else { panic!("{:?}", checked.verdict) };
     let finding = &findings[0];
     assert_eq!(finding.property, "everybody ends");
     assert!(finding.cycle > 0);
-    let property = polite.all_properties().iter().find(|p| p.name == "everybody ends").unwrap();
+    let property = livelock.all_properties().iter().find(|p| p.name == "everybody ends").unwrap();
     assert!(judge(&checked.world, &finding.taken, finding.cycle, property).is_some());
     // Half of the loop is no loop.
     assert_eq!(judge(&checked.world, &finding.taken, finding.cycle - 1, property), None);

@@ -16,6 +16,7 @@ pub const BUG: Bug = Bug {
     reports: &[
         apache!("CURATOR-645", "two latches reset each other forever after one reconnect"),
         apache!("CURATOR-644", "as CURATOR-645"),
+        github!("apache", "curator", 1161, "as CURATOR-645"),
     ],
     shown_by: Evidence::Own(scenarios),
 };

@@ -1,8 +1,7 @@
 //! Snippets 1 and 2: an amount is read in one call and written in another.
 
-use overtake_recipes::client::stores::documents::{and, eq, gte, inc, ne, push, set};
+use overtake_recipes::client::stores::documents::{eq, inc, set};
 use overtake_recipes::client::stores::{Isolation, doc};
-use overtake_recipes::{Environment, StoreError};
 
 use super::*;
 use crate::data::pair;
@@ -43,22 +42,6 @@ async fn increment_unseen(ctx: &Context) -> Told {
     increment(ctx).await.map(|_| true)
 }
 
-/// Takes one away; the bound is in a look before, or in the filter.
-fn takes(repaired: bool) -> Scenario {
-    two_customers(with_item(), async move |ctx| {
-        let there = and([eq("guid", GUID), gte("amount", 1)]);
-        if !repaired && ctx.documents().find_one(ITEMS, there.clone()).await?.is_none() {
-            return Ok(false);
-        }
-        let filter = if repaired { there } else { eq("guid", GUID) };
-        Ok(ctx.documents().update_one(ITEMS, filter, vec![inc("amount", -1)]).await?.matched > 0)
-    })
-    .property(Property::always("no amount falls below zero", SOURCE, |view| match sum(view, ITEMS, "amount") {
-        0.. => Ok(()),
-        amount => Err(format!("the amount is {amount}")),
-    }))
-}
-
 /// The basket's total is another document, changed by a call of its own or in the same transaction.
 fn total(repaired: bool) -> Scenario {
     const TOTALS: &str = "totals";
@@ -83,40 +66,9 @@ fn total(repaired: bool) -> Scenario {
         .property(somebody_is_told())
 }
 
-/// When no answer comes the `$inc` is sent again.
-fn sent_again(
-    add: impl AsyncFn(&Context, &str) -> Result<bool, StoreError> + Copy + Send + Sync + 'static,
-) -> Scenario {
-    two_customers(with_item(), async move |ctx| {
-        let id = ctx.unique_id();
-        loop {
-            match add(ctx, &id).await {
-                Err(StoreError::Unknown) => {}
-                added => return Ok(added?),
-            }
-        }
-    })
-    .timeouts(1)
-    .property(every_addition_counts(1))
-}
-
-/// The server knows the operation again by its number (retryable writes).
-async fn by_number(ctx: &Context, _: &str) -> Result<bool, StoreError> {
-    let add = Op::UpdateOne(eq("guid", GUID), vec![inc("amount", 1)], false);
-    ctx.documents().retryable(1, ITEMS, add).await.map(|response| response.updated().matched > 0)
-}
-
-/// For servers without retryable writes the operation's id is kept in the document, and the filter lets each in once.
-async fn by_id(ctx: &Context, id: &str) -> Result<bool, StoreError> {
-    let new = and([eq("guid", GUID), ne("operations", id)]);
-    ctx.documents().update_one(ITEMS, new, vec![inc("amount", 1), push("operations", id)]).await?;
-    ctx.documents().find_one(ITEMS, and([eq("guid", GUID), eq("operations", id)])).await.map(|found| found.is_some())
-}
-
 pub(super) fn scenarios() -> Vec<Scenario> {
     let repaired = "find, add one, replace, repaired";
     let deleted = "$inc while the item is deleted";
-    let again = "$inc sent again, known by a number";
     [
         vec![
             two_customers(with_item(), async |ctx| first(ctx).await)
@@ -157,26 +109,7 @@ pub(super) fn scenarios() -> Vec<Scenario> {
             beside_a_delete(async |ctx| increment(ctx).await)
                 .called(deleted)
                 .about("The item may be deleted: then nothing matches, and the customer is told so."),
-            sent_again(async |ctx, _| {
-                ctx.documents().update_one(ITEMS, eq("guid", GUID), vec![inc("amount", 1)]).await.map(|r| r.matched > 0)
-            })
-            .called("$inc sent again")
-            .about("No answer comes, so the $inc is sent again. It had been applied, or it arrives late: it counts twice.")
-            .expect_violation(COUNTS)
-            .fixed_by(again),
-            sent_again(async |ctx, id| by_number(ctx, id).await)
-                .called(again)
-                .about("The $inc carries a number by which the server knows it again, and counts once however often it is sent."),
-            sent_again(async |ctx, id| by_id(ctx, id).await)
-                .called("$inc sent again, known by its id in the document")
-                .about("The operation's id is pushed into the document by the same update, and the filter lets it in once."),
         ],
-        pair(
-            "$inc −1 without a bound",
-            "no amount falls below zero",
-            "Two customers take one away, each after a look that there is one. There is one, and both take it.",
-            takes,
-        ),
         pair(
             "$inc and a total elsewhere",
             "the total fits the items",

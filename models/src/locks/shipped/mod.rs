@@ -3,7 +3,6 @@
 
 mod curator;
 mod kazoo;
-mod write_lock;
 mod zookeeper_client;
 
 use std::future::{pending, ready};
@@ -11,7 +10,6 @@ use std::pin::Pin;
 
 pub use curator::CuratorMutex;
 pub use kazoo::KazooLock;
-pub use write_lock::WriteLock;
 pub use zookeeper_client::ZookeeperClientLock;
 
 use overtake_recipes::Environment;
