@@ -7,8 +7,8 @@ use overtake_recipes::{CreateMode, Environment, PredecessorLock, Watch, ZkError,
 use overtake_sim::program::Context;
 
 use super::matrix::lock_properties;
-use super::programs::{LOCK, PATIENCE, once, section};
-use crate::mutants::lock::*;
+use super::programs::{Call, LOCK, PATIENCE, section};
+use crate::mutants::lock::Mistake;
 use crate::properties::*;
 
 const SOURCE: &str = "“Distributed Locks with ZooKeeper” (ThinkerQAQ), section 1.2.2";
@@ -29,8 +29,9 @@ async fn as_written(ctx: Context) {
 }
 
 /// The recipe with one of the mistakes.
-fn mistake<S: Steps<Context> + 'static>(name: &str) -> Scenario {
-    scenario(name).source(SOURCE).node(LOCK).clients(2, once::<Mutant<_, S>>).properties(lock_properties())
+fn mutant(mistake: Mistake, name: &str) -> Scenario {
+    let program = move |ctx| mistake.client(ctx, Call::Waits);
+    scenario(name).source(SOURCE).node(LOCK).clients(2, program).properties(lock_properties())
 }
 
 /// Locks an order under a parent: its own, or that of all orders.
@@ -111,23 +112,23 @@ pub fn scenarios() -> Vec<Scenario> {
             .about("The parent does not exist, create answers NoNode, nobody notices, and the section runs.")
             .expect_violation(NO_NODE)
             .fixed_by("predecessor lock, no parent"),
-        mistake::<PathThrownAway>("native code, another path unlocked")
+        mutant(Mistake::PathThrownAway, "native code, another path unlocked")
             .about("unlock deletes the path that was asked for, not the node that was made.")
             .expect_violation("nobody waits forever")
             .fixed_by("predecessor lock"),
-        mistake::<WaitsInsideCallback>("native code, waiting inside the callback")
+        mutant(Mistake::WaitsInsideCallback, "native code, waiting inside the callback")
             .about("The callback waits for the predecessor's event, which only the thread that it blocks can deliver.")
             .expect_violation("nobody waits forever")
             .fixed_by("predecessor lock"),
-        mistake::<WaitsForDataChange>("native code, waiting for a change of data")
+        mutant(Mistake::WaitsForDataChange, "native code, waiting for a change of data")
             .about("The waiter waits until its predecessor's data changes; what comes is its deletion.")
             .expect_violation("nobody waits forever")
             .fixed_by("predecessor lock"),
-        mistake::<ChildrenNotSorted>("native code, children not sorted")
+        mutant(Mistake::ChildrenNotSorted, "native code, children not sorted")
             .about("The first name of the list is taken for the lowest; the server lists in no order.")
             .expect_violation("the lock is granted in queue order")
             .fixed_by("predecessor lock"),
-        mistake::<WakeUpTakenForMyTurn>("wake-up taken for my turn")
+        mutant(Mistake::WakeUpTakenForMyTurn, "wake-up taken for my turn")
             .about("The event on the predecessor is taken for the grant, although an earlier node may still be there.")
             .with_clients(3)
             .expiries(1)

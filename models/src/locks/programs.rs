@@ -73,8 +73,3 @@ pub async fn take<L: Lock<Context>>(ctx: &Context, lock: &L, call: Call) -> Resu
 pub async fn once<L: Lock<Context>>(ctx: Context) -> Result<(), LockError> {
     take(&ctx, &L::new(ctx.clone(), LOCK), Call::Waits).await
 }
-
-/// Waits for the lock until a time-out.
-pub async fn timed<L: Lock<Context>>(ctx: Context) -> Result<(), LockError> {
-    take(&ctx, &L::new(ctx.clone(), LOCK), Call::WaitsForATime).await
-}

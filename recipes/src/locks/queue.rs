@@ -75,11 +75,6 @@ pub struct Contender<E: Environment> {
 }
 
 impl<E: Environment> Contender<E> {
-    /// Where it stands in line.
-    pub fn queue(&self) -> &Queue<E> {
-        &self.queue
-    }
-
     /// The full path of its node.
     pub fn path(&self) -> String {
         self.queue.path(&self.name)

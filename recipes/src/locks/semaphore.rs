@@ -17,24 +17,29 @@ use crate::client::retry::{Unless, retry};
 use crate::locks::{Acquired, Contender, Lock, LockError, PredecessorLock, Queue};
 use crate::{CreateMode, Environment, ZkError, ZooKeeper};
 
-/// A semaphore. What is provided is the recipe; a variant overrides the step that it changes.
-pub trait Semaphore<E: Environment>: Sized {
-    /// A semaphore with so many permits under `path`, below which `locks` and `leases` must be or be makeable. Sends nothing.
-    fn new(env: E, path: &str, permits: usize) -> Self;
+/// A semaphore.
+#[derive(Clone, Debug)]
+pub struct Semaphore<E: Environment> {
+    /// Held while waiting for a lease.
+    mutex: PredecessorLock<E>,
+    leases: Queue<E>,
+    permits: usize,
+}
 
-    /// Where the leases are, and how many there may be.
-    fn leases(&self) -> (&Queue<E>, usize);
-
-    /// The lock that is held while waiting for a lease.
-    fn mutex(&self) -> &PredecessorLock<E>;
+impl<E: Environment> Semaphore<E> {
+    /// A semaphore under `path`, below which `locks` and `leases` must exist or be creatable. Sends nothing.
+    pub fn new(env: E, path: &str, permits: usize) -> Self {
+        let mutex = PredecessorLock::new(env.clone(), &join(path, "locks"));
+        Self { mutex, leases: Queue::new(env, &join(path, "leases")), permits }
+    }
 
     /// Waits for a lease. Dropping the future leaves nothing behind.
-    async fn acquire(&self) -> Result<Acquired, LockError> {
-        let turn = self.mutex().acquire().await?;
+    pub async fn acquire(&self) -> Result<Acquired, LockError> {
+        let turn = self.mutex.acquire().await?;
         // Given back on every way out.
-        let guard = CleanUp::new(self.leases().0.client(), Remains::Node(turn.path));
+        let guard = CleanUp::new(self.leases.client(), Remains::Node(turn.path));
         let lease = loop {
-            let lease = self.join().await?;
+            let lease = self.leases.join_as("lease-", CreateMode::EphemeralSequential).await?;
             if self.turn(&lease).await? {
                 break lease;
             }
@@ -44,15 +49,9 @@ pub trait Semaphore<E: Environment>: Sized {
         lease.granted()
     }
 
-    /// Creates a lease.
-    async fn join(&self) -> Result<Contender<E>, LockError> {
-        self.leases().0.join_as("lease-", CreateMode::EphemeralSequential).await
-    }
-
     /// Waits until there are no more leases than permits. `false`: the lease is gone, though the session is not.
     async fn turn(&self, lease: &Contender<E>) -> Result<bool, LockError> {
-        let (leases, permits) = self.leases();
-        let (env, parent, zk) = (leases.env(), leases.parent(), leases.env().zookeeper());
+        let (env, parent, zk) = (self.leases.env(), self.leases.parent(), self.leases.env().zookeeper());
         loop {
             let listed = retry(env, || zk.watch_children(parent)).await.unless(ZkError::NoNode)?;
             let Some((names, mut watch)) = listed else { return Ok(false) };
@@ -61,7 +60,7 @@ pub trait Semaphore<E: Environment>: Sized {
             if lease.position(&contenders(names)).is_none() {
                 return Ok(false);
             }
-            if children <= permits {
+            if children <= self.permits {
                 break;
             }
             node_event(&mut watch).await?;
@@ -75,30 +74,7 @@ pub trait Semaphore<E: Environment>: Sized {
     ///
     /// # Errors
     /// When the session is over, and the node with it.
-    async fn release(&self, lease: Acquired) -> Result<(), LockError> {
-        Ok(remove(self.leases().0.env(), &lease.path).await?)
-    }
-}
-
-/// The recipe.
-#[derive(Clone, Debug)]
-pub struct LeaseSemaphore<E: Environment> {
-    mutex: PredecessorLock<E>,
-    leases: Queue<E>,
-    permits: usize,
-}
-
-impl<E: Environment> Semaphore<E> for LeaseSemaphore<E> {
-    fn new(env: E, path: &str, permits: usize) -> Self {
-        let mutex = PredecessorLock::new(env.clone(), &join(path, "locks"));
-        Self { mutex, leases: Queue::new(env, &join(path, "leases")), permits }
-    }
-
-    fn leases(&self) -> (&Queue<E>, usize) {
-        (&self.leases, self.permits)
-    }
-
-    fn mutex(&self) -> &PredecessorLock<E> {
-        &self.mutex
+    pub async fn release(&self, lease: Acquired) -> Result<(), LockError> {
+        Ok(remove(self.leases.env(), &lease.path).await?)
     }
 }

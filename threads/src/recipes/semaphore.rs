@@ -1,7 +1,7 @@
 //! `InterProcessSemaphoreMutex`: a semaphore with one permit.
 
 use overtake_recipes::client::library::Options;
-use overtake_recipes::locks::semaphore::{LeaseSemaphore, Semaphore};
+use overtake_recipes::locks::semaphore::Semaphore;
 
 use crate::client::Client;
 use crate::error::Error;
@@ -17,7 +17,7 @@ pub(crate) struct Lease {
 impl Lease {
     /// Waits for the lease under the path.
     pub fn acquire(client: &Client, path: &str) -> Result<Self, Error> {
-        let lease = client.run(|env| async move { LeaseSemaphore::new(env, path, 1).acquire().await })?;
+        let lease = client.run(|env| async move { Semaphore::new(env, path, 1).acquire().await })?;
         Ok(Self { client: client.clone(), node: Shuttle::mutex("lease", Some(lease.path)) })
     }
 

@@ -4,13 +4,7 @@
 //! Looking at the answer of `exists` is not enough: its watch for a creation stays for the life of the session, one more with each
 //! such race. Reading the data sets no watch on a missing node.
 
-use overtake_checker::scenario::Scenario;
-use overtake_recipes::PredecessorLock;
-
-use super::users;
-use crate::bugs::{Bug, Class, Evidence, report};
-use crate::mutants::lock::{ExistsLeavesWatches, Mutant, PredecessorGoneIgnored};
-use crate::properties::no_orphan_watch;
+use super::prelude::*;
 
 pub const BUG: Bug = Bug {
     root_cause: "the awaited change comes before the watch",
@@ -52,16 +46,14 @@ pub const BUG: Bug = Bug {
 
 fn scenarios() -> Vec<Scenario> {
     let about = "Two users of a lock. The holder deletes its node between the list and the watch of the other.";
+    let world = |mistake| two_users(mistake, Call::Waits).about(about).property(no_orphan_watch());
     vec![
-        BUG.faulty(
-            "nobody waits forever",
-            users::<Mutant<_, PredecessorGoneIgnored>>(about, 2).property(no_orphan_watch()),
-        ),
+        BUG.faulty("nobody waits forever", world(Some(Mistake::PredecessorGoneIgnored))),
         BUG.tempting(
             "the answer of exists is looked at",
             "no watch is left behind",
-            users::<Mutant<_, ExistsLeavesWatches>>(about, 2).property(no_orphan_watch()),
+            world(Some(Mistake::ExistsLeavesWatches)),
         ),
-        BUG.repaired(users::<PredecessorLock<_>>(about, 2).property(no_orphan_watch())),
+        BUG.repaired(world(None)),
     ]
 }

@@ -4,14 +4,7 @@
 //! A clean-up that begins with the reply of the create comes too late: a call that ends between request and reply leaves a node whose
 //! name it never learns.
 
-use overtake_checker::scenario::{Scenario, scenario};
-use overtake_recipes::{Lock, PredecessorLock};
-use overtake_sim::program::Context;
-
-use crate::bugs::{Bug, Class, Evidence};
-use crate::locks::programs::{LOCK, timed};
-use crate::mutants::lock::{BlindCreateRetry, Mutant, NodeLeftAfterTimeout};
-use crate::properties::{failed_calls_leave_nothing, lock, somebody_is};
+use super::prelude::*;
 
 pub const BUG: Bug = Bug {
     root_cause: "a call fails and leaves its node",
@@ -37,21 +30,18 @@ pub const BUG: Bug = Bug {
 };
 
 fn scenarios() -> Vec<Scenario> {
-    fn world<L: Lock<Context> + 'static>() -> Scenario {
-        scenario("")
+    let world = |mistake| {
+        two_users(mistake, Call::WaitsForATime)
             .about("Two users of a lock whose patience may end at any moment, also before they know their node.")
-            .node(LOCK)
-            .clients(2, timed::<L>)
-            .properties(lock())
             .properties([failed_calls_leave_nothing(LOCK), somebody_is(&["gave up"], "somebody gives up")])
-    }
+    };
     vec![
-        BUG.faulty("a failed call leaves no node", world::<Mutant<_, NodeLeftAfterTimeout>>()),
+        BUG.faulty("a failed call leaves no node", world(Some(Mistake::NodeLeftAfterTimeout))),
         BUG.tempting(
             "cleaned up once the create is answered",
             "a failed call leaves no node",
-            world::<Mutant<_, BlindCreateRetry>>(),
+            world(Some(Mistake::BlindCreateRetry)),
         ),
-        BUG.repaired(world::<PredecessorLock<_>>()),
+        BUG.repaired(world(None)),
     ]
 }

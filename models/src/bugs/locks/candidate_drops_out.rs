@@ -2,13 +2,7 @@
 //! forgotten: the event does not come, or finds a flag that says that the candidate stands already. The process lives and never competes
 //! again. Every way out of an election has to lead back to its start.
 
-use overtake_checker::scenario::{Scenario, scenario};
-use overtake_recipes::{Environment, SessionState, Watch, WatchedEvent, ZkError, ZooKeeper};
-use overtake_sim::program::Context;
-
-use super::steps::enqueue;
-use crate::bugs::{Bug, Class, Evidence};
-use crate::properties::{data, somebody_is};
+use super::prelude::*;
 
 pub const BUG: Bug = Bug {
     root_cause: "a candidate drops out for good",

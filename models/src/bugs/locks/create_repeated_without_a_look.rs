@@ -3,12 +3,7 @@
 //!
 //! The name has to carry an id of the client's choice, which it looks for before it creates again.
 
-use overtake_checker::scenario::Scenario;
-use overtake_recipes::PredecessorLock;
-
-use super::users;
-use crate::bugs::{Bug, Class, Evidence};
-use crate::mutants::lock::{BlindCreateRetry, Mutant};
+use super::prelude::*;
 
 pub const BUG: Bug = Bug {
     root_cause: "a create is repeated without a look",
@@ -29,8 +24,6 @@ pub const BUG: Bug = Bug {
 
 fn scenarios() -> Vec<Scenario> {
     let about = "Two users of a lock. The connection of one may break after its create is applied and before the reply arrives.";
-    vec![
-        BUG.faulty("nobody waits forever", users::<Mutant<_, BlindCreateRetry>>(about, 2).disconnects(1)),
-        BUG.repaired(users::<PredecessorLock<_>>(about, 2).disconnects(1)),
-    ]
+    let world = |mistake| two_users(mistake, Call::Waits).about(about).disconnects(1);
+    vec![BUG.faulty("nobody waits forever", world(Some(Mistake::BlindCreateRetry))), BUG.repaired(world(None))]
 }

@@ -3,13 +3,8 @@
 //! never end again. The session has to be marked as closing when the close comes in.
 
 use futures_util::future::join;
-use overtake_checker::scenario::{Scenario, scenario};
-use overtake_recipes::{CreateMode, Environment, ZkError, ZooKeeper};
-use overtake_sim::program::Context;
-use overtake_sim::zookeeper::ensemble::Quirks;
 
-use crate::bugs::{Bug, Class, Evidence};
-use crate::properties::{Property, somebody_is};
+use super::prelude::*;
 
 pub const BUG: Bug = Bug {
     root_cause: "a server takes a create behind a close",

@@ -1,12 +1,7 @@
 //! A release, or a leader that steps down because its connection broke, sends the delete once or not at all. The session survives the
 //! break, and so does the node: the lock is held by nobody, and nobody gets it. The delete has to be repeated until it is answered.
 
-use overtake_checker::scenario::Scenario;
-use overtake_recipes::PredecessorLock;
-
-use super::users;
-use crate::bugs::{Bug, Class, Evidence};
-use crate::mutants::lock::{Mutant, ReleaseWithoutRetry};
+use super::prelude::*;
 
 pub const BUG: Bug = Bug {
     root_cause: "the delete is sent once",
@@ -33,8 +28,6 @@ pub const BUG: Bug = Bug {
 
 fn scenarios() -> Vec<Scenario> {
     let about = "Two users of a lock. The connection of one may break while it releases.";
-    vec![
-        BUG.faulty("nobody waits forever", users::<Mutant<_, ReleaseWithoutRetry>>(about, 2).disconnects(1)),
-        BUG.repaired(users::<PredecessorLock<_>>(about, 2).disconnects(1)),
-    ]
+    let world = |mistake| two_users(mistake, Call::Waits).about(about).disconnects(1);
+    vec![BUG.faulty("nobody waits forever", world(Some(Mistake::ReleaseWithoutRetry))), BUG.repaired(world(None))]
 }

@@ -2,14 +2,9 @@
 //! its clock every session is over; what it proposes is forwarded to the new leader and committed, and a live holder loses its lock.
 //! Proposals of an earlier term must be refused, as ZooKeeper does, where moreover a new leader starts every session afresh.
 
-use overtake_checker::scenario::{Scenario, scenario};
-use overtake_sim::program::Context;
-use overtake_sim::world::View;
-use overtake_sim::zookeeper::ensemble::{Forwarded, Quirks};
+use overtake_sim::zookeeper::ensemble::Forwarded;
 
-use super::steps::{give_up_if_lost, hold, take};
-use crate::bugs::{Bug, Class, Evidence};
-use crate::properties::{Property, at_most_one_believer, everybody_is_done, somebody_holds};
+use super::prelude::*;
 
 pub const BUG: Bug = Bug {
     root_cause: "a deposed server leader ends sessions",
@@ -21,7 +16,7 @@ pub const BUG: Bug = Bug {
     shown_by: Evidence::Own(scenarios),
 };
 
-async fn user(ctx: Context) -> Result<(), overtake_recipes::ZkError> {
+async fn user(ctx: Context) -> Result<(), ZkError> {
     take(&ctx, "/lock").await?;
     hold(&ctx, "/lock").await
 }

@@ -2,14 +2,8 @@
 //! sleeps beside a free permit. Everything that a condition depends on has to wake those who wait for it.
 
 use futures_util::future::select;
-use overtake_checker::scenario::{Scenario, scenario};
-use overtake_recipes::client::names::{contenders, leaf};
-use overtake_recipes::{Environment, Watch, ZkError, ZooKeeper};
-use overtake_sim::program::Context;
 
-use super::steps::enqueue;
-use crate::bugs::{Bug, Class, Evidence};
-use crate::properties::{data, somebody_holds};
+use super::prelude::*;
 
 pub const BUG: Bug = Bug {
     root_cause: "half of a condition is watched",

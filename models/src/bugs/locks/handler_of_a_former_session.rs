@@ -2,14 +2,9 @@
 //! creates its node, which the handler of the new session does not expect. What is decided for a session has to be done in that session
 //! or not at all.
 
-use overtake_checker::scenario::{Scenario, scenario};
-use overtake_recipes::{CreateMode, Environment, ZkError, ZooKeeper};
 use overtake_sim::names::Text;
-use overtake_sim::program::Context;
 
-use crate::bugs::{Bug, Class, Evidence};
-use crate::locks::programs::session_lost;
-use crate::properties::{Property, somebody_is};
+use super::prelude::*;
 
 pub const BUG: Bug = Bug {
     root_cause: "the handler of a former session acts in the new one",

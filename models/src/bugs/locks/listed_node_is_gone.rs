@@ -1,13 +1,7 @@
 //! A node that was listed may be gone when it is read or deleted. That is no failure: somebody left, and the next node counts. The
 //! caller of a query during a hand-over gets an error; an election that passes the error on ends for good.
 
-use overtake_checker::scenario::{Scenario, scenario};
-use overtake_recipes::{Environment, ZkError, ZooKeeper};
-use overtake_sim::program::Context;
-
-use super::steps::{enqueue, hold, line};
-use crate::bugs::{Bug, Class, Evidence};
-use crate::properties::{data, somebody_is};
+use super::prelude::*;
 
 pub const BUG: Bug = Bug {
     root_cause: "a listed node that is gone is taken for a failure",

@@ -1,11 +1,6 @@
 //! The lock is a persistent node. Its holder crashes, and nobody deletes it. An ephemeral node goes with its holder's session.
 
-use overtake_checker::scenario::Scenario;
-use overtake_recipes::PredecessorLock;
-
-use super::users;
-use crate::bugs::{Bug, Class, Evidence};
-use crate::mutants::lock::{Mutant, PersistentNode};
+use super::prelude::*;
 
 pub const BUG: Bug = Bug {
     root_cause: "the lock outlives its holder",
@@ -19,8 +14,6 @@ pub const BUG: Bug = Bug {
 
 fn scenarios() -> Vec<Scenario> {
     let about = "Two users of a lock, one of which may die while it holds.";
-    vec![
-        BUG.faulty("nobody waits forever", users::<Mutant<_, PersistentNode>>(about, 2).crashes(1)),
-        BUG.repaired(users::<PredecessorLock<_>>(about, 2).crashes(1)),
-    ]
+    let world = |mistake| two_users(mistake, Call::Waits).about(about).crashes(1);
+    vec![BUG.faulty("nobody waits forever", world(Some(Mistake::PersistentNode))), BUG.repaired(world(None))]
 }

@@ -1,14 +1,7 @@
 //! Two consumers choose the same item. The one that comes second waits for the list to change, although the next item is free. Nothing
 //! changes, and the item is left beside an idle consumer. It has to try the other items before it waits.
 
-use overtake_checker::scenario::{Scenario, scenario};
-use overtake_recipes::client::names::join;
-use overtake_recipes::{CreateMode, Environment, ZkError, ZooKeeper};
-use overtake_sim::program::Context;
-
-use super::steps::node_event;
-use crate::bugs::{Bug, Class, Evidence};
-use crate::properties::data;
+use super::prelude::*;
 
 pub const BUG: Bug = Bug {
     root_cause: "a lost race ends in a wait",

@@ -20,21 +20,15 @@ mod new_session_reads_old_state;
 mod node_of_its_own_not_watched;
 mod not_found_is_a_legal_number;
 mod order_by_name;
+mod prelude;
 mod restart_finds_its_old_node;
 mod stands_again_when_the_predecessor_goes;
-mod steps;
 mod waits_for_a_later_contender;
 mod watch_ends_with_its_connection;
 mod zxid_claimed_before_its_data;
 mod zxid_taken_from_events;
 
-use overtake_checker::scenario::{Scenario, scenario};
-use overtake_recipes::Lock;
-use overtake_sim::program::Context;
-
 use super::Bug;
-use crate::locks::programs::{LOCK, once};
-use crate::properties::lock;
 
 /// All of them.
 pub const BUGS: &[&Bug] = &[
@@ -62,8 +56,3 @@ pub const BUGS: &[&Bug] = &[
     &zxid_claimed_before_its_data::BUG,
     &zxid_taken_from_events::BUG,
 ];
-
-/// Clients that acquire a lock once each.
-fn users<L: Lock<Context> + 'static>(about: &str, clients: usize) -> Scenario {
-    scenario("").about(about).node(LOCK).clients(clients, once::<L>).properties(lock())
-}

@@ -2,15 +2,9 @@
 //! leader last, so the leader records the session there and refuses every write over the live connection as SessionMoved, forever. The
 //! server has to close that connection; coming back records the right server.
 
-use overtake_checker::scenario::{Scenario, scenario};
-use overtake_recipes::client::retry::retry;
-use overtake_recipes::{Environment, ZkError, ZooKeeper};
-use overtake_sim::program::Context;
-use overtake_sim::world::{ClientView, Link};
-use overtake_sim::zookeeper::ensemble::Quirks;
+use overtake_sim::world::Link;
 
-use crate::bugs::{Bug, Class, Evidence};
-use crate::properties::{Property, everybody_ends};
+use super::prelude::*;
 
 pub const BUG: Bug = Bug {
     root_cause: "a moved session keeps its connection",

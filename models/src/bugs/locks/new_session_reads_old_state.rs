@@ -4,17 +4,10 @@
 //! `sync` before the first read cures reads that are behind when they are made. It does not cure an assignment that changes between the
 //! read and the write. So the resource has to compare tokens too: the czxid of the assignment.
 
-use overtake_checker::scenario::{Scenario, scenario};
 use overtake_recipes::client::events::appears;
-use overtake_recipes::client::names::join;
-use overtake_recipes::client::retry::retry;
-use overtake_recipes::{CreateMode, Environment, FencedResource, LockError, Token, ZkError, ZooKeeper};
-use overtake_sim::program::Context;
+use overtake_recipes::{FencedResource, Token};
 
-use super::steps::{line, wait_for};
-use crate::bugs::{Bug, Class, Evidence};
-use crate::locks::programs::session_lost;
-use crate::properties::{no_overtaken_write, somebody_is};
+use super::prelude::*;
 
 pub const BUG: Bug = Bug {
     root_cause: "a new session acts on a read from a server that lags",
@@ -81,7 +74,7 @@ fn scenarios() -> Vec<Scenario> {
             .node("/assignments")
             .servers(2)
             .resource()
-            .client("first", move |ctx| async move { super::steps::give_up_if_lost(first(ctx, care).await) })
+            .client("first", move |ctx| async move { give_up_if_lost(first(ctx, care).await) })
             .attached_to(1)
             .client("second", move |ctx| second(ctx, care))
             .spared()

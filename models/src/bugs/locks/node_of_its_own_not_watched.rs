@@ -2,15 +2,7 @@
 //! somebody deletes it, the next in line is granted, and the former holder is never told. To watch the session is not enough, since
 //! others can delete the node too. A client that relies on a node has to watch it.
 
-use overtake_checker::scenario::{Scenario, scenario};
-use overtake_recipes::{Environment, ZkError, ZooKeeper};
-use overtake_sim::program::Context;
-use overtake_sim::world::ClientView;
-
-use super::steps::{enqueue, give_up_if_lost, line, turn, wait_for};
-use crate::bugs::{Bug, Class, Evidence};
-use crate::locks::programs::session_lost;
-use crate::properties::{Property, somebody_holds, somebody_is};
+use super::prelude::*;
 
 pub const BUG: Bug = Bug {
     root_cause: "a holder does not watch its own node",

@@ -2,14 +2,7 @@
 //! own, from 0 upwards: a holder with number 0 is not found, the watch is asked for a node without a name, and the waiter tries again
 //! at full speed. The search has to begin below every number, or say in another way that it found nothing.
 
-use overtake_checker::scenario::Scenario;
-use overtake_recipes::{Lock, PredecessorLock};
-use overtake_sim::program::Context;
-
-use super::users;
-use crate::bugs::{Bug, Class, Evidence};
-use crate::mutants::lock::{HotSpinFromZero, Mutant};
-use crate::properties::requests_while_blocked_at_most;
+use super::prelude::*;
 
 pub const BUG: Bug = Bug {
     root_cause: "“not found” is a legal number",
@@ -23,14 +16,12 @@ pub const BUG: Bug = Bug {
 };
 
 fn scenarios() -> Vec<Scenario> {
-    fn world<L: Lock<Context> + 'static>() -> Scenario {
-        users::<L>("Two users of a lock under a new parent, whose first child has number 0.", 2)
+    let world = |mistake| {
+        two_users(mistake, Call::Waits)
+            .about("Two users of a lock under a new parent, whose first child has number 0.")
             .literal_numbers()
             .count_requests()
             .property(requests_while_blocked_at_most(6))
-    }
-    vec![
-        BUG.faulty("a waiting client does not poll", world::<Mutant<_, HotSpinFromZero>>()),
-        BUG.repaired(world::<PredecessorLock<_>>()),
-    ]
+    };
+    vec![BUG.faulty("a waiting client does not poll", world(Some(Mistake::HotSpinFromZero))), BUG.repaired(world(None))]
 }

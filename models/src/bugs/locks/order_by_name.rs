@@ -4,14 +4,7 @@
 //! Comparing the digits alone is not enough either. The counter has 32 bits; past its limit the names end in `-2147483648`,
 //! `-2147483647` and so on, which fall without their sign. (Servers from 3.8 on refuse to create such nodes; an older one does not.)
 
-use overtake_checker::scenario::{Scenario, scenario};
-use overtake_recipes::client::names::{contenders, join, leaf};
-use overtake_recipes::{Environment, ZkError, ZooKeeper};
-use overtake_sim::program::Context;
-
-use super::steps::{enqueue, hold, wait_for};
-use crate::bugs::{Bug, Class, Evidence, report};
-use crate::properties::lock;
+use super::prelude::*;
 
 pub const BUG: Bug = Bug {
     root_cause: "contenders are ordered by name",

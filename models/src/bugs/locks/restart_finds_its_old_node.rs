@@ -2,12 +2,7 @@
 //! still exists and is about to go with the former session. To rely on it is wrong, and so is to take it for a rival's. The new
 //! session has to delete it and create its own, or wait until it is gone.
 
-use overtake_checker::scenario::{Scenario, scenario};
-use overtake_recipes::{CreateMode, Environment, ZkError, ZooKeeper};
-use overtake_sim::program::Context;
-
-use crate::bugs::{Bug, Class, Evidence, report};
-use crate::properties::{everybody_is_done, holder_owns_a_live_node, somebody_holds, somebody_is};
+use super::prelude::*;
 
 pub const BUG: Bug = Bug {
     root_cause: "a restarted client relies on its old node",

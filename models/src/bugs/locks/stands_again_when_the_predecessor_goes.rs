@@ -2,13 +2,8 @@
 //! the same, and so on: with stable connections nobody ever leads. A candidate has to keep its node and list again.
 
 use futures_util::future::{Either, select};
-use overtake_checker::scenario::{Scenario, scenario};
-use overtake_recipes::{Environment, SessionState, Watch, WatchedEvent, ZkError, ZooKeeper};
-use overtake_sim::program::Context;
 
-use super::steps::{delete_surely, enqueue, line, node_event, place};
-use crate::bugs::{Bug, Class, Evidence};
-use crate::properties::{everybody_ends, everybody_is_done, somebody_is};
+use super::prelude::*;
 
 pub const BUG: Bug = Bug {
     root_cause: "a candidate stands again when its predecessor goes",

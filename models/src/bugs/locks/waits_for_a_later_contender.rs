@@ -1,13 +1,7 @@
 //! A reader looks for a writer to wait for among all contenders and finds one behind itself. That writer waits for the reader. Waits
 //! may only point to smaller numbers, or they can form a circle.
 
-use overtake_checker::scenario::{Scenario, scenario};
-use overtake_recipes::ZkError;
-use overtake_sim::program::Context;
-
-use super::steps::{enqueue, hold, line, place, wait_for};
-use crate::bugs::{Bug, Class, Evidence};
-use crate::properties::{data, somebody_holds};
+use super::prelude::*;
 
 pub const BUG: Bug = Bug {
     root_cause: "a reader waits for a later writer",
@@ -18,7 +12,7 @@ pub const BUG: Bug = Bug {
 
 async fn writer(ctx: Context) -> Result<(), ZkError> {
     let own = enqueue(&ctx, "/lock/write-").await?;
-    super::steps::turn(&ctx, "/lock", &own).await?;
+    turn(&ctx, "/lock", &own).await?;
     hold(&ctx, &own).await
 }
 

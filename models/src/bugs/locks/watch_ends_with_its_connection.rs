@@ -2,13 +2,7 @@
 //! changed meanwhile, and what changes later, is never heard of. With such a library a client has to read again whenever it is
 //! connected again, and with any library after a new session.
 
-use overtake_checker::scenario::{Scenario, scenario};
-use overtake_recipes::client::retry::retry;
-use overtake_recipes::{Environment, SessionState, Watch, WatchedEvent, ZkError, ZooKeeper};
-use overtake_sim::program::Context;
-
-use crate::bugs::{Bug, Class, Evidence};
-use crate::properties::{data, somebody_is};
+use super::prelude::*;
 
 pub const BUG: Bug = Bug {
     root_cause: "a watch ends with its connection",

@@ -2,16 +2,9 @@
 //! Started again, the follower reports the high zxid, so the leader sends nothing, and the deletion of the session's node is missing:
 //! for its readers, and for everybody once it leads. The zxid may be written down only when the data is in.
 
-use overtake_checker::scenario::{Scenario, scenario};
 use overtake_recipes::client::events::appears;
-use overtake_recipes::client::retry::retry;
-use overtake_recipes::{CreateMode, Environment, LockError, ZkError, ZooKeeper};
-use overtake_sim::program::Context;
-use overtake_sim::zookeeper::ensemble::Quirks;
 
-use super::steps::node_event;
-use crate::bugs::{Bug, Class, Evidence};
-use crate::properties::{equal_zxids_equal_trees, somebody_is};
+use super::prelude::*;
 
 pub const BUG: Bug = Bug {
     root_cause: "a server claims a zxid before it has the data",

@@ -2,14 +2,7 @@
 //! and pings carry no zxid. A library that stores what they hold tells a low one: time goes back, and the client's node is missing.
 //! Only replies count.
 
-use overtake_checker::scenario::{Scenario, scenario};
-use overtake_recipes::client::retry::retry;
-use overtake_recipes::{CreateMode, Environment, SessionState, Watch, WatchedEvent, ZkError, ZooKeeper};
-use overtake_sim::program::Context;
-use overtake_sim::zookeeper::ensemble::Quirks;
-
-use crate::bugs::{Bug, Class, Evidence, report};
-use crate::properties::{Property, somebody_is};
+use super::prelude::*;
 
 pub const BUG: Bug = Bug {
     root_cause: "the last zxid is taken from an event",

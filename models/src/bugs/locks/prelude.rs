@@ -1,9 +1,30 @@
-//! Steps of plain clients, for bugs in which no library around the lock matters. They are right; what is wrong stands in the bugs.
+//! What the programs of this folder share, among it the steps of clients without a library. It is right; what is wrong is in the bugs.
 
-use overtake_recipes::client::names::{contenders, join};
-use overtake_recipes::client::retry::retry;
-use overtake_recipes::{CreateMode, Environment, EventKind, SessionState, Watch, WatchedEvent, ZkError, ZooKeeper};
-use overtake_sim::program::Context;
+pub use overtake_recipes::client::names::{contenders, join, leaf};
+pub use overtake_recipes::client::retry::retry;
+pub use overtake_recipes::{CreateMode, Environment, LockError, SessionState, Watch, WatchedEvent, ZkError, ZooKeeper};
+use overtake_recipes::{EventKind, Lock, PredecessorLock};
+pub use overtake_sim::program::Context;
+pub use overtake_sim::world::{ClientView, View};
+pub use overtake_sim::zookeeper::ensemble::Quirks;
+
+pub use crate::bugs::{Bug, Class, Evidence, report};
+use crate::locks::programs;
+pub use crate::locks::programs::{Call, LOCK, session_lost};
+pub use crate::mutants::lock::Mistake;
+pub use crate::properties::*;
+pub use crate::{Scenario, scenario};
+
+/// Two clients that take a lock once each: the mutant with that mistake, or the recipe.
+pub fn two_users(mistake: Option<Mistake>, call: Call) -> Scenario {
+    let world = scenario("").node(LOCK).properties(lock());
+    match mistake {
+        Some(mistake) => world.clients(2, move |ctx| mistake.client(ctx, call)),
+        None => world.clients(2, move |ctx: Context| async move {
+            programs::take(&ctx, &PredecessorLock::new(ctx.clone(), LOCK), call).await
+        }),
+    }
+}
 
 /// Creates an ephemeral sequential node and answers its path.
 pub async fn enqueue(ctx: &Context, path: &str) -> Result<String, ZkError> {
