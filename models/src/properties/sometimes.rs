@@ -1,12 +1,13 @@
-//! Things that must happen somewhere, so that nothing holds for want of them.
+//! What must happen in some state, so that nothing passes vacuously.
+
+use overtake_sim::names::{Text, slot_of};
+use overtake_sim::world::{ClientView, View};
 
 use super::Property;
 
 /// Somebody holds the lock.
 pub fn somebody_holds() -> Property {
-    Property::sometimes("somebody holds the lock", |view| view.clients().any(|c| c.is_marked("holds")))
-        .where_marked(&["holds"], 1)
-        .symmetric()
+    somebody_is(&["holds"], "somebody holds the lock")
 }
 
 /// Somebody holds the lock while somebody else waits for it.
@@ -23,4 +24,43 @@ pub fn somebody_is(mark: &'static [&'static str; 1], name: &'static str) -> Prop
     Property::sometimes(name, move |view| view.clients().any(|c| c.is_marked(mark[0])))
         .where_marked(mark, 1)
         .symmetric()
+}
+
+/// Whether the server has begun to end the session that the client relies on.
+fn is_ending(view: &View<'_>, client: &ClientView<'_>) -> bool {
+    client.session().is_some_and(|session| !view.zookeeper().is_alive(session))
+}
+
+/// Somebody's session ends while it carries the mark.
+pub fn session_ends_while(mark: &'static [&'static str; 1], name: &'static str) -> Property {
+    Property::sometimes(name, move |view| view.clients().any(|c| c.is_marked(mark[0]) && is_ending(view, &c)))
+        .where_marked(mark, 1)
+        .symmetric()
+}
+
+/// The session of a waiter ends (mark `wants`) that has somebody before it and somebody behind it under the parent.
+pub fn session_of_a_middle_waiter_ends(parent: &'static str) -> Property {
+    let parent = Text::new(parent);
+    Property::sometimes("the session of a middle waiter ends", move |view| {
+        let zk = view.zookeeper();
+        let mut queue = zk.children(parent);
+        queue.sort_by_key(|path| path.leaf().last_seq());
+        let place = |c: &ClientView<'_>| {
+            queue.iter().position(|path| zk.owner(*path).is_some_and(|who| slot_of(who) == c.slot()))
+        };
+        let is_middle = |at: usize| at > 0 && at + 1 < queue.len();
+        view.clients().any(|c| c.is_marked("wants") && is_ending(view, &c) && place(&c).is_some_and(is_middle))
+    })
+    .where_marked(&["wants"], 1)
+    .symmetric()
+}
+
+/// Somebody holds the lock in another session than its first.
+pub fn somebody_holds_in_a_later_session() -> Property {
+    let is_later = |c: &ClientView<'_>| c.session().is_some_and(|session| session % 16 > 1);
+    Property::sometimes("somebody holds the lock in a later session", move |view| {
+        view.clients().any(|c| c.is_marked("holds") && is_later(&c))
+    })
+    .where_marked(&["holds"], 1)
+    .symmetric()
 }

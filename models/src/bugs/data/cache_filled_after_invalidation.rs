@@ -71,7 +71,7 @@ fn scenarios() -> Vec<Scenario> {
                     let (stored, cached) =
                         (row(view, "rows", "row").int("value"), view.item("row").and_then(|item| item.as_int()));
                     let fits = marked(view, "writes") > 0 || cached.is_none_or(|cached| cached == stored);
-                    kept(fits, || format!("the store has {stored}, and the cache {}", cached.unwrap_or_default()))
+                    ensure(fits, || format!("the store has {stored}, and the cache {}", cached.unwrap_or_default()))
                 }),
                 somebody_is(&["fills the cache"], "the cache is filled"),
                 everybody_is_done(),

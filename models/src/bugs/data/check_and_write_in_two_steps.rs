@@ -69,7 +69,7 @@ fn scenarios() -> Vec<Scenario> {
             .properties([
                 BUG.always(ONE, |view| {
                     let orders = view.documents("orders").len();
-                    kept(orders <= 1, || format!("{orders} orders were paid with one coupon"))
+                    ensure(orders <= 1, || format!("{orders} orders were paid with one coupon"))
                 }),
                 somebody_is(&["refused"], "somebody is refused"),
                 everybody_is_done(),

@@ -51,7 +51,7 @@ fn scenarios() -> Vec<Scenario> {
             .properties([
                 BUG.always(ENDS, |view| {
                     let endless = hash_table(view).item("requests").is_some_and(|item| item.until == Expiration::Never);
-                    kept(!endless, || "the counter never expires, and once it is full nobody gets in".into())
+                    ensure(!endless, || "the counter never expires, and once it is full nobody gets in".into())
                 }),
                 somebody_is(&["counted"], "a request is counted"),
                 everybody_ends(),

@@ -50,7 +50,7 @@ fn scenarios() -> Vec<Scenario> {
                     let mut known: Vec<String> = run.split(' ').map(str::to_owned).collect();
                     known.extend(view.documents("jobs").iter().map(|job| job.int("number").to_string()));
                     let lost = view.clients().filter_map(|client| client.shown("committed")).find(|job| !known.contains(job));
-                    kept(lost.is_none(), || format!("job {} is gone, and was never run", lost.unwrap_or_default()))
+                    ensure(lost.is_none(), || format!("job {} is gone, and was never run", lost.unwrap_or_default()))
                 }),
                 somebody_is(&["has run"], "jobs are run"),
                 everybody_is_done(),

@@ -54,7 +54,7 @@ fn scenarios() -> Vec<Scenario> {
             .properties([
                 BUG.at_rest(LATEST, |view| {
                     let status = row(view, "sellers", "seller").text("status").to_owned();
-                    kept(status == "verified", || format!("the seller was verified last, and is {status}"))
+                    ensure(status == "verified", || format!("the seller was verified last, and is {status}"))
                 }),
                 everybody_is_done(),
             ])

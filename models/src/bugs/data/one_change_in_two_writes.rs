@@ -84,7 +84,7 @@ fn scenarios() -> Vec<Scenario> {
                 BUG.at_rest(NAMED, |view| {
                     let full = view.documents("cache").iter().any(|entry| entry.text("data") == "new");
                     let named = row(view, "cache", "tag").at("names").is_some_and(|names| !names.strings().is_empty());
-                    kept(named || !full, || "the entry is there, and its tag does not name it".into())
+                    ensure(named || !full, || "the entry is there, and its tag does not name it".into())
                 }),
                 somebody_is(&["written"], "the entry is written"),
                 somebody_is(&["flushed"], "the tag is flushed"),

@@ -56,7 +56,7 @@ fn scenarios() -> Vec<Scenario> {
             .properties([
                 BUG.at_rest(PAID, |view| {
                     let status = row(view, "orders", "o").text("status").to_owned();
-                    kept(status == "paid", || format!("the payment is confirmed, and the order is {status}"))
+                    ensure(status == "paid", || format!("the payment is confirmed, and the order is {status}"))
                 }),
                 somebody_is(&["finds no order"], "the notice comes before the order"),
                 everybody_is_done(),

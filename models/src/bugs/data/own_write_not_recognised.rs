@@ -57,7 +57,7 @@ fn scenarios() -> Vec<Scenario> {
             .properties([
                 BUG.at_rest(TRUE, |view| {
                     let told = marked(view, "told yes");
-                    kept(told == 1, || format!("the seat is taken, and {told} clients are told that it is theirs"))
+                    ensure(told == 1, || format!("the seat is taken, and {told} clients are told that it is theirs"))
                 }),
                 somebody_is(&["told yes"], "somebody gets the seat"),
                 everybody_is_done(),

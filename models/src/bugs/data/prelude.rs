@@ -64,8 +64,8 @@ pub fn marked(view: &View<'_>, mark: &'static str) -> usize {
     view.clients().filter(|client| client.is_marked(mark)).count()
 }
 
-/// Kept, or violated for that reason.
-pub fn kept(holds: bool, why: impl FnOnce() -> String) -> Result<(), String> {
+/// The condition holds, or the property is violated for that reason.
+pub fn ensure(holds: bool, why: impl FnOnce() -> String) -> Result<(), String> {
     if holds { Ok(()) } else { Err(why()) }
 }
 
@@ -75,7 +75,7 @@ pub fn what_was_added_is_in(view: &View<'_>, document: &Value, field: &str) -> R
     for client in view.clients() {
         let is_lost = client.shown("added").is_some_and(|added| !list.contains(&added));
         let added = || client.mark("added").flatten().map_or(String::new(), |added| added.short());
-        kept(!is_lost, || format!("{} has added {}, and it is gone", client.name(), added()))?;
+        ensure(!is_lost, || format!("{} has added {}, and it is gone", client.name(), added()))?;
     }
     Ok(())
 }

@@ -59,7 +59,7 @@ fn scenarios() -> Vec<Scenario> {
             .properties([
                 BUG.at_rest(COUNTED, |view| {
                     let (count, done) = (row(view, "counters", "c").int("count"), marked(view, "incremented"));
-                    kept(count == done as i64, || {
+                    ensure(count == done as i64, || {
                         format!("{done} increments have succeeded, and the counter is at {count}")
                     })
                 }),

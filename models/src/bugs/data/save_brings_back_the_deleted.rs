@@ -58,7 +58,7 @@ fn scenarios() -> Vec<Scenario> {
             .properties([
                 BUG.always(STAYS, |view| {
                     let back = marked(view, "logged out") > 0 && !view.documents("sessions").is_empty();
-                    kept(!back, || "the user has logged out, and the session is there again".into())
+                    ensure(!back, || "the user has logged out, and the session is there again".into())
                 }),
                 somebody_is(&["saved"], "the request saves"),
                 everybody_is_done(),

@@ -69,8 +69,8 @@ fn scenarios() -> Vec<Scenario> {
             .client("shop", move |ctx| pay(ctx, way))
             .timeouts(1)
             .properties([
-                BUG.always(ONCE, |view| kept(payments(view) <= 1, || "one order is paid twice".into())),
-                BUG.at_rest(PAID, |view| kept(payments(view) > 0, || "every attempt is told of the first refusal".into())),
+                BUG.always(ONCE, |view| ensure(payments(view) <= 1, || "one order is paid twice".into())),
+                BUG.at_rest(PAID, |view| ensure(payments(view) > 0, || "every attempt is told of the first refusal".into())),
                 somebody_is(&["paid"], "somebody pays"),
                 everybody_is_done(),
             ])

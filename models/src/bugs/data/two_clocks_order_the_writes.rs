@@ -55,7 +55,7 @@ fn scenarios() -> Vec<Scenario> {
             .properties([
                 BUG.always(LAST, |view| {
                     let lost = marked(view, "wrote after the first") > 0 && row(view, "rows", "row").text("value") == "first";
-                    kept(!lost, || "the second value was written after the first, and the first is still there".into())
+                    ensure(!lost, || "the second value was written after the first, and the first is still there".into())
                 }),
                 somebody_is(&["wrote after the first"], "the second value is written"),
                 everybody_is_done(),

@@ -59,7 +59,7 @@ fn scenarios() -> Vec<Scenario> {
                     let list = view.item("list").unwrap_or_default();
                     let there = list.at("items").map_or(0, |items| items.strings().len());
                     let told = marked(view, "added a") + marked(view, "added b");
-                    kept(there == told, || format!("{told} tasks have added an element, and the list has {there}"))
+                    ensure(there == told, || format!("{told} tasks have added an element, and the list has {there}"))
                 }),
                 everybody_is_done(),
             ])

@@ -57,8 +57,8 @@ fn scenarios() -> Vec<Scenario> {
             .properties([
                 BUG.always(KEPT, |view| {
                     let Some(session) = hash_table(view).item("session") else { return Ok(()) };
-                    kept(session.until != Expiration::Never, || "the session lives forever".into())?;
-                    kept(view.budget().key_expiries > 0, || "the session has expired, and is there again".into())
+                    ensure(session.until != Expiration::Never, || "the session lives forever".into())?;
+                    ensure(view.budget().key_expiries > 0, || "the session has expired, and is there again".into())
                 }),
                 somebody_is(&["changed"], "the session is changed"),
                 everybody_is_done(),

@@ -1,0 +1,189 @@
+//! Who may hold a lock or a lease: mutual exclusion, ownership, queue order, permits.
+
+use overtake_sim::names::{Text, slot_of};
+use overtake_sim::world::{ClientView, View};
+
+use super::Property;
+
+/// Names the client and the node it believes to hold by.
+fn told(client: &ClientView<'_>, mark: &str) -> String {
+    match client.mark(mark).flatten() {
+        Some(path) => format!("{} ({})", client.name(), path.short()),
+        None => client.name().to_owned(),
+    }
+}
+
+/// No two clients hold at once by nodes that are in the tree (mark `holds`).
+///
+/// Source: the lock recipe, “Distributed Locks with ZooKeeper”, section 2: whoever has the smallest number holds; safety of a mutex.
+pub fn at_most_one_live_holder() -> Property {
+    Property::always("at most one live holder", "ZooKeeper recipes: Locks", |view| {
+        let holders = view.clients().filter(|c| match c.mark("holds") {
+            Some(Some(path)) => is_live(view, c, path),
+            Some(None) => true,
+            None => false,
+        });
+        let holders: Vec<String> = holders.map(|c| told(&c, "holds")).collect();
+        match holders.len() {
+            0 | 1 => Ok(()),
+            _ => Err(format!("{} hold the lock at the same time", holders.join(" and "))),
+        }
+    })
+    .seen_to_fail()
+    .where_marked(&["holds"], 2)
+    .symmetric()
+}
+
+/// No two clients believe that they hold, whatever the tree says. A lock with leases cannot keep this when a session
+/// expires under its holder; nobody should rely on it without fencing.
+pub fn at_most_one_believer() -> Property {
+    Property::always(
+        "at most one client believes it holds the lock",
+        "Kleppmann 2016: pause between grant and use",
+        |view| {
+            let holders: Vec<String> =
+                view.clients().filter(|c| c.is_marked("holds")).map(|c| told(&c, "holds")).collect();
+            match holders.len() {
+                0 | 1 => Ok(()),
+                _ => Err(format!("{} both believe that they hold the lock", holders.join(" and "))),
+            }
+        },
+    )
+    .seen_to_fail()
+    .where_marked(&["holds"], 2)
+    .symmetric()
+}
+
+/// While the session that the client has is alive at the server, the node by which it holds is there and owned by
+/// that session.
+///
+/// Source: CURATOR-604, CURATOR-696: a grant must rest on a node of the caller's *current* session.
+pub fn holder_owns_a_live_node() -> Property {
+    Property::always("the holder's lock node exists and belongs to its session", "CURATOR-604, CURATOR-696", |view| {
+        for client in view.clients().filter(|c| c.is_marked("holds")) {
+            let Some(path) = client.mark("holds").flatten() else {
+                continue;
+            };
+            let Some(session) = client.session().filter(|s| view.zookeeper().is_alive(*s)) else {
+                continue;
+            };
+            match view.zookeeper().node(path) {
+                None => {
+                    return Err(format!("{} holds the lock by {}, which does not exist", client.name(), path.short()));
+                }
+                Some(stat) if stat.owner != Some(session) => {
+                    return Err(format!(
+                        "{} holds the lock by {}, which does not belong to its session",
+                        client.name(),
+                        path.short()
+                    ));
+                }
+                Some(_) => {}
+            }
+        }
+        Ok(())
+    })
+    .seen_to_fail()
+    .where_marked(&["holds"], 1)
+    .symmetric()
+}
+
+/// While a client holds by a live node, no node with a smaller number is under the same parent.
+///
+/// Source: the lock recipe: the lowest sequence number has the lock.
+pub fn grants_in_order_of_creation() -> Property {
+    Property::always("the lock is granted in queue order", "ZooKeeper recipes: Locks, step 3", |view| {
+        for client in view.clients().filter(|c| c.is_marked("holds")) {
+            let Some(path) = client.mark("holds").flatten() else {
+                continue;
+            };
+            if view.zookeeper().node(path).is_none() {
+                continue;
+            }
+            let siblings = path.parent().map_or(Vec::new(), |parent| view.zookeeper().children(parent));
+            let number = |path: &Text| path.leaf().last_seq();
+            if let Some(earlier) = siblings.iter().find(|s| number(s) < number(&path) && number(s).is_some()) {
+                return Err(format!(
+                    "{} holds the lock by {}, although {} came earlier and still exists",
+                    client.name(),
+                    path.short(),
+                    earlier.short()
+                ));
+            }
+        }
+        Ok(())
+    })
+    .seen_to_fail()
+    .where_marked(&["holds"], 1)
+    .symmetric()
+}
+
+/// In Redis, a key that expires is deleted, overwritten or renewed by nobody but the process that has set when. A lock whose key has expired
+/// may be another's by then; its former holder must not release that one.
+///
+/// Source: <https://redis.io/docs/latest/develop/clients/patterns/distributed-locks/>, which compares a random value in a script for this
+/// reason.
+pub fn nobody_takes_anothers_key() -> Property {
+    let source = "Redis: Distributed Locks, “Correct Implementation with a Single Instance”";
+    Property::always("nobody takes another's key", source, |view| {
+        let Some(seized) = view.stores().redis.iter().find_map(|redis| redis.seized()) else { return Ok(()) };
+        let name = |process| view.client(slot_of(process)).name().to_owned();
+        let (by, from) = (name(seized.by), name(seized.from));
+        Err(format!("{by} has {} `{}`, a key of {from}", seized.how, seized.key.short()))
+    })
+    .seen_to_fail()
+    .symmetric()
+}
+
+/// No more clients hold (mark `holds`) by live nodes than there are permits.
+///
+/// Source: Curator `InterProcessSemaphoreV2`; semantics of a semaphore.
+pub fn no_more_live_leases_than(permits: usize) -> Property {
+    Property::always("no more leases than permits", "Curator InterProcessSemaphoreV2", move |view| {
+        let holders: Vec<&str> =
+            view.clients().filter(|c| live(view, c, "holds").is_some()).map(|c| c.name()).collect();
+        match holders.len() <= permits {
+            true => Ok(()),
+            false => Err(format!("{} hold a lease at the same time, {permits} may", holders.join(" and "))),
+        }
+    })
+    .seen_to_fail()
+    .where_marked(&["holds"], permits + 1)
+    .symmetric()
+}
+
+/// At rest, nobody waits for a lease (mark `wants`) while fewer hold one than there are permits.
+///
+/// Source: semantics of a semaphore: a release lets a waiter in, whichever lease is released.
+pub fn no_waiter_beside_a_free_permit(permits: usize) -> Property {
+    Property::at_rest("nobody waits while a permit is free", "Curator InterProcessSemaphoreV2", move |view| {
+        let held = view.clients().filter(|c| live(view, c, "holds").is_some()).count();
+        match view.clients().find(|c| c.is_marked("wants")) {
+            Some(waiter) if held < permits => {
+                Err(format!("{} waits forever, and only {held} of {permits} permits are held", waiter.name()))
+            }
+            _ => Ok(()),
+        }
+    })
+    .seen_to_fail()
+    .where_marked(&["wants"], 1)
+    .symmetric()
+}
+
+/// The node that the client shows under the mark, if the client may rely on it: see [`is_live`].
+fn live(view: &View<'_>, client: &ClientView<'_>, mark: &str) -> Option<Text> {
+    client.mark(mark).flatten().filter(|path| is_live(view, client, *path))
+}
+
+/// Whether what the client shows is no path of a node, or the node is in the tree, and a session of the client owns it, or nobody. A client whose session is over may not know it
+/// yet; that somebody else has made such a node since is not held against the recipe. One whose session lives has taken the node of
+/// another for its own: both rely on it.
+fn is_live(view: &View<'_>, client: &ClientView<'_>, path: Text) -> bool {
+    if path.parent().is_none() {
+        return true;
+    }
+    let zk = view.zookeeper();
+    let Some(stat) = zk.node(path) else { return false };
+    stat.owner.is_none_or(|who| slot_of(who) == client.slot())
+        || client.session().is_some_and(|session| zk.is_alive(session))
+}
