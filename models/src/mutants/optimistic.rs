@@ -1,6 +1,6 @@
 //! The talk's helper for optimistic locking, as it stands on the slide, and with one mistake more.
 
-use overtake_recipes::client::library::{Attempt, RetryPolicy};
+use overtake_recipes::client::library::RetryPolicy;
 use overtake_recipes::client::stores::documents::{Filter, eq};
 use overtake_recipes::client::stores::{DocumentsClient as _, Value};
 use overtake_recipes::data::optimistic::{OptimisticError, again, read, unchanged};
@@ -31,7 +31,7 @@ pub async fn update(
     change: impl AsyncFn(Value) -> Value,
 ) -> Result<(), OptimisticError> {
     let is = |one| mistake == Some(one);
-    let mut attempt = Attempt::default();
+    let mut retries = 0;
     loop {
         let item = match read(ctx, collection, &filter).await {
             Err(OptimisticError::Store(StoreError::Unknown)) if is(Mistake::LostAnswerIsConflict) => continue,
@@ -49,7 +49,7 @@ pub async fn update(
             Err(StoreError::Unknown) if is(Mistake::LostAnswerIsConflict) => {}
             result => drop(result?),
         }
-        if !again(ctx, policy, &mut attempt).await {
+        if !again(ctx, policy, &mut retries).await {
             return Err(OptimisticError::GaveUp);
         }
     }

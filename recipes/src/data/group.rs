@@ -121,11 +121,6 @@ pub async fn retract<E: DataEnvironment>(env: &E, group: &str, key: &str, rounds
     Ok(())
 }
 
-/// The items of a denormalised group, which holds the items themselves: one call reads it.
-pub async fn copies<D: HashTableClient>(dht: &D, group: &str) -> Result<Vec<Value>, StoreError> {
-    Ok(dht.get(group).await?.map_or(Vec::new(), |item| item.data.as_list().unwrap_or_default().to_vec()))
-}
-
 /// Changes an item that is stored under its key and copied into denormalised groups: first the item, then the copies, one after the other.
 /// The copies are stale until then; forever if the writer dies on the way, or if a group is not named.
 pub async fn change_copies<E: DataEnvironment>(

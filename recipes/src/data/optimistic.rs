@@ -4,7 +4,7 @@
 
 use thiserror::Error;
 
-use crate::client::library::{Attempt, RetryPolicy};
+use crate::client::library::RetryPolicy;
 use crate::client::stores::documents::{Filter, Op, Response, and, eq};
 use crate::client::stores::{DocumentsClient, Value};
 use crate::{DataEnvironment, StoreError};
@@ -24,9 +24,9 @@ pub enum OptimisticError {
 }
 
 /// Pauses before the next attempt; `false` when there is none.
-pub async fn again<E: DataEnvironment>(env: &E, policy: &RetryPolicy, attempt: &mut Attempt) -> bool {
-    let Some(pause) = policy.pause(attempt, |below| env.jitter(below)) else { return false };
-    attempt.count += 1;
+pub async fn again<E: DataEnvironment>(env: &E, policy: &RetryPolicy, retries: &mut u32) -> bool {
+    let Some(pause) = policy.pause(*retries, |below| env.jitter(below)) else { return false };
+    *retries += 1;
     if !pause.is_zero() {
         env.sleep(pause).await;
     }
@@ -63,7 +63,7 @@ pub async fn update<E: DataEnvironment>(
     operation: u32,
     change: impl AsyncFn(Value) -> Value,
 ) -> Result<Value, OptimisticError> {
-    let mut attempt = Attempt::default();
+    let mut retries = 0;
     let mut number = operation;
     loop {
         let item = read(env, collection, &filter).await?;
@@ -83,7 +83,7 @@ pub async fn update<E: DataEnvironment>(
         }
         // A replace that matched nothing has written nothing: the next is another.
         number += 1;
-        if !again(env, policy, &mut attempt).await {
+        if !again(env, policy, &mut retries).await {
             return Err(OptimisticError::GaveUp);
         }
     }

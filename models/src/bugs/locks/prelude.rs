@@ -45,13 +45,7 @@ pub fn place(line: &[String], path: &str) -> Option<usize> {
 
 /// The node event of a watch; `None` when the session is over first. Broken connections do not matter to it.
 pub async fn node_event(watch: &mut impl Watch) -> Option<EventKind> {
-    loop {
-        match watch.next().await {
-            WatchedEvent::Node { kind, .. } => return Some(kind),
-            WatchedEvent::Session(SessionState::Expired) => return None,
-            WatchedEvent::Session(_) => {}
-        }
-    }
+    overtake_recipes::client::events::node_event(watch).await.ok()
 }
 
 /// Waits until the node is gone, or until its data or the session has changed.

@@ -10,7 +10,7 @@ mod states;
 use std::time::Duration;
 
 pub use clean_up::{CleanUp, Remains, remove};
-pub use policy::{Attempt, RetryPolicy};
+pub use policy::RetryPolicy;
 pub use protected::Created;
 pub use states::{ConnectionState, States};
 
@@ -91,7 +91,7 @@ impl<E: Environment> Client<E> {
 
     /// The bookkeeping of something that is tried again by hand.
     pub fn tries(&self) -> Tries<E> {
-        Tries { client: self.clone(), attempt: Attempt::default() }
+        Tries { client: self.clone(), retries: 0 }
     }
 
     /// Opens a new session after the last one is over, as often as it takes. Two tasks that do it open two.
@@ -105,7 +105,7 @@ impl<E: Environment> Client<E> {
 #[derive(Debug)]
 pub struct Tries<E> {
     client: Client<E>,
-    attempt: Attempt,
+    retries: u32,
 }
 
 impl<E: Environment> Tries<E> {
@@ -121,12 +121,12 @@ impl<E: Environment> Tries<E> {
 
     async fn pause(&mut self, error: ZkError) -> bool {
         let Client { env, options } = &self.client;
-        let Some(pause) = options.policy.pause(&self.attempt, |below| env.jitter(below)) else {
+        let Some(pause) = options.policy.pause(self.retries, |below| env.jitter(below)) else {
             return false;
         };
         env.sleep(pause).await;
         if options.policy.has_a_limit() {
-            self.attempt.count += 1;
+            self.retries += 1;
         }
         error != ZkError::SessionExpired || self.client.open().await.is_ok()
     }

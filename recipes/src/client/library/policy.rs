@@ -4,13 +4,6 @@ use std::time::Duration;
 
 use crate::ZkError;
 
-/// What is known when a call has failed once more.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
-pub struct Attempt {
-    /// How often the call has been repeated already, from 0.
-    pub count: u32,
-}
-
 /// The rule by which a call is repeated.
 ///
 /// Source: Curator's `retry/*.java`. Pauses are whole milliseconds, as Curator has them.
@@ -56,11 +49,6 @@ impl RetryPolicy {
         Self::Exponential { base, retries, cap: longest }
     }
 
-    /// `RetryOneTime(pause)`.
-    pub fn once(pause: Duration) -> Self {
-        Self::Times { retries: 1, pause }
-    }
-
     /// No call is repeated.
     pub fn never() -> Self {
         Self::Times { retries: 0, pause: Duration::ZERO }
@@ -81,19 +69,19 @@ impl RetryPolicy {
         Self::bounded(Duration::from_millis(10), Duration::from_secs(1), most.saturating_sub(1))
     }
 
-    /// The pause before the call is made again; `None` when it is not. `draw(n)` gives a random number below `n`.
-    pub fn pause(&self, attempt: &Attempt, draw: impl FnOnce(u32) -> u32) -> Option<Duration> {
+    /// The pause before the next retry, after `count` retries; `None` when there is none. `draw(n)` gives a random number below `n`.
+    pub fn pause(&self, count: u32, draw: impl FnOnce(u32) -> u32) -> Option<Duration> {
         match self {
             Self::Exponential { base, retries, cap } => {
-                if attempt.count >= (*retries).min(MOST_RETRIES) {
+                if count >= (*retries).min(MOST_RETRIES) {
                     return None;
                 }
-                let factor = draw(1 << (attempt.count + 1)).max(1);
+                let factor = draw(1 << (count + 1)).max(1);
                 Some(base.saturating_mul(factor).min(*cap))
             }
-            Self::Times { retries, pause } => (attempt.count < *retries).then_some(*pause),
+            Self::Times { retries, pause } => (count < *retries).then_some(*pause),
             Self::Forever { pause } => Some(*pause),
-            Self::SessionFailed(inner) => inner.pause(attempt, draw),
+            Self::SessionFailed(inner) => inner.pause(count, draw),
         }
     }
 
@@ -154,16 +142,13 @@ mod tests {
             (times(), 0, 0, Some(70)),
             (times(), 1, 0, Some(70)),
             (times(), 2, 0, None),
-            (RetryPolicy::once(ms(3)), 0, 0, Some(3)),
-            (RetryPolicy::once(ms(3)), 1, 0, None),
             (RetryPolicy::never(), 0, 0, None),
             (forever(), u32::MAX, 0, Some(5)),
             (RetryPolicy::SessionFailed(Box::new(times())), 1, 0, Some(70)),
             (RetryPolicy::SessionFailed(Box::new(times())), 2, 0, None),
         ];
         for (policy, count, percent, expected) in table {
-            let attempt = Attempt { count };
-            let pause = policy.pause(&attempt, |below| (u64::from(below - 1) * u64::from(percent) / 100) as u32);
+            let pause = policy.pause(count, |below| (u64::from(below - 1) * u64::from(percent) / 100) as u32);
             assert_eq!(pause, expected.map(ms), "{policy:?} after {count} retries");
         }
     }

@@ -22,11 +22,6 @@ pub struct States {
 }
 
 impl States {
-    /// For a client that has been connected and whose listeners know it.
-    pub fn connected() -> Self {
-        Self { last: Some(ConnectionState::Connected) }
-    }
-
     /// The state that an event leads to; `None` when nothing changes for a listener.
     pub fn on(&mut self, event: SessionState) -> Option<ConnectionState> {
         use ConnectionState::*;
