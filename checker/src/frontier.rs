@@ -7,8 +7,7 @@ use std::sync::atomic::Ordering;
 
 use overtake_sim::world::{Budget, Fault};
 
-use crate::finding::shrink::{Decided, decide};
-use crate::property::Property;
+use crate::decide::{Decided, decide};
 use crate::scenario::Scenario;
 use crate::search::Limits;
 
@@ -52,7 +51,7 @@ fn budgets(bounds: Budget, most: u32) -> Vec<Budget> {
 /// that can never strike are left out.
 ///
 /// # Errors
-/// A sentence, when the scenario makes no world, or a program breaks the rules.
+/// A sentence, when a program breaks the rules.
 pub fn frontier(
     scenario: &Scenario,
     bounds: Budget,
@@ -60,7 +59,6 @@ pub fn frontier(
     limits: &Limits,
     mut started: impl FnMut(Budget),
 ) -> Result<Frontier, String> {
-    let properties: &[Property] = scenario.all_properties();
     let mut frontier = Frontier::default();
     for budget in budgets(scenario.that_may_strike(bounds), most) {
         if frontier.breaking.iter().any(|(smaller, _)| within(*smaller, budget)) {
@@ -72,17 +70,12 @@ pub fn frontier(
         }
         started(budget);
         frontier.searches += 1;
-        let world = scenario.clone().with_budget(budget).world()?;
-        match decide(&world, properties, limits)? {
-            Decided::Violated(bits) => {
-                let violated = properties.iter().enumerate().filter(|(id, _)| bits >> id & 1 == 1);
-                frontier.breaking.push((budget, violated.map(|(_, property)| property.name).collect()));
-            }
-            Decided::Clean => frontier.surviving.push(budget),
+        match decide(&scenario.clone().with_budget(budget), limits)? {
+            Decided::Violated(_, found) => frontier.breaking.push((budget, found.iter().map(|f| f.property).collect())),
+            Decided::Proved => frontier.surviving.push(budget),
             // What was seen is what a smaller set allows.
             Decided::Unstruck => {}
-            Decided::Idle(never) => frontier.undecided.push((budget, never.join("; "))),
-            Decided::Cut(why) => frontier.undecided.push((budget, why)),
+            Decided::Vacuous(why) | Decided::Cut(why) => frontier.undecided.push((budget, why)),
         }
     }
     let all = frontier.surviving.clone();

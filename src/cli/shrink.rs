@@ -46,14 +46,14 @@ pub(super) fn shrink(line: &CommandLine, traces: &[PathBuf], out: &Path, memory:
             return Ok(Exit::Interrupted);
         }
         let file = out.join(path.file_name().unwrap_or_default());
-        files::write(&file, &shrunk.trace.to_string())?;
-        say(format!("{} {}", styled(STRONG, size(&shrunk.trace)), path.display()))?;
+        files::write(&file, &shrunk.finding.trace.to_string())?;
+        say(format!("{} {}", styled(STRONG, size(&shrunk.finding.trace)), path.display()))?;
         field("before", size(&trace))?;
         match shrunk.doubts.is_empty() {
             true => field("minimal", styled(GOOD, "with fewer clients, faults or steps this does not happen"))?,
             false => field("minimal", format!("{} {}", styled(BAD, "perhaps not:"), shrunk.doubts.join("; ")))?,
         }
-        explain(&shrunk.world, &shrunk.taken, shrunk.cycle)?;
+        explain(&shrunk.world, &shrunk.finding.taken, shrunk.finding.cycle)?;
         field("replay", format!("{} replay {}", line.program, quoted(&file.display().to_string())))?;
     }
     Ok(Exit::AsExpected)

@@ -100,7 +100,10 @@ fn a_frontier_is_a_line_for_each_set_of_faults() {
     let json = run(&folder, &["frontier", RIGHT, "--expiries", "1", "--json"]).json();
     assert_eq!((&json["breaks"], &json["survives"]), (&serde_json::json!([]), &serde_json::json!([{"expiries": 1}])));
     let cut = run(&folder, &["frontier", RIGHT, "--total", "0", "--memory", "1"]);
-    assert!(cut.code == 3 && cut.out.contains("undecided   no faults: out of memory"), "{cut:?}");
+    assert!(
+        cut.code == 3 && cut.out.contains("undecided   no faults: ") && cut.out.contains("stopped: memory"),
+        "{cut:?}"
+    );
 }
 
 /// A dozen from all over the corpus.

@@ -27,6 +27,10 @@ use crate::search::{Limits, Seen, fair_liveness, shortest};
 pub(crate) const LOST: &str = "a violation was seen that is not there when the same state is looked at again: a property may depend \
                                on its view alone; if yours do, a reduction is at fault, please report it";
 
+/// How the reason begins where the properties hold vacuously, and what it says of a kind of fault that had no part in that.
+pub(crate) const VACUOUS: &str = "all states seen, but";
+pub(crate) const NEVER_STRUCK: &str = "ever struck, so the bounds promise more than was seen";
+
 /// How to check.
 #[derive(Clone, Debug)]
 pub struct Options {
@@ -287,7 +291,7 @@ fn judge_space(
     let idle = vacuity::never_struck(world, space);
     vacuous.extend(idle.iter().map(|fault| {
         let (one, many) = scenario.fault_names(*fault);
-        format!("no {one} ever struck, so the bounds promise more than was seen: allow 0 {many}")
+        format!("no {one} {NEVER_STRUCK}: allow 0 {many}")
     }));
     if scenario.pauses_without_expiries() && world.ever_had_keys_that_expire() {
         vacuous.push("a process may stand still for two minutes, and no key of it expires meanwhile: allow as many .key_expiries as .pauses".into());
@@ -315,7 +319,7 @@ fn judge_space(
         ));
     }
     if !vacuous.is_empty() {
-        return Some(Verdict::Inconclusive(format!("all states seen, but {}", vacuous.join("; "))));
+        return Some(Verdict::Inconclusive(format!("{VACUOUS} {}", vacuous.join("; "))));
     }
     let alike = world.automaton().taken_to_be_alike();
     if alike > 0 && !scenario.may_grow() {
@@ -393,7 +397,13 @@ pub(crate) fn repair(scenario: &Scenario) -> (String, String) {
     if scenario.only_bounds_help() { (String::new(), name) } else { (name, String::new()) }
 }
 
-fn finding(scenario: &Scenario, property: &Property, because: String, taken: Vec<Taken>, cycle: usize) -> Finding {
+pub(crate) fn finding(
+    scenario: &Scenario,
+    property: &Property,
+    because: String,
+    taken: Vec<Taken>,
+    cycle: usize,
+) -> Finding {
     let texts: Vec<String> = taken.iter().map(|t| t.text.clone()).collect();
     let (steps, repeated) = texts.split_at(taken.len() - cycle);
     let (fixed_by, holds_within) = repair(scenario);

@@ -108,13 +108,10 @@ pub fn with_clients(scenario: Scenario, clients: usize) -> Result<Scenario, Stri
 }
 
 /// The property of that name.
-fn property<'a>(scenario: &'a Scenario, name: &str) -> Result<&'a Property, String> {
+pub(super) fn property<'a>(scenario: &'a Scenario, name: &str) -> Result<&'a Property, String> {
     let mut kept = scenario.all_properties().iter().filter(|p| !p.is_sometimes());
     kept.clone().find(|p| p.name == name).ok_or_else(|| {
-        let mut names: Vec<String> = kept.by_ref().map(|p| format!("{:?}", p.name)).collect();
-        if names.is_empty() {
-            names.push("none".into());
-        }
+        let names: Vec<String> = kept.by_ref().map(|p| format!("{:?}", p.name)).collect();
         format!(
             "the scenario {:?} has no property {name:?} that a trace could violate; it has {}",
             scenario.name(),

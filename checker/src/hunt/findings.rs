@@ -9,7 +9,7 @@ use overtake_sim::world::World;
 
 use super::progress::write_whole;
 use super::{Hunt, Trouble};
-use crate::check::{named_faults, repair};
+use crate::check::finding;
 use crate::finding::replay::{judge, replay};
 use crate::finding::shrink::shrink;
 use crate::finding::trace::Trace;
@@ -77,25 +77,12 @@ impl Finding {
         let steps = run.describe(world);
         // Replaying makes lists of children come in any order, which would change later runs in the same world.
         let fresh = hunt.scenario.world().map_err(Trouble::Mismatch)?;
-        let because = replay(&fresh, &steps).ok().and_then(|taken| judge(&fresh, &taken, 0, property));
-        let because = because.ok_or_else(|| {
+        let taken = replay(&fresh, &steps).unwrap_or_default();
+        let because = judge(&fresh, &taken, 0, property).ok_or_else(|| {
             Trouble::Broken(format!("run {number} violates {:?} and its steps do not: please report it", property.name))
         })?;
-        let (fixed_by, holds_within) = repair(hunt.scenario);
-        let found = Trace {
-            title: format!("{}: {because}", hunt.scenario.name()),
-            source: hunt.scenario.link().into(),
-            scenario: hunt.scenario.name().into(),
-            clients: hunt.scenario.size(),
-            faults: named_faults(hunt.scenario.budget()),
-            violates: property.name.into(),
-            because,
-            fixed_by,
-            holds_within,
-            steps,
-            found_by: command(hunt, number),
-            ..Trace::default()
-        };
+        let found =
+            Trace { found_by: command(hunt, number), ..finding(hunt.scenario, property, because, taken, 0).trace };
         let file = hunt.folder.join(AS_FOUND).join(found.file_name(""));
         write_whole(&file, &found.to_string())?;
         Ok(Self { run: number, found, shrunk: None, doubts: Vec::new(), file })
@@ -113,8 +100,8 @@ impl Finding {
             Err(why) => self.doubts = vec![why],
             Ok(shrunk) => {
                 self.file = hunt.folder.join(self.found.file_name(""));
-                write_whole(&self.file, &shrunk.trace.to_string())?;
-                (self.shrunk, self.doubts) = (Some(shrunk.trace), shrunk.doubts);
+                write_whole(&self.file, &shrunk.finding.trace.to_string())?;
+                (self.shrunk, self.doubts) = (Some(shrunk.finding.trace), shrunk.doubts);
             }
         }
         Ok(())

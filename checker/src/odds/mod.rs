@@ -17,7 +17,7 @@ use overtake_sim::time::Rng;
 use overtake_sim::time::duration::DAY;
 use overtake_sim::world::{Budget, Engine, Fault, Reductions};
 
-use crate::finding::shrink::{Decided, decide};
+use crate::decide::{Decided, decide};
 use crate::scenario::Scenario;
 use crate::search::{Limits, Progress};
 use crate::simulation::{Ended, Execution, Monitor, Timing, in_time};
@@ -104,8 +104,7 @@ impl<'a> Question<'a> {
             return Ok(Odds { probability: Estimate::exact(probability), method });
         }
         let limits = Limits { threads: 1, states: Some(SEARCHED), stop: self.stop.clone(), ..Limits::default() };
-        let decided = decide(&scenario.world()?, scenario.all_properties(), &limits)?;
-        if matches!(decided, Decided::Clean | Decided::Idle(_) | Decided::Unstruck) {
+        if decide(&scenario, &limits)?.holds() {
             return Ok(Odds { probability: Estimate::exact(0.0), method: Method::Search });
         }
         let method = if self.every.is_some() { Method::RareEvents } else { Method::Sampling };

@@ -332,7 +332,7 @@ impl Scenario {
         self.judged |= !property.is_sometimes();
         // Those that every scenario has, it has once. Another one may have the same name.
         let is_known = |known: &&mut Property| (known.name, known.source) == (property.name, property.source);
-        match self.properties[..EVERYWHERE].iter_mut().find(is_known) {
+        match self.properties.iter_mut().take(EVERYWHERE).find(is_known) {
             Some(known) => *known = property,
             None => self.properties.push(property),
         }
@@ -443,6 +443,11 @@ impl Scenario {
         let wanted = self.properties.iter().find(|property| property.name == name).and_then(Property::never)?;
         let properties = self.properties[..EVERYWHERE].iter().cloned().chain([wanted]).collect();
         Some(Self { properties, ..self.clone() })
+    }
+
+    /// The same scenario with no property but this one.
+    pub(crate) fn with_only(&self, property: &Property) -> Self {
+        Self { properties: vec![property.clone()], judged: true, ..self.clone() }
     }
 
     /// Whether it was given something that must be kept, beside what every scenario has to keep.

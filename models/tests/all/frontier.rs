@@ -36,7 +36,7 @@ fn a_right_lock_survives_what_was_searched() {
     // Where something never happens nothing is survived, and neither where the search is cut off.
     let vacuous = with(&lock.clone().property(Property::sometimes("pigs fly", |_| false)), EXPIRY, &Limits::default());
     let cut = with(&lock, EXPIRY, &Limits { memory: 1, ..Limits::default() });
-    for (found, why) in [(vacuous, "it never happened that pigs fly"), (cut, "out of memory")] {
+    for (found, why) in [(vacuous, "it never happened that pigs fly"), (cut, "stopped: memory")] {
         assert!(found.surviving.is_empty() && found.undecided[1].1.contains(why), "{found:?}");
     }
 }

@@ -38,11 +38,11 @@ fn shrunk(scenario: &Scenario, repair: Option<&Scenario>, trace: &Trace, memory:
     let limits = Limits { threads: 1, memory, ..Limits::default() };
     let shrunk = shrink(scenario, repair, trace, &limits).unwrap_or_else(|why| panic!("{why}"));
     let world = shrunk.scenario.world().unwrap();
-    let taken = replay(&world, &shrunk.trace.steps).expect("it replays");
+    let taken = replay(&world, &shrunk.finding.trace.steps).expect("it replays");
     let property = shrunk.scenario.all_properties().iter().find(|p| p.name == trace.violates).unwrap();
-    assert_eq!(judge(&world, &taken, 0, property).as_ref(), Some(&shrunk.trace.because));
-    assert_eq!(reason_kind(&shrunk.trace.because), reason_kind(&trace.because));
-    assert!(shrunk.trace.steps.len() <= trace.steps.len());
+    assert_eq!(judge(&world, &taken, 0, property).as_ref(), Some(&shrunk.finding.trace.because));
+    assert_eq!(reason_kind(&shrunk.finding.trace.because), reason_kind(&trace.because));
+    assert!(shrunk.finding.trace.steps.len() <= trace.steps.len());
     shrunk
 }
 
@@ -58,8 +58,11 @@ fn needless_clients_and_faults_go() {
     assert_eq!(small.doubts, [""; 0]);
     // Without memory for any search steps are left out by trying.
     let tried = shrunk(&large, repair.as_ref(), &trace, 1);
-    assert!(tried.trace.steps.len() < trace.steps.len() && tried.trace.steps.len() >= small.trace.steps.len());
-    assert!(tried.doubts.iter().any(|doubt| doubt.contains("out of memory")), "{:#?}", tried.doubts);
+    assert!(
+        tried.finding.trace.steps.len() < trace.steps.len()
+            && tried.finding.trace.steps.len() >= small.finding.trace.steps.len()
+    );
+    assert!(tried.doubts.iter().any(|doubt| doubt.contains("stopped: memory")), "{:#?}", tried.doubts);
 }
 
 async fn comes(ctx: Context) {

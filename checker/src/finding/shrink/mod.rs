@@ -4,20 +4,20 @@
 //! search is cut off, steps are left out one after the other as long as the rest still violates the property.
 
 mod reason;
-mod search;
 mod steps;
 
 use overtake_sim::world::{Budget, Step, World};
 
-use crate::check::{guarded, named_faults};
-use crate::finding::replay::{Taken, judge, replay};
+use crate::check::Finding;
+use crate::check::guarded;
+use crate::decide::{Decided, decide};
+use crate::finding::replay::{judge, replay};
 use crate::finding::trace::Trace;
 use crate::property::Property;
 use crate::scenario::Scenario;
 use crate::search::Limits;
 
 pub use reason::reason_kind;
-pub use search::{Decided, decide};
 
 /// A finding made as small as possible.
 #[derive(Debug)]
@@ -26,37 +26,25 @@ pub struct Shrunk {
     pub scenario: Scenario,
     /// Its world, for explanations.
     pub world: World,
-    /// The steps.
-    pub taken: Vec<Taken>,
-    /// How many of the last steps repeat forever.
-    pub cycle: usize,
-    /// The finding as a trace.
-    pub trace: Trace,
+    /// The violation, with its trace.
+    pub finding: Finding,
     /// Why it may not be minimal. None: with fewer clients or with one fault less there is no such violation, and no shorter trace.
     pub doubts: Vec<String>,
 }
 
-/// A violation within some bounds.
-#[derive(Debug)]
-struct Counterexample {
-    scenario: Scenario,
-    world: World,
-    taken: Vec<Taken>,
-    cycle: usize,
-    because: String,
-    /// An exhaustive search has found no shorter one.
-    shortest: bool,
-}
+impl Shrunk {
+    fn new(scenario: &Scenario, world: World, finding: Finding) -> Self {
+        Self { scenario: scenario.clone(), world, finding, doubts: Vec::new() }
+    }
 
-impl Counterexample {
     fn steps(&self) -> Vec<Step> {
-        self.taken.iter().map(|t| t.step).collect()
+        self.finding.taken.iter().map(|t| t.step).collect()
     }
 
     /// The faults that the steps have used up.
     fn used(&self) -> Budget {
         let all = self.scenario.budget();
-        let left = self.taken.last().map_or(all, |t| self.world.view(&t.state).budget());
+        let left = self.finding.taken.last().map_or(all, |t| self.world.view(&t.state).budget());
         all.iter().fold(all, |used, (fault, n)| used.with(fault, n - left.get(fault)))
     }
 }
@@ -73,9 +61,7 @@ pub fn shrink(
     trace: &Trace,
     limits: &Limits,
 ) -> Result<Shrunk, String> {
-    let property = scenario.all_properties().iter().find(|p| p.name == trace.violates);
-    let property =
-        property.ok_or_else(|| format!("the scenario {:?} has no property {:?}", scenario.name(), trace.violates))?;
+    let property = super::corpus::property(scenario, &trace.violates)?;
     let world = scenario.world()?;
     let taken = replay(&world, &trace.all_steps())
         .map_err(|stale| format!("step {} cannot be taken any more: {}", stale.number, stale.step))?;
@@ -83,7 +69,7 @@ pub fn shrink(
     let because = judge(&world, &taken, cycle, property)
         .ok_or_else(|| format!("the steps do not violate {:?}, so there is nothing to shrink", property.name))?;
     let property = reason::only(property, reason_kind(&because));
-    let mut found = Counterexample { scenario: scenario.clone(), world, taken, cycle, because, shortest: false };
+    let mut found = Shrunk::new(scenario, world, crate::check::finding(scenario, &property, because, taken, cycle));
     let used = found.used();
     if used != scenario.budget() {
         let tighter = steps::retake(&scenario.clone().with_budget(used), &found.steps(), &property)?;
@@ -92,36 +78,33 @@ pub fn shrink(
     let mut doubts = Vec::new();
     fewer_clients(&mut found, repair, &property, limits, &mut doubts)?;
     fewer_faults(&mut found, &property, limits, &mut doubts)?;
-    if !found.shortest {
-        match search::counterexample(&found.scenario, &property, limits)? {
-            Ok(Some(shorter)) if shorter.taken.len() <= found.taken.len() => found = shorter,
-            Ok(_) => {}
-            Err(cut) => {
-                found = steps::fewer(&found.scenario, &found.steps(), &property)?.unwrap_or(found);
-                doubts.push(format!("a shorter trace was not ruled out ({cut})"));
-            }
+    match counterexample(&found.scenario, &property, limits)? {
+        Ok(Some(shorter)) if shorter.finding.taken.len() <= found.finding.taken.len() => found = shorter,
+        Ok(_) => {}
+        Err(cut) => {
+            found = steps::fewer(&found.scenario, &found.steps(), &property)?.unwrap_or(found);
+            doubts.push(format!("a shorter trace was not ruled out ({cut})"));
         }
     }
-    Ok(finished(found, trace, doubts))
+    found.finding.trace.found_by.clone_from(&trace.found_by);
+    Ok(Shrunk { doubts, ..found })
 }
 
-fn finished(found: Counterexample, trace: &Trace, doubts: Vec<String>) -> Shrunk {
-    let texts: Vec<String> = found.taken.iter().map(|t| t.text.clone()).collect();
-    let (steps, repeated) = texts.split_at(texts.len() - found.cycle);
-    let trace = Trace {
-        title: format!("{}: {}", found.scenario.name(), found.because),
-        clients: found.scenario.size(),
-        faults: named_faults(found.scenario.budget()),
-        because: found.because,
-        steps: steps.to_vec(),
-        cycle: repeated.to_vec(),
-        ..trace.clone()
-    };
-    Shrunk { scenario: found.scenario, world: found.world, taken: found.taken, cycle: found.cycle, trace, doubts }
+/// The shortest counterexample to the property, if there is one; the inner error says why that is not known.
+fn counterexample(
+    scenario: &Scenario,
+    property: &Property,
+    limits: &Limits,
+) -> Result<Result<Option<Shrunk>, String>, String> {
+    Ok(match decide(&scenario.with_only(property), limits)? {
+        Decided::Violated(world, mut found) => Ok(found.pop().map(|finding| Shrunk::new(scenario, *world, finding))),
+        Decided::Cut(why) => Err(why),
+        _ => Ok(None),
+    })
 }
 
 fn fewer_clients(
-    found: &mut Counterexample,
+    found: &mut Shrunk,
     repair: Option<&Scenario>,
     property: &Property,
     limits: &Limits,
@@ -133,7 +116,7 @@ fn fewer_clients(
     let within = |size: usize| full.clone().with_clients(size - others);
     let mut open = Vec::new();
     for size in others.max(1)..full.size() {
-        match search::counterexample(&within(size), property, limits)? {
+        match counterexample(&within(size), property, limits)? {
             Ok(None) => {}
             Ok(Some(smaller)) if repair_holds(repair, size, full.budget(), property, limits)? => {
                 *found = smaller;
@@ -169,14 +152,13 @@ fn repair_holds(
     let Some(repair) = repair else { return Ok(true) };
     let others = repair.clone().with_clients(0).size();
     let Some(clients) = size.min(repair.size()).checked_sub(others) else { return Ok(false) };
-    let world = repair.clone().with_clients(clients).with_budget(budget).world()?;
-    let same: Vec<Property> = repair.all_properties().iter().filter(|p| p.name == property.name).cloned().collect();
-    let judged = if same.is_empty() { repair.all_properties() } else { &same };
-    Ok(matches!(decide(&world, judged, limits)?, Decided::Clean | Decided::Idle(_) | Decided::Unstruck))
+    let repair = repair.clone().with_clients(clients).with_budget(budget);
+    let same = repair.all_properties().iter().find(|p| p.name == property.name).map(|same| repair.with_only(same));
+    Ok(decide(&same.unwrap_or(repair), limits)?.holds())
 }
 
 fn fewer_faults(
-    found: &mut Counterexample,
+    found: &mut Shrunk,
     property: &Property,
     limits: &Limits,
     doubts: &mut Vec<String>,
@@ -185,7 +167,7 @@ fn fewer_faults(
         let (mut smaller, mut open) = (None, Vec::new());
         for (fault, n) in found.scenario.budget().iter().filter(|(_, n)| *n > 0) {
             let candidate = found.scenario.clone().with_budget(found.scenario.budget().with(fault, n - 1));
-            smaller = match search::counterexample(&candidate, property, limits)? {
+            smaller = match counterexample(&candidate, property, limits)? {
                 Ok(smaller) => smaller,
                 Err(cut) => {
                     open.push(format!("{} {} were not ruled out ({cut})", n - 1, fault.name()));

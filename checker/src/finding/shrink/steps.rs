@@ -3,8 +3,9 @@
 
 use overtake_sim::world::{Engine, Reductions, Step};
 
-use super::Counterexample;
-use crate::finding::replay::Taken;
+use super::Shrunk;
+use crate::check::finding;
+use crate::finding::replay::{judge, take};
 use crate::property::{Kind, Property};
 use crate::scenario::Scenario;
 
@@ -13,28 +14,24 @@ use crate::scenario::Scenario;
 ///
 /// # Errors
 /// As [`retake`].
-pub(super) fn fewer(
-    scenario: &Scenario,
-    steps: &[Step],
-    property: &Property,
-) -> Result<Option<Counterexample>, String> {
+pub(super) fn fewer(scenario: &Scenario, steps: &[Step], property: &Property) -> Result<Option<Shrunk>, String> {
     let Some(mut best) = retake(scenario, steps, property)? else { return Ok(None) };
     loop {
-        let before = best.taken.len();
+        let before = best.finding.taken.len();
         let mut piece = before.div_ceil(2);
         while piece > 0 {
             let mut at = 0;
-            while at < best.taken.len() {
+            while at < best.finding.taken.len() {
                 let mut left = best.steps();
                 left.drain(at..(at + piece).min(left.len()));
                 match retake(scenario, &left, property)? {
-                    Some(smaller) if smaller.taken.len() < best.taken.len() => best = smaller,
+                    Some(smaller) if smaller.finding.taken.len() < best.finding.taken.len() => best = smaller,
                     _ => at += piece,
                 }
             }
             piece /= 2;
         }
-        if best.taken.len() == before {
+        if best.finding.taken.len() == before {
             return Ok(Some(best));
         }
     }
@@ -51,11 +48,7 @@ pub(super) fn without_client(steps: &[Step], slot: usize) -> Vec<Step> {
 ///
 /// # Errors
 /// A sentence, when the scenario makes no world or a program breaks the rules.
-pub(super) fn retake(
-    scenario: &Scenario,
-    steps: &[Step],
-    property: &Property,
-) -> Result<Option<Counterexample>, String> {
+pub(super) fn retake(scenario: &Scenario, steps: &[Step], property: &Property) -> Result<Option<Shrunk>, String> {
     if matches!(property.kind, Kind::Eventually(_)) {
         // What happens at last is not seen by taking steps.
         return Ok(None);
@@ -63,34 +56,22 @@ pub(super) fn retake(
     let world = scenario.world()?;
     let mut engine = Engine::new(&world, Reductions::NONE);
     let mut state = engine.initial();
-    let mut path: Vec<(Step, u8, Vec<u32>)> = Vec::new();
-    let mut because = None;
-    let mut left = steps.iter();
+    let (mut path, mut left, mut notified) = (Vec::new(), steps.iter(), 0);
     loop {
-        let mut next: Vec<(Step, u8, Vec<u32>)> = Vec::new();
-        let forced = engine.successors(&state, |_, facts, row| next.push((facts.step, facts.notified, row.to_vec())));
-        let notified = path.last().map_or(0, |(_, notified, _)| usize::from(*notified));
-        because = because.or_else(|| property.violation(&world.view(&state), forced == 0, notified));
-        if because.is_some() {
+        let mut enabled = Vec::new();
+        let at_rest = engine.enabled(&state, &mut enabled) == 0;
+        if let Some(error) = world.error() {
+            return Err(error.to_string());
+        }
+        if property.violation(&world.view(&state), at_rest, notified).is_some() {
             break;
         }
-        let found = left.by_ref().find_map(|step| next.iter().position(|(enabled, ..)| enabled == step));
-        let Some(at) = found else { break };
-        let taken = next.swap_remove(at);
-        state.clone_from(&taken.2);
-        path.push(taken);
+        let Some(&step) = left.find(|step| enabled.contains(step)) else { return Ok(None) };
+        notified = engine.take(&mut state, step).into();
+        path.push(step);
     }
-    if let Some(error) = world.error() {
-        return Err(error.to_string());
-    }
-    let Some(because) = because else { return Ok(None) };
-    let mut before = engine.initial();
-    let mut taken = Vec::new();
-    for (step, notified, state) in path {
-        let detail = world.detail(&before, step);
-        before.clone_from(&state);
-        taken.push(Taken { step, text: detail.to_string(), detail, notified, state });
-    }
+    let Some(taken) = take(&mut engine, world.initial(), path.into_iter()) else { return Ok(None) };
     drop(engine);
-    Ok(Some(Counterexample { scenario: scenario.clone(), world, taken, cycle: 0, because, shortest: false }))
+    let found = judge(&world, &taken, 0, property).map(|because| finding(scenario, property, because, taken, 0));
+    Ok(found.map(|found| Shrunk::new(scenario, world, found)))
 }
