@@ -8,6 +8,7 @@ mod estimate;
 mod exact;
 pub mod pauses;
 
+use std::panic::resume_unwind;
 use std::sync::Arc;
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -118,18 +119,11 @@ impl<'a> Question<'a> {
             (0..BATCHES as u64).map(|batch| (seed.fork(batch), Weights::default())).collect();
         let mut runs = 16;
         loop {
-            let failed = Mutex::new(None);
             std::thread::scope(|scope| {
-                for part in batches.chunks_mut(BATCHES.div_ceil(self.threads.max(1))) {
-                    scope.spawn(|| {
-                        let outcome = self.batches(scenario, part, runs);
-                        outcome.unwrap_or_else(|why| *failed.lock().expect("failure") = Some(why));
-                    });
-                }
-            });
-            if let Some(why) = failed.into_inner().expect("failure") {
-                return Err(why);
-            }
+                let parts = batches.chunks_mut(BATCHES.div_ceil(self.threads.max(1)));
+                let threads: Vec<_> = parts.map(|part| scope.spawn(|| self.batches(scenario, part, runs))).collect();
+                threads.into_iter().try_for_each(|thread| thread.join().unwrap_or_else(|panic| resume_unwind(panic)))
+            })?;
             let weights: Vec<Weights> = batches.iter().map(|(_, weights)| *weights).collect();
             let done = weights.iter().map(|weights| weights.runs).sum::<u64>();
             self.watched.states.store(done as usize, Ordering::Relaxed);
@@ -155,7 +149,7 @@ impl<'a> Question<'a> {
                     None => (Vec::new(), 1.0),
                 };
                 let execution = Execution::new(&mut engine, &mut monitor);
-                match in_time(execution, &self.timing, rng.next_u64(), Vec::new(), &starts).ended {
+                match in_time(execution, &self.timing, rng.next_u64(), &starts).ended {
                     Ended::Violation => weights.add(weight),
                     Ended::AtRest => weights.add(0.0),
                     Ended::CutOff => {

@@ -44,7 +44,7 @@ pub fn harm(pauses: &Distribution, timing: &Timing, timeouts: &[u64], samples: u
 }
 
 /// Whether a pause of that length costs the holder its session, makes two clients hold the lock, and makes both write.
-pub fn pause(timing: &Timing, length: u64, rng: &mut Rng) -> [bool; 3] {
+fn pause(timing: &Timing, length: u64, rng: &mut Rng) -> [bool; 3] {
     // Late enough for every phase of pings and ticks.
     let start = 10 * timing.session_timeout + rng.below(timing.tick);
     let (dropped, expires) = timing.silence(start, rng);
@@ -77,6 +77,8 @@ mod tests {
         assert_eq!(lost(2_900_000_000), 0);
         assert!((1..500).contains(&lost(6 * SECOND)));
         assert_eq!(lost(9 * SECOND), 500);
+        let two_hold = |seconds| (0..60).filter(|n| pause(&timing, seconds * SECOND, &mut Rng::new(*n))[1]).count();
+        assert!(matches!([2, 7, 14].map(two_hold), [0, 1..60, 60]));
     }
 
     #[test]

@@ -14,7 +14,7 @@ use overtake_sim::world::{Engine, Reductions, Step, World};
 pub(crate) use clocks::causes;
 pub use monitor::Monitor;
 pub use random::random_walk;
-pub use timed::{Pause, in_time};
+pub use timed::in_time;
 pub use timing::Timing;
 
 use crate::search::space::PropertyId;

@@ -88,7 +88,7 @@ impl Timing {
                     _ => None,
                 }
             }
-            // Sessions expire when their clients fall silent, and no other fault strikes.
+            // No other fault strikes by itself.
             _ => None,
         }
     }

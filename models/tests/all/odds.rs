@@ -1,11 +1,9 @@
-//! Odds: the exact method against a formula, simulations against the exact method, and the questions of the talk and of the article on
-//! locks.
+//! Odds: the exact method against a formula, simulations against the exact method, and the questions of the talk.
 
 use std::time::Duration;
 
-use overtake_checker::odds::pauses::pause;
 use overtake_checker::odds::{Method, Odds, Question};
-use overtake_checker::simulation::{Execution, Monitor, Pause, Timing, in_time};
+use overtake_checker::simulation::{Execution, Monitor, Timing, in_time};
 use overtake_models::properties::{self as property, Property};
 use overtake_models::{Scenario, scenario};
 use overtake_recipes::client::stores::HashTableClient as _;
@@ -19,7 +17,6 @@ use overtake_sim::time::duration::{HOUR, MILLISECOND, SECOND};
 use overtake_sim::world::{Engine, Reductions};
 
 use super::named;
-use super::simulation::with_pauses;
 
 fn timing(latency: &str, work: &str) -> Timing {
     let known = |text: &str| text.parse().expect("a distribution");
@@ -149,33 +146,4 @@ fn a_lease_is_outlived_as_often_as_work_is_long() {
     let answer = odds(&lease, timing("const:100us", "exp:25ms"), None, 0.05);
     let most = (-40.0f64 / 25.0).exp();
     assert!(answer.probability.high < most && answer.probability.low > 0.7 * most, "{answer:?} {most}");
-}
-
-/// The holder of a lock pauses in whole simulated worlds: two believe to hold it where the question about pauses says so.
-#[test]
-fn pauses_do_the_same_in_whole_worlds() {
-    let lock = named("predecessor lock");
-    let scenario = with_pauses(lock.with_clients(2).property(property::at_most_one_believer()));
-    let believer =
-        scenario.all_properties().iter().position(|p| p.name == "at most one client believes it holds the lock");
-    let timing = timing("const:1ms", "const:300s");
-    let world = scenario.world().unwrap();
-    let mut engine = Engine::new(&world, Reductions::NONE);
-    let mut monitor = Monitor::new(&mut engine, scenario.all_properties());
-    const N: u64 = 60;
-    for (length, range) in [(2, 0..=0), (7, 1..=N - 1), (14, N..=N)] {
-        let (mut worlds, mut asked) = (0, 0);
-        for seed in 0..N {
-            let at = 20 * SECOND + Rng::new(seed).below(2 * SECOND);
-            let pause_of_holder = Pause { at, length: length * SECOND, client: 0 };
-            let execution = Execution::new(&mut engine, &mut monitor);
-            let run = in_time(execution, &timing, seed, vec![pause_of_holder], &[]);
-            worlds += u64::from(run.violated.is_some() && run.violated == believer);
-            asked += u64::from(pause(&timing, length * SECOND, &mut Rng::new(seed))[1]);
-        }
-        assert!(
-            range.contains(&worlds) && range.contains(&asked),
-            "{length} s: {worlds} worlds, {asked} samples of {N}"
-        );
-    }
 }

@@ -1,11 +1,11 @@
-//! Simulated runs: the seed decides them, they find what is known to be wrong, and virtual time keeps the rules of sessions and stores.
+//! Simulated runs: the seed decides them, they find what is known to be wrong, and virtual time keeps the rules of timers and stores.
 
 use std::ops::Range;
 use std::time::Duration;
 
 use futures_util::future::{Either, select};
 use overtake_checker::finding::replay::{judge, replay};
-use overtake_checker::simulation::{Ended, Execution, Monitor, Pause, Run, Timing, in_time, random_walk};
+use overtake_checker::simulation::{Ended, Execution, Monitor, Run, Timing, in_time, random_walk};
 use overtake_models::{Expected, Scenario, all, scenario};
 use overtake_recipes::client::stores::HashTableClient as _;
 use overtake_recipes::client::stores::dht::Expiration;
@@ -68,69 +68,19 @@ fn whatever_violates_can_be_replayed() {
     assert!(found > 10, "{found}");
 }
 
-/// The scenario for runs in virtual time in which pauses may cost clients their connections and sessions.
-pub fn with_pauses(scenario: Scenario) -> Scenario {
-    scenario.disconnects(Budget::MOST).expiries(Budget::MOST).timed()
-}
-
-fn constant(text: &str) -> Distribution {
-    text.parse().expect("a distribution")
-}
-
-/// A network of a millisecond each way, work of a minute, a session time-out of 6 s and a tick of 2 s.
-fn steady() -> Timing {
-    let timing = Timing { latency: constant("const:1ms"), work: constant("const:60s"), ..Timing::default() };
-    Timing { replication: constant("const:2ms"), ..timing }
-}
-
-/// One run in virtual time: its steps with their moments in milliseconds.
-fn simulate(scenario: &Scenario, timing: Timing, pauses: &[Pause]) -> (Run, Vec<(u64, String)>) {
+/// One run in virtual time, on a network of a millisecond each way: its steps with their moments in milliseconds.
+fn simulate(scenario: &Scenario, work: u64) -> Vec<(u64, String)> {
+    let [latency, work] = [MILLISECOND, work].map(Distribution::Constant);
+    let timing = Timing { latency, work, ..Timing::default() };
     let world = scenario.world().unwrap();
     let run = {
         let mut engine = Engine::new(&world, Reductions::NONE);
         let mut monitor = Monitor::new(&mut engine, scenario.all_properties());
-        in_time(Execution::new(&mut engine, &mut monitor), &timing, 1, pauses.to_vec(), &[])
+        in_time(Execution::new(&mut engine, &mut monitor), &timing, 1, &[])
     };
     assert!(world.error().is_none() && run.moments.is_sorted(), "{:?}", world.error());
     let moments = run.moments.iter().map(|moment| moment / MILLISECOND);
-    let steps = moments.zip(run.describe(&world)).collect();
-    (run, steps)
-}
-
-/// The second in which the first step of that kind happens.
-fn second(run: &Run, kind: StepKind) -> Option<u64> {
-    let at = run.steps.iter().position(|step| step.kind == kind)?;
-    Some(run.moments[at] / SECOND)
-}
-
-/// The rules of ZooKeeper 3.8 and its Java client: see `Timing::silence`.
-#[test]
-fn silence_costs_the_connection_and_then_the_session() {
-    let lock = with_pauses(named("predecessor lock").with_clients(1));
-    let after = |length| {
-        let pause = Pause { at: 20 * SECOND, length: length * SECOND, client: 0 };
-        let (run, _) = simulate(&lock, steady(), &[pause]);
-        [StepKind::Cut, StepKind::Reconnect, StepKind::Expire].map(|kind| second(&run, kind))
-    };
-    // The server was heard of 0 to 2 s before, and the library waits for 4 s.
-    assert_eq!(after(1), [None; 3]);
-    let [cut, reconnected, expired] = after(5);
-    assert!(matches!((cut, reconnected, expired), (Some(25), Some(25..=26), None)), "{cut:?} {reconnected:?}");
-    let [cut, reconnected, expired] = after(30);
-    assert!(matches!(expired, Some(24..=28)) && reconnected >= Some(50), "{expired:?} {reconnected:?}");
-    // A process that stands still finds its connection closed when it wakes.
-    assert_eq!(cut, None);
-}
-
-#[test]
-fn the_waiter_gets_the_lock_of_an_expired_session() {
-    let lock = with_pauses(named("predecessor lock").with_clients(2));
-    // Of requests that arrive at one moment the server takes the first client's first, so that is the holder.
-    let pause = Pause { at: 20 * SECOND, length: 100 * SECOND, client: 0 };
-    let (run, steps) = simulate(&lock, steady(), &[pause]);
-    let expired = second(&run, StepKind::Expire).expect("an expiry");
-    let done = steps.iter().find(|(_, step)| step.starts_with("client 2: ")).expect("its work is done");
-    assert!((24..=28).contains(&expired) && done.0 / 1_000 == expired + 60, "{steps:#?}");
+    moments.zip(run.describe(&world)).collect()
 }
 
 const VALUE: &str = "/value";
@@ -159,7 +109,7 @@ async fn changes(ctx: Context) -> Result<(), ZkError> {
 #[test]
 fn timers_take_their_time() {
     let scenario = scenario("waits").node(VALUE).client("waiter", waits).client("writer", changes).timed();
-    let (_, steps) = simulate(&scenario, Timing { work: constant("const:3s"), ..steady() }, &[]);
+    let steps = simulate(&scenario, 3 * SECOND);
     // The waiter hears of changes at 3.002 s, 6.004 s and 9.006 s.
     let timers: Vec<_> = steps.iter().filter(|(_, step)| step.contains("timer runs out")).collect();
     assert_eq!(timers, [&(14_006, "waiter: timer runs out".into())], "{steps:#?}");
@@ -183,8 +133,7 @@ async fn keeps_a_lock(ctx: Context, touches: bool) -> Result<(), StoreError> {
 fn an_item_expires_its_duration_after_it_was_last_touched() {
     for (touches, expected) in [(false, 31), (true, 43)] {
         let lease = scenario("lease").client("a", move |ctx| keeps_a_lock(ctx, touches)).hash_table(HashTable::seed(1));
-        let (_, steps) =
-            simulate(&lease.key_expiries(3).timed(), Timing { work: constant("const:10ms"), ..steady() }, &[]);
+        let steps = simulate(&lease.key_expiries(3).timed(), 10 * MILLISECOND);
         let expiry = steps.iter().find(|(_, step)| step.contains("expires")).unwrap_or_else(|| panic!("{steps:#?}"));
         assert_eq!(expiry.0, expected, "{steps:#?}");
     }
