@@ -10,6 +10,7 @@ use overtake_sim::world::{Fault, Reductions};
 use super::exit::Exit;
 use super::hunt::Hunting;
 use super::odds::Asking;
+use super::replay::Replaying;
 use super::threads::Threading;
 pub(super) use super::units::{size, size_text, time, time_text};
 
@@ -21,13 +22,6 @@ pub(super) use super::units::{size, size_text, time, time_text};
 pub(super) struct Cli {
     #[command(subcommand)]
     pub command: Option<Command>,
-    #[command(flatten)]
-    pub everything: Everything,
-}
-
-/// The main job.
-#[derive(Debug, Args)]
-pub(super) struct Everything {
     #[command(flatten)]
     pub search: Search,
     #[command(flatten)]
@@ -70,29 +64,7 @@ pub(super) enum Command {
         port: u16,
     },
     /// Replay traces: each must still violate its property
-    Replay {
-        /// Trace files
-        #[arg(required = true)]
-        files: Vec<PathBuf>,
-        /// Explain every step, even when there are several traces
-        #[arg(short, long)]
-        verbose: bool,
-        /// Write an HTML page next to each trace, to read or to attach to a bug report
-        #[arg(long)]
-        html: bool,
-        /// Write a JUnit report, too
-        #[arg(long, value_name = "FILE")]
-        junit: Option<PathBuf>,
-        /// As a regression test: fail where a scenario that is believed right still breaks, and pass once it is repaired
-        #[arg(long)]
-        guard: bool,
-        /// For traces of threads: where a step is no longer possible, continue with any other
-        #[arg(long)]
-        go_on: bool,
-        /// Print JSON
-        #[arg(long)]
-        json: bool,
-    },
+    Replay(Replaying),
     /// Check programs with several threads, over all their schedules
     Threads {
         /// Names of programs, or parts of them [default: all]
@@ -128,9 +100,6 @@ pub(super) enum Command {
         /// Time limit for each search [default: none]
         #[arg(long, value_name = "TIME", value_parser = time)]
         time: Option<Duration>,
-        /// Print JSON
-        #[arg(long)]
-        json: bool,
     },
     /// Estimate how often a scenario fails in production: probability per run, incidents per month
     Odds {
@@ -150,9 +119,6 @@ pub(super) enum Command {
         /// Folder for the merged hunts
         #[arg(long, value_name = "DIR")]
         out: PathBuf,
-        /// Print JSON
-        #[arg(long)]
-        json: bool,
     },
     /// Shrink traces: the same violation with fewer clients, faults and steps
     Shrink {
@@ -170,7 +136,7 @@ pub(super) enum Command {
     Snapshots(Snapshots),
     /// Be a simulated server on a port of this machine, for clients in any language
     Serve {
-        /// redis or zookeeper
+        /// redis, zookeeper, memcached or mongodb
         server: String,
         /// Port on 127.0.0.1; 0 lets the system choose
         #[arg(long, default_value_t = 0)]
@@ -237,16 +203,7 @@ pub(super) struct Search {
     /// Continue after the first violation, to find one for each property
     #[arg(long)]
     pub every_property: bool,
-    /// Do not treat clients that run the same program as interchangeable
-    #[arg(long)]
-    pub no_symmetry: bool,
-    /// Do not renumber sequence numbers and zxids
-    #[arg(long)]
-    pub no_renumber: bool,
-    /// Do not move deliveries that concern only one client to the front
-    #[arg(long)]
-    pub no_deliver_first: bool,
-    /// Search every state as it is: all three of the above
+    /// Search every state as it is: without symmetry, renumbering and partial-order reduction
     #[arg(long)]
     pub no_reductions: bool,
 }
@@ -315,7 +272,7 @@ impl FromArgMatches for Bounds {
 impl Search {
     /// The defaults, with so many threads.
     pub fn with_threads(threads: Option<u16>) -> Self {
-        Self { threads, ..Cli::parse_from([""]).everything.search }
+        Self { threads, ..Cli::parse_from([""]).search }
     }
 
     /// Threads wanted, or as many as there are cores.
@@ -325,25 +282,13 @@ impl Search {
 
     /// As the library has it.
     pub fn options(&self) -> Options {
-        let mut options = Options { reductions: self.reductions(), ..Options::default() };
+        let reductions = if self.no_reductions { Reductions::NONE } else { Reductions::ALL };
+        let mut options = Options { reductions, ..Options::default() };
         options.limits.threads = self.threads();
         options.limits.memory = self.memory;
         options.limits.time = self.time;
         options.limits.every_property = self.every_property;
         options
-    }
-
-    fn reductions(&self) -> Reductions {
-        if self.no_reductions {
-            return Reductions::NONE;
-        }
-        let all = Reductions::ALL;
-        Reductions {
-            symmetry: all.symmetry && !self.no_symmetry,
-            renumber: all.renumber && !self.no_renumber,
-            deliver_first: all.deliver_first && !self.no_deliver_first,
-            ..all
-        }
     }
 
     /// What differs from the defaults, as it is typed.
@@ -359,13 +304,7 @@ impl Search {
         if let Some(time) = self.time {
             typed.push(format!("--time {}", time_text(time)));
         }
-        let flags = [
-            (self.every_property, "--every-property"),
-            (self.no_symmetry, "--no-symmetry"),
-            (self.no_renumber, "--no-renumber"),
-            (self.no_deliver_first, "--no-deliver-first"),
-            (self.no_reductions, "--no-reductions"),
-        ];
+        let flags = [(self.every_property, "--every-property"), (self.no_reductions, "--no-reductions")];
         let set = flags.into_iter().filter(|(set, _)| *set);
         typed.extend(set.map(|(_, flag)| flag.to_owned()));
         typed

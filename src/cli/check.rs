@@ -181,15 +181,8 @@ fn parameters(scenario: &Scenario, options: &Options) -> Outcome<()> {
     search.push(format!("at most {}", size_text(limits.memory)));
     search.extend(limits.time.map(|time| format!("at most {}", time_text(time))));
     field("search", search.join(", "))?;
-    let r = options.reductions;
-    let named = [
-        (r.symmetry, "symmetry"),
-        (r.renumber, "renumbering"),
-        (r.deliver_first, "delivery first"),
-        (r.forget_gone, "forget what is gone"),
-    ];
-    let on: Vec<&str> = named.iter().filter(|(on, _)| *on).map(|(_, n)| *n).collect();
-    field("reductions", if on.is_empty() { "none".into() } else { on.join(", ") })
+    let all = "symmetry, renumbering, delivery first";
+    field("reductions", if options.reductions.symmetry { all } else { "none" })
 }
 
 /// The answer: verdict, scenario, bounds. How many states there are depends on the compiler, so it is not said here.

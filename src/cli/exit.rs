@@ -4,21 +4,23 @@ use std::process::ExitCode;
 
 use clap::ValueEnum;
 
-/// What the command line ends with. `--help` prints this table, with what stands at each code here.
+/// What the command line ends with, from what matters least to what matters most. `--help` prints what stands at each code here.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
 #[repr(u8)]
 pub enum Exit {
     /// proved; without a command: every verdict is as its scenario expects; the trace violates what it says
     #[default]
     AsExpected = 0,
-    /// falsified: a violation was found (even where it is expected)
-    Falsified = 1,
-    /// the command line was not understood
-    Usage = 2,
     /// inconclusive: no violation and no proof either
     Inconclusive = 3,
+    /// nothing breaks any more: a trace violates nothing or something else, or a mutant is proved
+    NothingBreaks = 9,
     /// stale trace: one of its steps is no longer possible
     Stale = 4,
+    /// falsified: a violation was found (even where it is expected)
+    Falsified = 1,
+    /// a committed file differs from a fresh run
+    Differs = 10,
     /// malformed trace, unreadable file, unknown scenario or property, bound out of range
     BadInput = 5,
     /// a program broke the rules: not deterministic, looks into names, never rests
@@ -27,10 +29,8 @@ pub enum Exit {
     PortTaken = 7,
     /// a file or the output cannot be written
     CannotWrite = 8,
-    /// nothing breaks any more: a trace violates nothing or something else, or a mutant is proved
-    NothingBreaks = 9,
-    /// a committed file differs from a fresh run
-    Differs = 10,
+    /// the command line was not understood
+    Usage = 2,
     /// interrupted; findings written until then stay
     Interrupted = 130,
 }
@@ -39,28 +39,14 @@ impl Exit {
     /// Every code with its meaning, in the order of the numbers.
     pub fn table() -> impl Iterator<Item = (Exit, String)> {
         let meaning = |exit: &Exit| exit.to_possible_value()?.get_help().map(ToString::to_string);
-        Self::value_variants().iter().map(move |exit| (*exit, meaning(exit).unwrap_or_default()))
+        let mut all = Self::value_variants().to_vec();
+        all.sort_by_key(|exit| *exit as u8);
+        all.into_iter().map(move |exit| (exit, meaning(&exit).unwrap_or_default()))
     }
 
     /// Of two ends of one command the one that matters more.
     pub fn worse(self, other: Exit) -> Exit {
-        let rank = |exit: Exit| {
-            let order = [
-                Exit::AsExpected,
-                Exit::Inconclusive,
-                Exit::NothingBreaks,
-                Exit::Stale,
-                Exit::Falsified,
-                Exit::Differs,
-                Exit::BadInput,
-                Exit::NotCheckable,
-                Exit::PortTaken,
-                Exit::CannotWrite,
-                Exit::Usage,
-                Exit::Interrupted,
-            ];
-            order.iter().position(|e| *e == exit)
-        };
+        let rank = |exit: Exit| Self::value_variants().iter().position(|other| *other == exit);
         if rank(self) < rank(other) { other } else { self }
     }
 

@@ -42,8 +42,10 @@ pub(super) fn explore(line: &CommandLine, what: &str, bounds: &Bounds, port: u16
     };
     let Err(error) = serve(&scenario, trace.as_ref(), port, ready);
     Err(match error {
-        ExploreError::PortTaken(_) | ExploreError::Port(..) => {
-            Failure::new(Exit::PortTaken, format!("{error} with --port"))
+        ExploreError::Port(why) => {
+            let why =
+                if why.kind() == std::io::ErrorKind::AddrInUse { "taken".into() } else { format!("refused: {why}") };
+            Failure::new(Exit::PortTaken, format!("port {port} is {why}; choose another one with --port"))
         }
         ExploreError::Stale(stale) => Failure::new(Exit::Stale, format!("{what}: {}", stale_sentence(&stale))),
         ExploreError::Scenario(why) => Failure::bad_input(why),

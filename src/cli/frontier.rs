@@ -1,6 +1,5 @@
 //! `frontier`: which faults break a scenario, and which it survives.
 
-use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
@@ -8,7 +7,6 @@ use overtake_checker::check::{guarded, named_faults};
 use overtake_checker::frontier::frontier as search;
 use overtake_checker::search::Limits;
 use overtake_sim::world::Budget;
-use serde_json::{Map, Value, json};
 
 use super::args::Bounds;
 use super::exit::{Exit, Failure, Outcome};
@@ -30,8 +28,8 @@ pub(super) fn frontier(
     name: &str,
     bounds: &Bounds,
     total: u32,
-    limits: (usize, Option<Duration>),
-    as_json: bool,
+    memory: usize,
+    time: Option<Duration>,
 ) -> Outcome {
     let typed = bounds.faults().any(|(_, wanted)| wanted.is_some());
     let scenario = bounded(line.scenario(name)?, bounds)?;
@@ -39,7 +37,7 @@ pub(super) fn frontier(
         let most = if typed { wanted.map_or(0, |_| scenario.budget().get(fault)) } else { MOST };
         budget.with(fault, most.min(total.min(Budget::MOST.into()) as u8))
     });
-    let limits = Limits { memory: limits.0, time: limits.1, progress: Arc::default(), ..Limits::default() };
+    let limits = Limits { memory, time, ..Limits::default() };
     interrupts(&limits.stop);
     let watcher = Watcher::new(1);
     let found = guarded(|| {
@@ -55,30 +53,10 @@ pub(super) fn frontier(
         true => Exit::AsExpected,
         false => Exit::Inconclusive,
     };
-    if as_json {
-        let kinds = |budget: &Budget| -> Value {
-            named_faults(*budget).into_iter().map(|(kind, n)| (kind, n.into())).collect::<Map<_, _>>().into()
-        };
-        say(json!({
-            "name": scenario.name(),
-            "clients": scenario.size(),
-            "breaks": found.breaking.iter().map(|(b, by)| json!({"faults": kinds(b), "violated": by})).collect::<Vec<_>>(),
-            "survives": found.surviving.iter().map(kinds).collect::<Vec<_>>(),
-            "undecided": found.undecided.iter().map(|(b, why)| json!({"faults": kinds(b), "why": why})).collect::<Vec<_>>(),
-            "exit": exit as u8,
-        }))?;
-        return Ok(exit);
-    }
     say(format!("{}, {} clients", styled(STRONG, scenario.name()), scenario.size()))?;
     for (budget, violated) in &found.breaking {
-        field(
-            "breaks with",
-            format!(
-                "{}, which violates {}",
-                styled(BUG, text(*budget)),
-                violated.iter().map(|by| format!("{by:?}")).collect::<Vec<_>>().join(" and ")
-            ),
-        )?;
+        let violated: Vec<String> = violated.iter().map(|property| format!("{property:?}")).collect();
+        field("breaks with", format!("{}, which violates {}", styled(BUG, text(*budget)), violated.join(" and ")))?;
     }
     if found.breaking.is_empty() && found.undecided.is_empty() && found.surviving.len() > 3 {
         let any = format!("any {total} of: {}", text(scenario.that_may_strike(most)));

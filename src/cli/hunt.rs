@@ -7,9 +7,8 @@ use std::time::Duration;
 
 use clap::Args;
 use overtake_checker::check::guarded;
-use overtake_checker::hunt::{Finding, Hunt, Tally, Trouble, hunt as hunt_now, merge as merge_now, rule_of_three};
+use overtake_checker::hunt::{Finding, Hunt, Tally, Trouble, hunt as hunt_now, merge as merge_now};
 use overtake_checker::search::Limits;
-use serde_json::{Value, json};
 
 use super::args::{Bounds, time};
 use super::exit::{Exit, Failure, Outcome};
@@ -45,9 +44,6 @@ pub(in crate::cli) struct Hunting {
     /// Folder for progress and findings; the same command continues an interrupted hunt
     #[arg(long, value_name = "DIR", default_value = "hunts")]
     pub out: PathBuf,
-    /// Print JSON
-    #[arg(long)]
-    pub json: bool,
 }
 
 impl Hunting {
@@ -71,7 +67,6 @@ pub(super) fn hunt(line: &CommandLine, names: &[String], bounds: &Bounds, huntin
     let stop = Arc::default();
     interrupts(&stop);
     let mut exit = Exit::Inconclusive;
-    let mut told = Vec::new();
     for scenario in &wanted {
         let named = |why: String| Failure::bad_input(format!("{}: {why}", scenario.name()));
         let mut command = vec![line.program.clone(), "hunt".into(), quoted(scenario.name())];
@@ -98,30 +93,19 @@ pub(super) fn hunt(line: &CommandLine, names: &[String], bounds: &Bounds, huntin
         };
         let interrupted = stop.load(std::sync::atomic::Ordering::Relaxed);
         exit = exit.worse(if hunted.findings.is_empty() { Exit::Inconclusive } else { Exit::Falsified });
-        if hunting.json {
-            let mut value = as_json(scenario.name(), &hunted.tally, &hunted.findings);
-            value["unreached"] = json!(hunted.unreached);
-            value["interrupted"] = interrupted.into();
-            value["command"] = hunt.command.into();
-            told.push(value);
-        } else {
-            tell(line, scenario.name(), &hunted.tally, &hunted.findings)?;
-            if !hunted.unreached.is_empty() {
-                field("never", styled(BAD, format!("it never happened that {}", hunted.unreached.join(", or that "))))?;
-            }
-            if hunted.resumed > 0 {
-                field("resumed", format!("after {} runs", grouped(hunted.resumed as usize)))?;
-            }
-            let again = if interrupted { "continue" } else { "command" };
-            field(again, format!("{}{}", hunt.command, hunting.typed_range()))?;
+        tell(line, scenario.name(), &hunted.tally, &hunted.findings)?;
+        if !hunted.unreached.is_empty() {
+            field("never", styled(BAD, format!("it never happened that {}", hunted.unreached.join(", or that "))))?;
         }
+        if hunted.resumed > 0 {
+            field("resumed", format!("after {} runs", grouped(hunted.resumed as usize)))?;
+        }
+        let again = if interrupted { "continue" } else { "command" };
+        field(again, format!("{}{}", hunt.command, hunting.typed_range()))?;
         if interrupted {
             exit = exit.worse(Exit::Interrupted);
             break;
         }
-    }
-    if hunting.json {
-        say(json!({"hunts": told, "not_run": wanted.len() - told.len(), "exit": exit as u8}))?;
     }
     Ok(exit)
 }
@@ -155,27 +139,11 @@ fn tell(line: &CommandLine, name: &str, tally: &Tally, findings: &BTreeMap<Strin
 }
 
 fn one_in(runs: u64) -> String {
-    grouped((1.0 / rule_of_three(runs)) as usize)
+    // The rule of three (Hanley and Lippman-Hand 1983, "If nothing goes wrong, is everything all right?").
+    grouped((runs as usize / 3).max(1))
 }
 
-fn as_json(name: &str, tally: &Tally, findings: &BTreeMap<String, Finding>) -> Value {
-    let findings = findings.iter().map(|(property, finding)| {
-        let trace = finding.shrunk.as_ref().unwrap_or(&finding.found);
-        json!({
-            "property": property,
-            "run": finding.run,
-            "runs": tally.violated.get(property).map_or(0, |violated| violated.runs),
-            "because": trace.because,
-            "steps": trace.all_steps().len(),
-            "file": finding.file.display().to_string(),
-        })
-    });
-    let findings: Vec<Value> = findings.collect();
-    let at_most = findings.is_empty().then(|| rule_of_three(tally.runs));
-    json!({"name": name, "runs": tally.runs, "steps": tally.steps, "at_most": at_most, "findings": findings})
-}
-
-pub(super) fn merge(line: &CommandLine, folders: &[PathBuf], out: &Path, json: bool) -> Outcome {
+pub(super) fn merge(line: &CommandLine, folders: &[PathBuf], out: &Path) -> Outcome {
     let mut names = BTreeSet::new();
     for folder in folders {
         let hunts = std::fs::read_dir(folder)
@@ -183,7 +151,6 @@ pub(super) fn merge(line: &CommandLine, folders: &[PathBuf], out: &Path, json: b
         names.extend(hunts.flatten().filter(|hunt| hunt.path().is_dir()).map(|hunt| hunt.file_name()));
     }
     let mut exit = Exit::Inconclusive;
-    let mut told = Vec::new();
     for name in names {
         let parts: Vec<PathBuf> =
             folders.iter().map(|folder| folder.join(&name)).filter(|part| part.is_dir()).collect();
@@ -191,13 +158,7 @@ pub(super) fn merge(line: &CommandLine, folders: &[PathBuf], out: &Path, json: b
         if !findings.is_empty() {
             exit = exit.worse(Exit::Falsified);
         }
-        match json {
-            true => told.push(as_json(&all.scenario, &all.tally, &findings)),
-            false => tell(line, &all.scenario, &all.tally, &findings)?,
-        }
-    }
-    if json {
-        say(json!({"hunts": told, "exit": exit as u8}))?;
+        tell(line, &all.scenario, &all.tally, &findings)?;
     }
     Ok(exit)
 }

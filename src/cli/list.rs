@@ -2,13 +2,12 @@
 
 use std::io::IsTerminal;
 
-use anstyle::Style;
 use overtake_models::{Expected, Scenario};
 use overtake_threads::checker::Program;
 use serde_json::{Value, json};
 
 use super::exit::{Exit, Failure, Outcome};
-use super::screen::{BUG, FAINT, GOOD, STRONG, Table, paragraph, say, styled};
+use super::screen::{BUG, FAINT, GOOD, STRONG, paragraph, say, styled};
 use super::{CommandLine, threads};
 
 pub(super) fn list(line: &CommandLine, part: Option<&str>, json: bool) -> Outcome {
@@ -27,30 +26,18 @@ pub(super) fn list(line: &CommandLine, part: Option<&str>, json: bool) -> Outcom
         say(json!({ "scenarios": told, "threads": programs, "exit": 0 }))?;
         return Ok(Exit::AsExpected);
     }
-    if std::io::stdout().is_terminal() {
-        let tell = |name: &str, bounds: &str, expected: &Expected, about: &str| {
-            let style = if *expected == Expected::Proved { GOOD } else { BUG };
-            say(format!(
-                "{}  {} {}",
-                styled(STRONG, name),
-                styled(style, expected),
-                styled(FAINT, format!("({bounds})"))
-            ))?;
-            paragraph(4, about)
-        };
-        scenarios.iter().try_for_each(|s| tell(s.name(), &s.bounds(), s.expected(), s.description()))?;
-        programs.iter().try_for_each(|p| tell(p.name(), "threads", p.expected(), p.description()))?;
-        return Ok(Exit::AsExpected);
-    }
-    // A line each, for other programs.
-    let row = |name: &str, bounds: String, expected: &Expected, about: &str| {
+    let tell = |name: &str, bounds: &str, expected: &Expected, about: &str| {
         let style = if *expected == Expected::Proved { GOOD } else { BUG };
-        vec![(Style::new(), name.to_owned()), (FAINT, bounds), (style, expected.to_string()), (FAINT, about.to_owned())]
+        let bounds = styled(FAINT, format!("({bounds})"));
+        let head = format!("{}  {} {bounds}", styled(STRONG, name), styled(style, expected));
+        match std::io::stdout().is_terminal() {
+            true => say(head).and_then(|()| paragraph(4, about)),
+            // A line each, for other programs.
+            false => say(format!("{head}  {about}")),
+        }
     };
-    let of_threads = programs.iter().map(|p| row(p.name(), "threads".into(), p.expected(), p.description()));
-    let rows = scenarios.iter().map(|s| row(s.name(), s.bounds(), s.expected(), s.description())).chain(of_threads);
-    let head = vec!["scenario", "bounds", "expected", "about"];
-    Table { head, right: &[], rows: rows.collect() }.lines().iter().try_for_each(say)?;
+    scenarios.iter().try_for_each(|s| tell(s.name(), &s.bounds(), s.expected(), s.description()))?;
+    programs.iter().try_for_each(|p| tell(p.name(), "threads", p.expected(), p.description()))?;
     Ok(Exit::AsExpected)
 }
 

@@ -131,7 +131,7 @@ impl CommandLine {
     fn dispatch(&self, cli: &Cli) -> Outcome {
         self.refuse_twins()?;
         match &cli.command {
-            None => run_all::everything(self, &cli.everything),
+            None => run_all::everything(self, cli),
             Some(Command::List { name, json }) => list::list(self, name.as_deref(), *json),
             Some(Command::Check { names, show: Some(what), bounds, search, output }) => {
                 names.iter().try_for_each(|name| check::show(self, name, what, (bounds, search), output.verbose))?;
@@ -140,18 +140,15 @@ impl CommandLine {
             Some(Command::Check { names, show: None, bounds, search, output }) => {
                 check::check(self, names, bounds, search, output)
             }
-            Some(Command::Replay { files, go_on, guard, json, verbose, html, junit }) => {
-                let how = replay::How { go_on: *go_on, guard: *guard, json: *json, verbose: *verbose, html: *html };
-                replay::replay(self, files, how, junit.as_deref())
-            }
+            Some(Command::Replay(how)) => replay::replay(self, how),
             Some(Command::Threads { names, how, output }) => threads::threads(self, names, how, output),
             Some(Command::Snapshots(args)) => snapshots::snapshots(self, args),
             Some(Command::Hunt { names, bounds, hunting }) => hunt::hunt(self, names, bounds, hunting),
-            Some(Command::Frontier { name, bounds, total, memory, time, json }) => {
-                frontier::frontier(self, name, bounds, *total, (*memory, *time), *json)
+            Some(Command::Frontier { name, bounds, total, memory, time }) => {
+                frontier::frontier(self, name, bounds, *total, *memory, *time)
             }
             Some(Command::Odds { name, clients, asking }) => odds::odds(self, name.as_deref(), *clients, asking),
-            Some(Command::Merge { folders, out, json }) => hunt::merge(self, folders, out, *json),
+            Some(Command::Merge { folders, out }) => hunt::merge(self, folders, out),
             Some(Command::Shrink { files, out, memory }) => shrink::shrink(self, files, out, *memory),
             Some(Command::Explore { what, bounds, port }) => explore::explore(self, what, bounds, *port),
             Some(Command::Serve { server, port, control, seed }) => serve::serve(server, (*port, *control), *seed),

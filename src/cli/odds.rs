@@ -59,9 +59,6 @@ pub(in crate::cli) struct Asking {
     /// Instead of a scenario: how often a pause (Full GC) of this length leaves two clients holding one lock
     #[arg(long, value_name = "DISTRIBUTION", conflicts_with = "name")]
     pub pauses: Option<Distribution>,
-    /// Print JSON
-    #[arg(long)]
-    pub json: bool,
 }
 
 fn every(text: &str) -> Result<u64, String> {
@@ -122,10 +119,7 @@ pub(super) fn odds(line: &CommandLine, name: Option<&str>, clients: Option<usize
         (_, Some(chance), _) => {
             // Two clients, of which each pair of neighbours is a run.
             let incidents = asking.incidents(2, chance).unwrap_or_default();
-            match asking.json {
-                true => say(json!({"incidents_a_month": incidents, "exit": Exit::AsExpected as u8}))?,
-                false => say(format!("{} incidents a month", styled(STRONG, number(incidents))))?,
-            }
+            say(format!("{} incidents a month", styled(STRONG, number(incidents))))?;
             Ok(Exit::AsExpected)
         }
         (.., Some(pauses)) => of_pauses(asking, pauses),
@@ -146,7 +140,6 @@ fn of_scenario(line: &CommandLine, name: &str, clients: Option<usize>, asking: &
         runs: asking.runs,
         seed: asking.seed,
         threads: asking.threads.map_or_else(|| Limits::default().threads, usize::from),
-        stop: Arc::default(),
         ..Question::about(&scenario)
     };
     interrupts(&question.stop);
@@ -168,18 +161,6 @@ fn of_scenario(line: &CommandLine, name: &str, clients: Option<usize>, asking: &
             format!("{} simulated runs in which clients come close together", grouped(probability.runs as usize))
         }
     };
-    if asking.json {
-        say(json!({
-            "name": scenario.name(),
-            "probability": probability.value,
-            "low": probability.low,
-            "high": probability.high,
-            "method": method,
-            "incidents_a_month": asking.incidents(clients, probability.value),
-            "exit": Exit::AsExpected as u8,
-        }))?;
-        return Ok(Exit::AsExpected);
-    }
     let wrong = match probability.value {
         0.0 => "never goes wrong".into(),
         p if p >= 0.01 => format!("{:.1} % of all runs go wrong", 100.0 * p),
@@ -203,20 +184,7 @@ fn of_scenario(line: &CommandLine, name: &str, clients: Option<usize>, asking: &
 
 /// For each session time-out: the shares of pauses that did some harm.
 fn of_pauses(asking: &Asking, pauses: &Distribution) -> Outcome {
-    let timing = Timing { latency: asking.latency.clone(), work: asking.think.clone(), ..Timing::default() };
-    let harm = harm(pauses, &timing, &TIMEOUTS, PAUSES, asking.seed);
-    if asking.json {
-        let rows = harm.iter().map(|harm| {
-            json!({
-                "session_timeout": duration::text(harm.timeout),
-                "expired": harm.expired.value,
-                "two_holders": harm.two_holders.value,
-                "two_writers": harm.two_writers.value,
-            })
-        });
-        say(json!({"time_outs": rows.collect::<Vec<Value>>(), "exit": Exit::AsExpected as u8}))?;
-        return Ok(Exit::AsExpected);
-    }
+    let harm = harm(pauses, &asking.timing(), &TIMEOUTS, PAUSES, asking.seed);
     let cell = |share: &Estimate| match share.value {
         0.0 => (STRONG, format!("fewer than 1 in {}", grouped((1.0 / share.high) as usize))),
         p => (BUG, format!("1 in {}", grouped((1.0 / p).round() as usize))),

@@ -5,12 +5,12 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::mpsc::{Receiver, RecvTimeoutError, Sender, channel};
 use std::sync::{Arc, Mutex};
 use std::thread::JoinHandle;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use indicatif::{ProgressBar, ProgressStyle};
 use overtake_checker::search::{Progress, now_and_then};
 
-use super::screen::{bytes, grouped, rough, warn};
+use super::screen::{bytes, grouped, warn};
 
 /// How often the line is drawn.
 const EVERY: Duration = Duration::from_millis(120);
@@ -36,12 +36,7 @@ impl Watcher {
             let shared = shared.clone();
             move || match std::io::stderr().is_terminal() {
                 true => show(&shared, &is_over),
-                false => now_and_then(&is_over, || {
-                    let (line, _) = line(&shared, 0.0);
-                    if !line.is_empty() {
-                        warn(line);
-                    }
-                }),
+                false => now_and_then(&is_over, || line(&shared).into_iter().for_each(|(line, _)| warn(line))),
             }
         });
         Self { shared, thread: Some((over, thread)) }
@@ -71,57 +66,31 @@ impl Drop for Watcher {
 }
 
 fn show(shared: &Shared, is_over: &Receiver<()>) {
-    let bar = ProgressBar::new_spinner();
     let style = ProgressStyle::with_template("{spinner} {wide_msg}").expect("a template");
-    bar.set_style(style);
-    let (mut before, mut rate) = (None, 0.0);
-    loop {
-        let (line, states) = line(shared, rate);
-        let now = Instant::now();
-        if let Some((then, had)) = before {
-            let passed = now.duration_since(then);
-            if passed > Duration::from_millis(900) {
-                rate = f64::max(states as f64 - had as f64, 0.0) / passed.as_secs_f64();
-                before = Some((now, states));
-            }
-        } else {
-            before = Some((now, states));
-        }
-        if !line.is_empty() {
-            bar.set_message(line);
-            bar.tick();
-        }
-        if is_over.recv_timeout(EVERY) != Err(RecvTimeoutError::Timeout) {
-            break;
+    let bar = ProgressBar::new_spinner().with_style(style);
+    while is_over.recv_timeout(EVERY) == Err(RecvTimeoutError::Timeout) {
+        if let Some((line, states)) = line(shared) {
+            bar.set_position(states as u64);
+            bar.set_message(format!("{line}, {}/s", grouped(bar.per_sec() as usize)));
         }
     }
     bar.finish_and_clear();
 }
 
-fn line(shared: &Shared, rate: f64) -> (String, usize) {
+/// How far the searches are, and their number of states; `None` while none runs.
+fn line(shared: &Shared) -> Option<(String, usize)> {
     let running = shared.running.lock().expect("running");
     let sum = |field: fn(&Progress) -> &AtomicUsize| -> usize {
         let numbers = running.iter().map(|(.., p)| field(p).load(Ordering::Relaxed));
         numbers.sum()
     };
     let (states, frontier, held) = (sum(|p| &p.states), sum(|p| &p.frontier), sum(|p| &p.bytes));
-    let depth = running.iter().map(|(.., p)| p.depth.load(Ordering::Relaxed)).max();
+    let depth = running.iter().map(|(.., p)| p.depth.load(Ordering::Relaxed)).max()?;
     let names: Vec<&str> = running.iter().map(|(_, name, _)| name.as_str()).collect();
-    if names.is_empty() {
-        return (String::new(), states);
-    }
     let count = match shared.of {
         0 | 1 => String::new(),
         of => format!("{}/{of} ", shared.done.load(Ordering::Relaxed)),
     };
-    let line = format!(
-        "{count}{}: {} states{}, depth {}, frontier {}, {}",
-        names.join(" + "),
-        grouped(states),
-        if rate > 0.0 { format!(", {}/s", rough(rate)) } else { String::new() },
-        depth.unwrap_or(0),
-        rough(frontier as f64),
-        bytes(held)
-    );
-    (line, states)
+    let (names, seen, frontier, held) = (names.join(" + "), grouped(states), grouped(frontier), bytes(held));
+    Some((format!("{count}{names}: {seen} states, depth {depth}, frontier {frontier}, {held}"), states))
 }

@@ -5,7 +5,6 @@ use std::path::{Path, PathBuf};
 use overtake_checker::finding::replay::Stale;
 use overtake_checker::story::{Timeline, page, text_page};
 use overtake_checker::{Expected, Trace};
-use serde_json::{Value, json};
 
 use super::check::explain;
 use super::exit::{Exit, Failure, Outcome};
@@ -16,19 +15,31 @@ use crate::traces::{Replayed, Run, is_repaired, replay as replay_trace};
 use overtake_checker::check::guarded;
 
 /// How to replay, as it is typed.
-#[derive(Clone, Copy)]
-pub(super) struct How {
-    pub go_on: bool,
-    /// Whether the traces are a regression corpus.
-    pub guard: bool,
-    pub json: bool,
-    pub verbose: bool,
-    pub html: bool,
+#[derive(Debug, clap::Args)]
+pub(super) struct Replaying {
+    /// Trace files
+    #[arg(required = true)]
+    files: Vec<PathBuf>,
+    /// Explain every step, even when there are several traces
+    #[arg(short, long)]
+    verbose: bool,
+    /// Write an HTML page next to each trace, to read or to attach to a bug report
+    #[arg(long)]
+    html: bool,
+    /// Write a JUnit report, too
+    #[arg(long, value_name = "FILE")]
+    junit: Option<PathBuf>,
+    /// As a regression test: fail where a scenario that is believed right still breaks, and pass once it is repaired
+    #[arg(long)]
+    guard: bool,
+    /// For traces of threads: where a step is no longer possible, continue with any other
+    #[arg(long)]
+    go_on: bool,
 }
 
-impl How {
+impl Replaying {
     /// Whether the trace must break nothing any more.
-    fn guards(self, expected: &Expected, trace: &Trace) -> bool {
+    fn guards(&self, expected: &Expected, trace: &Trace) -> bool {
         self.guard && !expected.is_violated(&trace.violates)
     }
 }
@@ -36,12 +47,11 @@ impl How {
 /// Columns of a timeline of threads on a page.
 const PAGE: usize = 160;
 
-pub(super) fn replay(line: &CommandLine, files: &[PathBuf], how: How, junit: Option<&Path>) -> Outcome {
-    let json = how.json;
+pub(super) fn replay(line: &CommandLine, how: &Replaying) -> Outcome {
+    let files = &how.files;
     // Of several traces a line each says enough.
-    let quiet = json || files.len() > 1 && !how.verbose;
+    let quiet = files.len() > 1 && !how.verbose;
     let mut exit = Exit::AsExpected;
-    let mut told: Vec<Value> = Vec::new();
     let mut cases = Vec::new();
     let mut failed: Vec<String> = Vec::new();
     for (at, file) in files.iter().enumerate() {
@@ -55,22 +65,14 @@ pub(super) fn replay(line: &CommandLine, files: &[PathBuf], how: How, junit: Opt
         };
         exit = exit.worse(end);
         cases.push(junit::case("replay", &file.display().to_string(), end, &sentence));
-        if json {
-            told.push(json!({
-                "file": file.display().to_string(),
-                "outcome": outcome_word(end),
-                "sentence": sentence,
-            }));
-        } else if end != Exit::AsExpected {
+        if end != Exit::AsExpected {
+            failed.push(file.display().to_string());
             screen::warn(format!("{} {sentence}", styled(BAD, "error:")));
         } else if quiet {
             say(format!("{}  {sentence}", styled(STRONG, file.file_stem().unwrap_or_default().to_string_lossy())))?;
         }
-        if end != Exit::AsExpected {
-            failed.push(file.display().to_string());
-        }
     }
-    if quiet && !json {
+    if quiet {
         let all = files.len();
         say(match &failed[..] {
             [] if how.guard => format!("\nall {all} traces are as they should be"),
@@ -78,25 +80,12 @@ pub(super) fn replay(line: &CommandLine, files: &[PathBuf], how: How, junit: Opt
             failed => format!("\n{} of {all} traces fail: {}", failed.len(), failed.join(", ")),
         })?;
     }
-    if json {
-        say(json!({ "traces": told, "exit": exit as u8 }))?;
-    }
-    junit::write(junit, "replay", cases)?;
+    junit::write(how.junit.as_deref(), "replay", cases)?;
     Ok(exit)
 }
 
-fn outcome_word(exit: Exit) -> &'static str {
-    match exit {
-        Exit::AsExpected => "violates",
-        Exit::NothingBreaks => "does not violate",
-        Exit::Stale => "stale",
-        Exit::NotCheckable => "not checkable",
-        _ => "unreadable",
-    }
-}
-
 /// Replays one file; answers how it ended, in a sentence.
-fn one(line: &CommandLine, file: &Path, how: How, quiet: bool) -> Outcome<(Exit, String)> {
+fn one(line: &CommandLine, file: &Path, how: &Replaying, quiet: bool) -> Outcome<(Exit, String)> {
     let trace = read_trace(file)?;
     let in_file = |why: String| format!("{}: {why}", file.display());
     let ended = match threads::program_of(line, &trace) {
@@ -115,7 +104,13 @@ fn one(line: &CommandLine, file: &Path, how: How, quiet: bool) -> Outcome<(Exit,
     }
 }
 
-fn of_scenario(line: &CommandLine, file: &Path, trace: &Trace, how: How, quiet: bool) -> Outcome<(Exit, String)> {
+fn of_scenario(
+    line: &CommandLine,
+    file: &Path,
+    trace: &Trace,
+    how: &Replaying,
+    quiet: bool,
+) -> Outcome<(Exit, String)> {
     if how.go_on {
         return Err(Failure::new(Exit::Usage, "--go-on is for traces of threads; edit the trace instead"));
     }

@@ -47,13 +47,6 @@ pub(super) struct ScenarioResult {
 }
 
 impl ScenarioResult {
-    /// Judges a check and writes its findings into the folder. `own`: the scenario with its own bounds.
-    pub fn new(scenario: &Scenario, own: &Scenario, checked: &Checked, interrupted: bool, out: &Path) -> Outcome<Self> {
-        let mut result = Self::judged(scenario, own, checked, interrupted);
-        result.keep(checked, out)?;
-        Ok(result)
-    }
-
     /// Writes the findings into the folder.
     pub fn keep(&mut self, checked: &Checked, out: &Path) -> Outcome<()> {
         let Verdict::Falsified(found) = &checked.verdict else { return Ok(()) };

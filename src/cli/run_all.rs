@@ -8,7 +8,7 @@ use overtake_checker::expected::Manifest;
 use overtake_checker::{Checked, Options, Scenario};
 use serde_json::json;
 
-use super::args::Everything;
+use super::args::Cli;
 use super::exit::{Exit, Failure, Outcome};
 use super::progress::Watcher;
 use super::result::ScenarioResult;
@@ -34,7 +34,7 @@ pub(super) fn run(
     });
 }
 
-pub(super) fn everything(line: &CommandLine, args: &Everything) -> Outcome {
+pub(super) fn everything(line: &CommandLine, args: &Cli) -> Outcome {
     let begin = Instant::now();
     let options = args.search.options();
     interrupts(&options.limits.stop);
@@ -43,17 +43,17 @@ pub(super) fn everything(line: &CommandLine, args: &Everything) -> Outcome {
     let interrupted = || options.limits.stop.load(Ordering::Relaxed);
     run(&line.scenarios, &options, &line.sizes(), |place, outcome| {
         let scenario = &line.scenarios[place];
-        let outcome = match outcome {
-            Ok(checked) => ScenarioResult::new(scenario, scenario, &checked, interrupted(), &args.output.out),
-            Err(why) => Ok(ScenarioResult::impossible(scenario, why)),
-        };
-        match outcome {
-            Ok(outcome) => results[place] = Some(outcome),
-            Err(error) => {
-                failure.get_or_insert(error);
-                options.limits.stop.store(true, Ordering::Relaxed);
+        results[place] = Some(match outcome {
+            Ok(checked) => {
+                let mut result = ScenarioResult::judged(scenario, scenario, &checked, interrupted());
+                if let Err(error) = result.keep(&checked, &args.output.out) {
+                    failure.get_or_insert(error);
+                    options.limits.stop.store(true, Ordering::Relaxed);
+                }
+                result
             }
-        }
+            Err(why) => ScenarioResult::impossible(scenario, why),
+        });
     });
     let mut of_threads = Vec::new();
     if failure.is_none() {

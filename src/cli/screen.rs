@@ -99,15 +99,6 @@ pub(super) fn counted(number: usize, what: &str) -> String {
     format!("{} {what}{}", grouped(number), if number == 1 { "" } else { "s" })
 }
 
-/// `1.2 M`, for numbers that change too fast to be read whole.
-pub(super) fn rough(number: f64) -> String {
-    let units = [(1e9, "G"), (1e6, "M"), (1e3, "k")];
-    match units.iter().find(|(factor, _)| number >= *factor) {
-        Some((factor, unit)) => format!("{:.1} {unit}", number / factor),
-        None => format!("{number:.0}"),
-    }
-}
-
 /// `12.34 MiB`.
 pub(super) fn bytes(bytes: usize) -> String {
     HumanBytes(bytes as u64).to_string()
@@ -188,7 +179,6 @@ mod tests {
         assert_eq!(grouped(999), "999");
         assert_eq!(grouped(8_320_420), "8,320,420");
         assert_eq!([1, 1000].map(|n| counted(n, "step")), ["1 step", "1,000 steps"]);
-        assert_eq!(rough(1_240_000.0), "1.2 M");
         assert_eq!(bytes(3 << 20), "3.00 MiB");
         assert_eq!(seconds(Duration::from_millis(12)), "12 ms");
         assert_eq!(seconds(Duration::from_secs(125)), "2 min 5 s");

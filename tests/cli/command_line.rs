@@ -112,13 +112,7 @@ fn reductions_change_no_verdict_and_fewer_reductions_see_more_states() {
         assert_eq!(ran.code, 0, "{args:?}: {}", ran.err);
         ran.json()["scenarios"][0]["states"].as_u64().expect("a number")
     };
-    let all = states(&[]);
-    let none = states(&["--no-reductions"]);
-    assert_eq!(states(&["--no-symmetry", "--no-renumber", "--no-deliver-first"]), none);
-    for flag in ["--no-symmetry", "--no-deliver-first"] {
-        let more = states(&[flag]);
-        assert!(all < more && more <= none, "{flag}: {all} {more} {none}");
-    }
+    assert!(states(&[]) < states(&["--no-reductions"]));
 }
 
 /// Level by level six clients need a million states for a lost update; the first random run has it.
@@ -152,8 +146,6 @@ fn a_violation_is_told_written_and_replays() {
     let replayed = run_in(&folder, &["replay", &file]);
     assert_eq!(replayed.code, 0, "{}", replayed.err);
     assert!(replayed.out.contains("still violates “"), "{}", replayed.out);
-    let json = run_in(&folder, &["replay", &file, "--json"]).json();
-    assert_eq!(json["traces"][0]["outcome"], "violates");
 }
 
 /// Within its own bounds the lease is right, so a trace of it that still breaks is a regression.
@@ -268,9 +260,6 @@ fn traces_that_cannot_be_replayed_say_why_and_where() {
     ] {
         folder.write(name, text);
         run_in(&folder, &["replay", name]).is(code, sentence);
-        let json = run_in(&folder, &["replay", name, "--json"]);
-        assert_eq!(json.code, code, "{name}");
-        assert!(json.json()["traces"][0]["sentence"].as_str().unwrap().contains(sentence), "{name}");
     }
     run_in(&folder, &["replay", "nowhere"]).is(5, "cannot read nowhere");
     folder.write("fine", &trace);

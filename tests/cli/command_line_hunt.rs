@@ -42,8 +42,6 @@ fn a_hunt_without_findings_is_not_a_proof() {
     let ran = run(&folder, &hunt);
     assert_eq!(ran.code, 3, "{ran:?}");
     assert!(ran.out.contains("not a proof: up to 1 run in 300 may still fail"), "{}", ran.out);
-    let json = run(&folder, &[&hunt[..], &["--json"]].concat()).json();
-    assert_eq!((&json["exit"], &json["hunts"][0]["findings"]), (&3.into(), &serde_json::json!([])));
 }
 
 #[test]
@@ -97,8 +95,8 @@ fn what_cannot_be_hunted_is_refused() {
 #[test]
 fn a_frontier_is_a_line_for_each_set_of_faults() {
     let folder = Folder::new();
-    let json = run(&folder, &["frontier", RIGHT, "--expiries", "1", "--json"]).json();
-    assert_eq!((&json["breaks"], &json["survives"]), (&serde_json::json!([]), &serde_json::json!([{"expiries": 1}])));
+    let found = run(&folder, &["frontier", RIGHT, "--expiries", "1"]);
+    assert!(found.code == 0 && found.out.ends_with("clients\n  survives    1 expiry\n"), "{found:?}");
     let cut = run(&folder, &["frontier", RIGHT, "--total", "0", "--memory", "1"]);
     assert!(
         cut.code == 3 && cut.out.contains("undecided   no faults: ") && cut.out.contains("stopped: memory"),

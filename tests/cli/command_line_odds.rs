@@ -24,8 +24,8 @@ fn the_answer_comes_first() {
     assert_eq!(told.code, 0, "{}", told.err);
     assert!(told.out.starts_with(&format!("{SNIPPET}: 1 run in ")), "{}", told.out);
     assert!(told.out.contains("(exact)") && told.out.contains("incidents"), "{}", told.out);
-    let json = run(&[&[SNIPPET, "--latency", "const:1ms", "--json"][..], &TRAFFIC].concat()).json();
-    assert!(json["low"].as_f64() < json["probability"].as_f64(), "{json}");
+    let sampled = run(&[&[SNIPPET, "--latency", "const:1ms"][..], &TRAFFIC].concat());
+    assert!(sampled.out.contains("confidence"), "{}", sampled.out);
     let proved = run(&["find, add one, replace, repaired", "--every", "1h"]);
     assert!(proved.out.contains("never goes wrong"), "{}", proved.out);
 }

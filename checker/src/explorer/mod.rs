@@ -6,8 +6,7 @@
 mod stateright;
 
 use std::convert::Infallible;
-use std::fmt;
-use std::io::{self, ErrorKind};
+use std::io::{self};
 use std::net::{Ipv4Addr, SocketAddr, TcpListener};
 
 use overtake_sim::world::{Engine, Reductions, World};
@@ -24,38 +23,12 @@ pub use self::stateright::WorldModel;
 /// Why the explorer does not run.
 #[derive(Debug)]
 pub enum ExploreError {
-    /// Something else listens on the port.
-    PortTaken(u16),
-    /// The port cannot be listened on for another reason.
-    Port(u16, io::Error),
+    /// The port cannot be listened on.
+    Port(io::Error),
     /// A step of the trace is no longer possible.
     Stale(Stale),
     /// The scenario makes no world: a sentence.
     Scenario(String),
-}
-
-impl fmt::Display for ExploreError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            ExploreError::PortTaken(port) => {
-                write!(f, "port {port} is taken; stop what listens there or choose another one")
-            }
-            ExploreError::Port(port, why) => write!(f, "port {port} cannot be listened on: {why}; choose another one"),
-            ExploreError::Stale(stale) => {
-                write!(f, "step {} of the trace is no longer possible: {}", stale.number, stale.step)
-            }
-            ExploreError::Scenario(why) => f.write_str(why),
-        }
-    }
-}
-
-impl std::error::Error for ExploreError {
-    fn source(&self) -> Option<&(dyn std::error::Error + 'static)> {
-        match self {
-            ExploreError::Port(_, why) => Some(why),
-            _ => None,
-        }
-    }
 }
 
 /// Serves a scenario to browsers on this machine until the process ends. With a trace, whose bounds the scenario has already, `ready`
@@ -73,13 +46,9 @@ pub fn explore(
     let recorded = trace.map(|trace| replay(&world, &trace.all_steps())).transpose().map_err(ExploreError::Stale)?;
     let behind = stateright::serve(scenario).map_err(ExploreError::Scenario)?;
     let explorer = Explorer { scenario, world: &world, recorded: recorded.zip(trace) };
-    let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, port)).map_err(|why| match why.kind() {
-        ErrorKind::AddrInUse => ExploreError::PortTaken(port),
-        _ => ExploreError::Port(port, why),
-    })?;
-    let own = listener.local_addr().map_err(|why| ExploreError::Port(port, why))?;
-    let server =
-        Server::from_listener(listener, None).map_err(|why| ExploreError::Port(port, io::Error::other(why)))?;
+    let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, port)).map_err(ExploreError::Port)?;
+    let own = listener.local_addr().map_err(ExploreError::Port)?;
+    let server = Server::from_listener(listener, None).map_err(|why| ExploreError::Port(io::Error::other(why)))?;
     ready(&format!("http://{own}{}", explorer.start()));
     loop {
         if let Ok(request) = server.recv() {

@@ -84,12 +84,6 @@ pub struct Hunted {
     pub resumed: u64,
 }
 
-/// With 95 % confidence at most this share of all runs violates anything, when none of so many did (Hanley and Lippman-Hand 1983, "If
-/// nothing goes wrong, is everything all right?").
-pub fn rule_of_three(runs: u64) -> f64 {
-    if runs == 0 { 1.0 } else { (3.0 / runs as f64).min(1.0) }
-}
-
 /// What the threads share.
 struct Shared<'a> {
     hunt: &'a Hunt<'a>,

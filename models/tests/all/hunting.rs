@@ -8,7 +8,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 
 use futures_util::FutureExt;
 use overtake_checker::finding::replay::{judge, replay};
-use overtake_checker::hunt::{Hunt, Hunted, Trouble, hunt, merge, rule_of_three};
+use overtake_checker::hunt::{Hunt, Hunted, Trouble, hunt, merge};
 use overtake_checker::search::Limits;
 use overtake_models::{Scenario, Trace, properties as property, scenario};
 use overtake_recipes::Environment;
@@ -183,10 +183,4 @@ fn a_hunt_goes_on_when_it_has_learnt_of_a_program() {
     };
     let (scenario, folder) = (scenario("selects").clients(1, selects).property(property::no_program_fails()), folder());
     assert!(hunted(plan(&scenario, folder.path())).tally.violated.contains_key("no program fails"));
-}
-
-#[test]
-fn three_over_n() {
-    assert_eq!([rule_of_three(0), rule_of_three(2)], [1.0, 1.0]);
-    assert!((rule_of_three(3_000) - 0.001).abs() < 1e-12);
 }
