@@ -6,7 +6,7 @@ use overtake_sim::names::{OwnerId, Text, slot_of};
 use overtake_sim::program::Outcome;
 use overtake_sim::world::{ClientView, Frame, StepKind, View};
 
-use super::moment::{Moment, client, named};
+use super::moment::{Moment, named};
 use super::steps::{answer, event, learns};
 
 /// How the run starts.
@@ -31,7 +31,7 @@ pub(super) fn changes(moment: &Moment<'_>) -> Vec<String> {
     changes.extend(watch(moment));
     changes.extend(on_their_way(moment));
     for was in moment.before.clients() {
-        let is = client(&moment.after, was.slot());
+        let is = moment.after.client(was.slot());
         changes.extend(marks(&was, &is));
         let name = named(is.name());
         changes.extend(moment.new_requests(is.slot()).iter().map(|request| format!("{name} sends {request}")));
@@ -46,7 +46,7 @@ fn lost(moment: &Moment<'_>) -> Vec<String> {
     if moment.kind() != StepKind::Cut {
         return Vec::new();
     }
-    let was = client(&moment.before, moment.taken.step.slot as usize);
+    let was = moment.before.client(moment.taken.step.slot as usize);
     let name = named(was.name());
     let requests =
         was.outgoing().into_iter().map(|request| format!("{name}'s {request} is lost before ZooKeeper gets it"));
@@ -78,7 +78,7 @@ fn said(moment: &Moment<'_>) -> Option<String> {
         return None;
     }
     let slot = moment.taken.step.slot as usize;
-    let request = client(&moment.before, slot).outgoing().swap_remove(0);
+    let request = moment.before.client(slot).outgoing().swap_remove(0);
     let frames = moment.new_frames(slot);
     let answer = answer(&frames)?.to_string();
     match (answer.split_once(' '), request.strip_prefix("delete ")) {
@@ -90,22 +90,10 @@ fn said(moment: &Moment<'_>) -> Option<String> {
 
 /// What is in the stores now.
 fn stored(moment: &Moment<'_>) -> Vec<String> {
-    if !moment.after.stores().any() {
-        return Vec::new();
-    }
     let [was, is] = [&moment.before, &moment.after].map(|view| view.stores().contents());
-    let find =
-        |list: &[(String, String)], name: &str| list.iter().find(|(n, _)| n == name).map(|(_, what)| what.clone());
-    let mut changes = Vec::new();
-    for (name, what) in &is {
-        match find(&was, name) {
-            Some(before) if before == *what => {}
-            _ => changes.push(format!("`{name}` is now {what}")),
-        }
-    }
-    let gone = was.iter().filter(|(name, _)| find(&is, name).is_none());
-    changes.extend(gone.map(|(name, _)| format!("`{name}` is gone")));
-    changes
+    let changed = is.iter().filter(|item| !was.contains(item)).map(|(name, what)| format!("`{name}` is now {what}"));
+    let gone = was.iter().filter(|(name, _)| is.iter().all(|(other, _)| other != name));
+    changed.chain(gone.map(|(name, _)| format!("`{name}` is gone"))).collect()
 }
 
 fn tree(moment: &Moment<'_>) -> Vec<String> {
@@ -144,7 +132,7 @@ fn watch(moment: &Moment<'_>) -> Option<String> {
     if moment.kind() != StepKind::Serve {
         return None;
     }
-    let was = client(&moment.before, moment.taken.step.slot as usize);
+    let was = moment.before.client(moment.taken.step.slot as usize);
     let request = was.outgoing().swap_remove(0);
     if !moment.calls_are_steps() {
         answer(&moment.new_frames(was.slot()))?;

@@ -4,7 +4,6 @@ mod changes;
 mod moment;
 mod page;
 mod standing;
-mod state;
 mod steps;
 mod timeline;
 

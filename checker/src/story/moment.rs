@@ -1,6 +1,6 @@
 //! A step with the states before and after it.
 
-use overtake_sim::world::{ClientView, Frame, StepKind, View, World};
+use overtake_sim::world::{Frame, StepKind, View, World};
 
 use crate::finding::replay::Taken;
 
@@ -27,11 +27,6 @@ pub(super) fn moments<'a>(world: &'a World, taken: &'a [Taken]) -> Vec<Moment<'a
         before = &taken.state;
     }
     moments
-}
-
-/// The client at the slot.
-pub(super) fn client<'a>(view: &View<'a>, slot: usize) -> ClientView<'a> {
-    view.clients().nth(slot).expect("every slot has a client")
 }
 
 /// A client as sentences call it. A name that a scenario gives is quoted, so that no sentence changes it.
@@ -79,7 +74,7 @@ impl<'a> Moment<'a> {
 
     /// What the step put on the wire to a client.
     pub fn new_frames(&self, slot: usize) -> Vec<Frame> {
-        let (was, is) = (client(&self.before, slot).incoming(), client(&self.after, slot).incoming());
+        let (was, is) = (self.before.client(slot).incoming(), self.after.client(slot).incoming());
         let own = self.slot() == Some(slot);
         let kept = match self.kind() {
             StepKind::Deliver if own => was.len() - 1,
@@ -94,7 +89,7 @@ impl<'a> Moment<'a> {
         if self.calls_are_steps() {
             return Vec::new();
         }
-        let (was, is) = (client(&self.before, slot).calls(), client(&self.after, slot).calls());
+        let (was, is) = (self.before.client(slot).calls(), self.after.client(slot).calls());
         let own = self.slot() == Some(slot);
         let kept = match self.kind() {
             StepKind::Answer | StepKind::NoAnswer if own => was.len() - 1,
@@ -106,7 +101,7 @@ impl<'a> Moment<'a> {
 
     /// The requests that the step made a client send, in words.
     pub fn new_requests(&self, slot: usize) -> Vec<String> {
-        let (was, is) = (client(&self.before, slot).outgoing(), client(&self.after, slot).outgoing());
+        let (was, is) = (self.before.client(slot).outgoing(), self.after.client(slot).outgoing());
         let own = self.slot() == Some(slot);
         let left = if own && self.kind() == StepKind::Serve { &was[1..] } else { &was[..] };
         match is.strip_prefix(left) {

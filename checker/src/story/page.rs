@@ -4,7 +4,7 @@ use std::fmt::Write;
 
 use overtake_sim::world::{Engine, Reductions, World};
 
-use super::{REPEATS, Timeline, changes, moment::moments, opening, state, steps};
+use super::{REPEATS, Timeline, changes, moment::moments, opening, standing, steps};
 use crate::finding::replay::{Taken, enabled};
 use crate::finding::trace::Trace;
 
@@ -76,7 +76,7 @@ fn write(world: &World, taken: &[Taken], trace: &Trace, notes: Option<&[(bool, S
     };
     let start = escaped(&opening(world));
     let mut list = "<li data-at=\"0\">Start</li>".to_owned();
-    let mut parts = vec![format!("<p><b>Start.</b> {start}</p>{}", whole(world, world.initial()))];
+    let mut parts = vec![format!("<p><b>Start.</b> {start}</p>{}", state(world, &[]))];
     let mut run = String::new();
     let mut before = world.initial();
     for moment in moments(world, taken) {
@@ -93,7 +93,7 @@ fn write(world: &World, taken: &[Taken], trace: &Trace, notes: Option<&[(bool, S
             escaped(&moment.taken.text),
             block("What it changed", &changed.collect::<String>()),
             block("What else could have happened", &others),
-            whole(world, &moment.taken.state)
+            state(world, &taken[..moment.number])
         ));
         before = &moment.taken.state;
     }
@@ -128,11 +128,8 @@ fn block(head: &str, items: &str) -> String {
     if items.is_empty() { String::new() } else { format!("<div><h2>{head}</h2><ul>{items}</ul></div>") }
 }
 
-fn whole(world: &World, at: &[u32]) -> String {
-    format!(
-        "<details><summary>The whole state</summary><pre>{}</pre></details>",
-        escaped(&state::state(&world.view(at)))
-    )
+fn state(world: &World, taken: &[Taken]) -> String {
+    format!("<details><summary>The state</summary><pre>{}</pre></details>", escaped(&standing(world, taken).join("\n")))
 }
 
 /// Text that HTML and SVG take as text.

@@ -1,74 +1,36 @@
 //! How things stand at the end of a run, and since when: each belief beside the fact that it stands on, or against.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use overtake_sim::names::{Text, slot_of};
 use overtake_sim::program::Outcome;
 use overtake_sim::world::{ClientView, View, World};
 
 use super::changes::{blocked_on, carries, is_there, owner_name};
-use super::moment::{Moment, client, named};
+use super::moment::{Moment, named};
 
-/// When things came to be as they are, by number of the step; 0 is the start.
-#[derive(Debug, Default)]
-struct Since {
-    made: BTreeMap<String, usize>,
-    gone: BTreeMap<String, usize>,
-    marked: BTreeMap<(usize, &'static str), usize>,
-    waits: BTreeMap<usize, usize>,
-    over: BTreeMap<usize, usize>,
-}
+/// The steps that have led to the end.
+struct History<'a>(&'a [Moment<'a>]);
 
-impl Since {
-    fn new(moments: &[Moment<'_>]) -> Self {
-        let mut since = Since::default();
-        for moment in moments {
-            since.tree(moment);
-            for is in moment.after.clients() {
-                since.client(moment, &is);
-            }
-        }
-        since
+impl History<'_> {
+    /// The last step that has changed something.
+    fn changed<T: PartialEq>(&self, what: impl Fn(&View<'_>) -> T) -> Option<usize> {
+        self.0.iter().rfind(|moment| what(&moment.before) != what(&moment.after)).map(|moment| moment.number)
     }
 
-    fn tree(&mut self, moment: &Moment<'_>) {
-        let paths =
-            |view: &View<'_>| -> BTreeSet<String> { view.zookeeper().nodes().map(|(path, _)| path.short()).collect() };
-        let (was, is) = (paths(&moment.before), paths(&moment.after));
-        for path in is.difference(&was) {
-            self.made.insert(path.clone(), moment.number);
-            self.gone.remove(path);
-        }
-        for path in was.difference(&is) {
-            self.gone.insert(path.clone(), moment.number);
-        }
-    }
-
-    fn client(&mut self, moment: &Moment<'_>, is: &ClientView<'_>) {
-        let (slot, number) = (is.slot(), moment.number);
-        let was = client(&moment.before, slot);
-        for mark in is.marks().filter(|mark| was.mark(mark) != is.mark(mark)) {
-            self.marked.insert((slot, mark), number);
-        }
-        if blocked_on(is) != blocked_on(&was) {
-            self.waits.insert(slot, number);
-        }
-        if was.outcome() != is.outcome() || was.is_crashed() != is.is_crashed() {
-            self.over.insert(slot, number);
-        }
+    /// The last step that has created or deleted the node.
+    fn of_node(&self, path: &str) -> Option<usize> {
+        self.changed(|view| is_there(view, path))
     }
 }
 
-fn since(step: Option<&usize>) -> String {
-    match step {
-        None | Some(0) => "since the start".into(),
-        Some(step) => format!("since step {step}"),
-    }
+fn since(step: Option<usize>) -> String {
+    step.map_or("since the start".into(), |step| format!("since step {step}"))
 }
 
 /// How things stand.
 pub(super) fn standing(world: &World, moments: &[Moment<'_>]) -> Vec<String> {
-    let known = Since::new(moments);
+    let known = History(moments);
     let end = moments.last().map_or_else(|| world.view(world.initial()), |moment| moment.after);
     let mut facts = Vec::new();
     let mut told = BTreeSet::new();
@@ -96,9 +58,9 @@ fn kept_watches(end: &View<'_>) -> Vec<String> {
 }
 
 /// What the client believes, beside what is so.
-fn beliefs(client: &ClientView<'_>, end: &View<'_>, known: &Since, told: &mut BTreeSet<String>) -> Vec<String> {
+fn beliefs(client: &ClientView<'_>, end: &View<'_>, known: &History<'_>, told: &mut BTreeSet<String>) -> Vec<String> {
     let fact = |mark: &'static str| {
-        let when = since(known.marked.get(&(client.slot(), mark)));
+        let when = since(known.changed(|view| view.client(client.slot()).mark(mark)));
         let mut fact = format!("{} {}, {when}", named(client.name()), carries(client, mark));
         if let Some(path) = client.mark(mark).flatten()
             && path.short().starts_with('/')
@@ -112,15 +74,15 @@ fn beliefs(client: &ClientView<'_>, end: &View<'_>, known: &Since, told: &mut BT
 }
 
 /// What is so about the node that a client believes in.
-fn node(client: &ClientView<'_>, path: Text, end: &View<'_>, known: &Since) -> String {
+fn node(client: &ClientView<'_>, path: Text, end: &View<'_>, known: &History<'_>) -> String {
     let name = path.short();
     if end.zookeeper().node(path).is_none() {
-        return match known.gone.get(&name) {
+        return match known.of_node(&name) {
             Some(step) => format!("however, {name} has been gone since step {step}"),
             None => format!("however, there is no {name} and there never was"),
         };
     }
-    let made = since(known.made.get(&name));
+    let made = since(known.of_node(&name));
     match end.zookeeper().owner(path) {
         Some(owner) if slot_of(owner) != client.slot() => {
             format!("however, {name} is a node of {}, {made}", owner_name(end, owner))
@@ -133,15 +95,15 @@ fn node(client: &ClientView<'_>, path: Text, end: &View<'_>, known: &Since) -> S
 }
 
 /// What the client waits for, beside what can still happen to it.
-fn waits(client: &ClientView<'_>, end: &View<'_>, known: &Since, told: &mut BTreeSet<String>) -> Vec<String> {
+fn waits(client: &ClientView<'_>, end: &View<'_>, known: &History<'_>, told: &mut BTreeSet<String>) -> Vec<String> {
     let paths = blocked_on(client);
     if client.waits_for().is_empty() && !client.is_over() && !client.is_crashed() {
         return vec![format!("{} waits for something that never happens", named(client.name()))];
     }
-    let when = since(known.waits.get(&client.slot()));
+    let when = since(known.changed(|view| blocked_on(&view.client(client.slot()))));
     let fact = |path: String| {
         let watched = end.zookeeper().watches().any(|(who, _, p)| slot_of(who) == client.slot() && p.short() == path);
-        let so = match (is_there(end, &path), known.gone.get(&path), watched) {
+        let so = match (is_there(end, &path), known.of_node(&path), watched) {
             (true, _, true) => format!("{path} is still there"),
             (true, _, false) => format!("however, {path} is still there and ZooKeeper keeps no watch on it"),
             (false, Some(step), _) => format!("however, {path} has been gone since step {step}"),
@@ -157,8 +119,9 @@ fn waits(client: &ClientView<'_>, end: &View<'_>, known: &Since, told: &mut BTre
     paths.into_iter().map(fact).chain(calls).collect()
 }
 
-fn ends(client: &ClientView<'_>, known: &Since) -> Option<String> {
-    let (name, when) = (named(client.name()), since(known.over.get(&client.slot())));
+fn ends(client: &ClientView<'_>, known: &History<'_>) -> Option<String> {
+    let ended = |client: ClientView<'_>| (client.outcome().cloned(), client.is_crashed());
+    let (name, when) = (named(client.name()), since(known.changed(|view| ended(view.client(client.slot())))));
     if client.is_crashed() {
         return Some(format!("the process of {name} is dead, {when}"));
     }
@@ -170,14 +133,14 @@ fn ends(client: &ClientView<'_>, known: &Since) -> Option<String> {
 }
 
 /// The nodes that came in the course of the run, are still there, and were not spoken of.
-fn left(end: &View<'_>, known: &Since, told: &BTreeSet<String>) -> Vec<String> {
-    let new = |path: &String| known.made.contains_key(path) && !told.contains(path);
+fn left(end: &View<'_>, known: &History<'_>, told: &BTreeSet<String>) -> Vec<String> {
+    let new = |path: &String| known.of_node(path).is_some() && !told.contains(path);
     let nodes = end.zookeeper().nodes().map(|(path, stat)| (path.short(), stat.owner));
     let mut left: Vec<String> = nodes
         .filter(|(path, _)| new(path))
         .map(|(path, owner)| {
             let whose = owner.map_or(String::new(), |owner| format!(", a node of {}", owner_name(end, owner)));
-            format!("{path}{whose}, exists {}", since(known.made.get(&path)))
+            format!("{path}{whose}, exists {}", since(known.of_node(&path)))
         })
         .collect();
     left.sort();

@@ -60,7 +60,7 @@ pub(super) fn step(moment: &Moment<'_>) -> String {
         }
         Action::Expire { at_once, .. } => {
             let nodes = if *at_once { "deletes its nodes" } else { "has not deleted its nodes yet" };
-            match detail_is_fault(moment) {
+            match moment.taken.step.is_fault() {
                 true => format!(
                     "ZooKeeper has not heard from {name} for too long (a Full GC, a slow network): it expires its session, and {nodes}"
                 ),
@@ -102,11 +102,6 @@ pub(super) fn step(moment: &Moment<'_>) -> String {
     };
     let said = said + detail.way();
     if detail.unpolled { said + "; it does not look before more has come" } else { said }
-}
-
-/// Whether the step is a fault, rather than what follows from one.
-fn detail_is_fault(moment: &Moment<'_>) -> bool {
-    moment.taken.step.is_fault()
 }
 
 fn outcome_text(outcome: Option<&str>) -> String {

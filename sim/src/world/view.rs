@@ -343,13 +343,6 @@ impl<'a> ClientView<'a> {
         calls.map(|call| call.to_string()).collect()
     }
 
-    /// Calls of the client that are on their way although nobody waits for them, in words.
-    pub fn given_up(&self) -> Vec<String> {
-        looks::details();
-        let late = 0..self.client.late_calls.len() as u8;
-        late.map(|at| self.world.call_at(self.client, self.slot, super::serve::LATE + at).0.to_string()).collect()
-    }
-
     /// The calls of the client to stores that are not answered, in the world's names, the oldest first.
     pub fn unanswered(&self) -> impl Iterator<Item = Call> + '_ {
         looks::details();

@@ -48,7 +48,7 @@ enum Tone {
     Bad,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 struct Lane {
     name: String,
     bars: Vec<Bar>,
@@ -304,14 +304,7 @@ impl Timeline {
 
 impl Lane {
     fn new(name: impl Into<String>) -> Self {
-        Self {
-            name: name.into(),
-            bars: Vec::new(),
-            notes: Vec::new(),
-            gaps: Vec::new(),
-            pauses: Vec::new(),
-            otherwise: "",
-        }
+        Self { name: name.into(), ..Self::default() }
     }
 
     /// Of a document that changes, only the fields that do are told.
