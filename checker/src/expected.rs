@@ -3,7 +3,6 @@
 //! One line a scenario: `name | bounds | expected | states | transitions | depth`. The numbers are those of [`behaviours`] in the world
 //! without reductions, where it is not too large. Of a scenario that must break, only the length of its shortest story is kept.
 
-use std::collections::BTreeMap;
 use std::fmt;
 use std::str::FromStr;
 
@@ -59,20 +58,14 @@ pub fn as_expected(scenario: &Scenario, checked: &Checked) -> Result<(), String>
         let told = |f: &Finding| format!("{:?} is violated ({})", f.property, f.because);
         findings.iter().map(told).collect::<Vec<_>>().join(", ")
     };
-    match (scenario.expected(), &checked.verdict) {
-        (Expected::Proved, Verdict::Proved) => Ok(()),
-        (Expected::Falsified(_), Verdict::Falsified(findings)) => match expected_finding(scenario, checked) {
-            Some(_) => Ok(()),
-            None => Err(format!("expected {}, but {}", scenario.expected(), found(findings))),
-        },
-        (Expected::Proved, Verdict::Falsified(findings)) => Err(format!("expected proved, but {}", found(findings))),
-        (Expected::Falsified(_), Verdict::Proved) => {
-            Err(format!("expected {}, but every property holds", scenario.expected()))
-        }
-        (_, Verdict::Inconclusive(why) | Verdict::NotCheckable(why)) => {
-            Err(format!("expected {}, but {why}", scenario.expected()))
-        }
-    }
+    let instead = match &checked.verdict {
+        Verdict::Proved if *scenario.expected() == Expected::Proved => return Ok(()),
+        Verdict::Proved => "every property holds".into(),
+        Verdict::Falsified(_) if expected_finding(scenario, checked).is_some() => return Ok(()),
+        Verdict::Falsified(findings) => found(findings),
+        Verdict::Inconclusive(why) | Verdict::NotCheckable(why) => why.clone(),
+    };
+    Err(format!("expected {}, but {instead}", scenario.expected()))
 }
 
 /// One scenario.
@@ -135,16 +128,8 @@ impl Entry {
 impl fmt::Display for Entry {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let number = |n: Option<usize>| n.map_or("-".into(), |n: usize| n.to_string());
-        write!(
-            f,
-            "{} | {} | {} | {} | {} | {}",
-            self.name,
-            self.bounds,
-            self.expected,
-            number(self.states),
-            number(self.transitions),
-            self.depth
-        )
+        let Self { name, bounds, expected, states, transitions, depth } = self;
+        write!(f, "{name} | {bounds} | {expected} | {} | {} | {depth}", number(*states), number(*transitions))
     }
 }
 
@@ -190,14 +175,8 @@ const HEAD: &str = "\
 
 impl fmt::Display for Manifest {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.headed(HEAD))
-    }
-}
-
-impl Manifest {
-    /// The lines under a head of comments.
-    pub fn headed(&self, head: &str) -> String {
-        self.entries.iter().fold(head.to_owned(), |text, entry| text + &format!("{entry}\n"))
+        f.write_str(HEAD)?;
+        self.entries.iter().try_for_each(|entry| writeln!(f, "{entry}"))
     }
 }
 
@@ -239,14 +218,9 @@ impl Manifest {
 
     /// Where a fresh manifest differs from this one, one sentence a scenario. The order does not count.
     pub fn differences(&self, fresh: &Manifest) -> Vec<String> {
-        let both = |m: &Manifest| -> BTreeMap<String, Entry> {
-            let entries = m.entries.iter();
-            entries.map(|e| (e.name.clone(), e.clone())).collect()
-        };
-        let (kept, fresh) = (both(self), both(fresh));
         let mut differences = Vec::new();
-        for (name, entry) in &fresh {
-            match kept.get(name) {
+        for entry @ Entry { name, .. } in &fresh.entries {
+            match self.get(name) {
                 None => differences.push(format!("{name:?} is not in the manifest: {entry}")),
                 Some(kept) if !kept.agrees(entry) => {
                     differences.push(format!("{name:?}: the manifest says\n  {kept}\nand it is\n  {entry}"));
@@ -254,7 +228,7 @@ impl Manifest {
                 Some(_) => {}
             }
         }
-        for name in kept.keys().filter(|name| !fresh.contains_key(*name)) {
+        for Entry { name, .. } in self.entries.iter().filter(|kept| fresh.get(&kept.name).is_none()) {
             differences.push(format!("{name:?} is in the manifest and is no scenario"));
         }
         differences
@@ -274,7 +248,7 @@ mod tests {
             transitions: states,
             depth: 7,
         };
-        Manifest { entries: vec![entry("a lock", Some(12)), entry("a spoilt lock", None)] }
+        Manifest { entries: vec![entry("a lock", Some(12)), entry("a mutant", None)] }
     }
 
     #[test]

@@ -12,6 +12,7 @@ use std::time::{Duration, Instant};
 use rustc_hash::FxBuildHasher;
 
 use crate::check::{Checked, Finding, Options, Verdict, check};
+use crate::expected::{as_expected, expected_finding};
 use crate::finding::trace::Trace;
 use crate::property::no_program_fails;
 use crate::scenario::Scenario;
@@ -74,9 +75,9 @@ impl Scenario {
     /// When it is not.
     #[track_caller]
     pub fn falsify(&self, property: &str) -> Finding {
-        if !self.all_properties().iter().any(|p| p.name == property) {
+        let Some(known) = self.all_properties().iter().find(|p| p.name == property) else {
             panic!("the scenario {:?} has no property {property:?}; it has {}", self.name(), names(self));
-        }
+        };
         let mut options = Options::default();
         let mut checked = self.check_with(&options);
         if matches!(&checked.verdict, Verdict::Falsified(all) if !all.iter().any(|f| f.property == property)) {
@@ -84,21 +85,15 @@ impl Scenario {
             options.limits.every_property = true;
             checked = self.check_with(&options);
         }
-        match checked.verdict.clone() {
-            Verdict::Falsified(all) => match all.into_iter().find(|f| f.property == property) {
-                Some(finding) => {
-                    let mut out = String::new();
-                    violation(&mut out, &checked, &finding, &folder());
-                    println!("{out}");
-                    finding
-                }
-                None => panic!("{property:?} is not violated in {:?}, though another property is", self.name()),
-            },
-            Verdict::Proved => panic!("{property:?} is not violated in {:?}: it is proved", self.name()),
-            Verdict::Inconclusive(why) | Verdict::NotCheckable(why) => {
-                panic!("{property:?} was not seen to be violated in {:?}: {why}", self.name())
-            }
-        }
+        let expecting = self.clone().expect_violation(known.name);
+        let Some(finding) = expected_finding(&expecting, &checked) else {
+            let why = as_expected(&expecting, &checked).unwrap_err();
+            panic!("{property:?} was not seen to be violated in {:?}: {why}", self.name());
+        };
+        let mut out = String::new();
+        violation(&mut out, &checked, finding, &folder());
+        println!("{out}");
+        finding.clone()
     }
 }
 
@@ -157,9 +152,6 @@ fn proof(scenario: &Scenario, checked: &Checked) -> String {
 
 /// What to say when the verdict is no proof; `None` when it is one.
 fn disproof(scenario: &Scenario, checked: &Checked, folder: &Path) -> Option<String> {
-    if matches!(checked.verdict, Verdict::Proved) {
-        return None;
-    }
     let (name, bounds) = (scenario.name(), scenario.bounds());
     let mut out = match &checked.verdict {
         Verdict::Falsified(_) => format!(
@@ -168,21 +160,12 @@ fn disproof(scenario: &Scenario, checked: &Checked, folder: &Path) -> Option<Str
              How to read it: {}/blob/main/docs/quick-reference.md#read-a-counterexample\n",
             env!("CARGO_PKG_REPOSITORY")
         ),
-        _ => format!("{name:?} is not proved for {bounds}\n"),
+        Verdict::Inconclusive(why) => format!("{name:?} is not proved for {bounds}\n\nnot proved: {why}\n"),
+        Verdict::NotCheckable(why) => format!("{name:?} is not proved for {bounds}\n\nnot checkable: {why}\n"),
+        Verdict::Proved => return None,
     };
-    match &checked.verdict {
-        Verdict::Proved => {}
-        Verdict::Inconclusive(why) => {
-            let _ = writeln!(out, "\nnot proved: {why}");
-        }
-        Verdict::NotCheckable(why) => {
-            let _ = writeln!(out, "\nnot checkable: {why}");
-        }
-        Verdict::Falsified(findings) => {
-            for finding in findings {
-                violation(&mut out, checked, finding, folder);
-            }
-        }
+    if let Verdict::Falsified(findings) = &checked.verdict {
+        findings.iter().for_each(|finding| violation(&mut out, checked, finding, folder));
     }
     let _ = match has_program() {
         true => write!(out, "\nreproduce: cargo run -- check {:?}", scenario.name()),
@@ -420,7 +403,7 @@ mod tests {
     }
 
     #[test]
-    #[should_panic = "\"no program fails\" is not violated"]
+    #[should_panic = "\"no program fails\" was not seen to be violated"]
     fn what_holds_is_not_falsified() {
         no_lock().falsify("no program fails");
     }

@@ -81,14 +81,10 @@ impl fmt::Display for Trace {
         }
         writeln!(f, "violates: {}", self.violates)?;
         writeln!(f, "because: {}", self.because)?;
-        if !self.fixed_by.is_empty() {
-            writeln!(f, "fixed by: {}", self.fixed_by)?;
-        }
-        if !self.holds_within.is_empty() {
-            writeln!(f, "holds within: {}", self.holds_within)?;
-        }
-        if !self.found_by.is_empty() {
-            writeln!(f, "found by: {}", self.found_by)?;
+        let optional =
+            [("fixed by", &self.fixed_by), ("holds within", &self.holds_within), ("found by", &self.found_by)];
+        for (key, value) in optional.into_iter().filter(|(_, value)| !value.is_empty()) {
+            writeln!(f, "{key}: {value}")?;
         }
         writeln!(f, "\nsteps:")?;
         for step in &self.steps {
@@ -175,15 +171,10 @@ impl Trace {
             "scenario" => self.scenario = text(),
             "violates" => self.violates = text(),
             "because" => self.because = text(),
-            "fixed by" if value.is_empty() => {
-                return Err("`fixed by` names the scenario with the repaired program; without one, leave it out".into());
+            "fixed by" | "holds within" if value.is_empty() => {
+                return Err(format!("`{key}` names a scenario; without one, leave it out"));
             }
             "fixed by" => self.fixed_by = text(),
-            "holds within" if value.is_empty() => {
-                return Err(
-                    "`holds within` names the scenario with the smaller bounds; without one, leave it out".into()
-                );
-            }
             "holds within" => self.holds_within = text(),
             "found by" => self.found_by = text(),
             "clients" => {
@@ -202,18 +193,8 @@ impl Trace {
 
 /// A name as part of a file name, and as an anchor: letters and digits, the rest as single dashes.
 pub fn slug(name: &str) -> String {
-    let mut slug = String::new();
-    for c in name.to_lowercase().chars() {
-        if c.is_ascii_alphanumeric() {
-            slug.push(c);
-        } else if !slug.is_empty() && !slug.ends_with('-') {
-            slug.push('-');
-        }
-    }
-    match slug.trim_end_matches('-') {
-        "" => "scenario".into(),
-        slug => slug.into(),
-    }
+    let words: Vec<&str> = name.split(|c: char| !c.is_ascii_alphanumeric()).filter(|word| !word.is_empty()).collect();
+    if words.is_empty() { "scenario".into() } else { words.join("-").to_lowercase() }
 }
 
 /// The kinds of faults, as traces name them.

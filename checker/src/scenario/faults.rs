@@ -4,6 +4,52 @@ use overtake_sim::world::{Budget, Fault};
 
 use super::Scenario;
 
+/// For each of these fields of [`Budget`], a method of the same name that sets it.
+macro_rules! budgets {
+    ($($(#[$doc:meta])* $kind:ident,)*) => {
+        impl Scenario {$(
+            $(#[$doc])*
+            pub fn $kind(mut self, most: u8) -> Self {
+                self.budget.$kind = most;
+                self
+            }
+        )*}
+    };
+}
+
+budgets! {
+    /// Followers that may fall out and synchronise again.
+    resyncs,
+    /// Sessions of living clients that may expire.
+    expiries,
+    /// Connections that may break.
+    disconnects,
+    /// Processes that may die.
+    crashes,
+    /// Dead processes that may start again.
+    restarts,
+    /// Calls that may be interrupted.
+    interrupts,
+    /// Empty containers that may be swept away.
+    sweeps,
+    /// Changes of the leader, or restarts of the only server: every connection breaks, sessions get a fresh time-out.
+    elections,
+    /// Keys that may be evicted.
+    evictions,
+    /// Calls to a store whose caller may get no answer: the call is lost, or arrives later, or its answer is lost.
+    timeouts,
+    /// Calls to a store that may arrive twice.
+    duplicates,
+    /// Nodes of a store that may be lost; in Redis a replica takes over.
+    node_losses,
+    /// Lost nodes that may come back with what they had.
+    node_returns,
+    /// Nodes of a store that may start again, empty.
+    node_restarts,
+    /// Messages that may be delivered again.
+    redeliveries,
+}
+
 impl Scenario {
     /// Why faults of that kind can never strike, whatever the programs do; `None` when they may.
     pub fn cannot_strike(&self, fault: Fault) -> Option<&'static str> {
@@ -11,7 +57,7 @@ impl Scenario {
         let (stores, budget) = (&self.stores, self.budget);
         let no = |missing: bool, why| missing.then_some(why);
         match fault {
-            Expiry | Disconnect | Crash => no(!self.groups.iter().any(|g| g.victim), "every client is spared"),
+            Expiry | Disconnect | Crash => no(!self.groups.iter().any(|g| g.setup.victim), "every client is spared"),
             Restart => no(budget.crashes == 0, "no process dies (see crashes)"),
             Resync => no(self.servers == 1, "there is no follower"),
             KeyExpiry => no(stores.dht.is_none() && stores.redis.is_empty(), "there is no hash table and no Redis"),
@@ -59,70 +105,10 @@ impl Scenario {
         }
     }
 
-    /// Followers that may fall out and synchronise again.
-    pub fn resyncs(mut self, most: u8) -> Self {
-        self.budget.resyncs = most;
-        self
-    }
-
-    /// Sessions of living clients that may expire.
-    pub fn expiries(mut self, most: u8) -> Self {
-        self.budget.expiries = most;
-        self
-    }
-
-    /// Connections that may break.
-    pub fn disconnects(mut self, most: u8) -> Self {
-        self.budget.disconnects = most;
-        self
-    }
-
-    /// Processes that may die.
-    pub fn crashes(mut self, most: u8) -> Self {
-        self.budget.crashes = most;
-        self
-    }
-
-    /// Dead processes that may start again.
-    pub fn restarts(mut self, most: u8) -> Self {
-        self.budget.restarts = most;
-        self
-    }
-
-    /// Calls that may be interrupted.
-    pub fn interrupts(mut self, most: u8) -> Self {
-        self.budget.interrupts = most;
-        self
-    }
-
-    /// Empty containers that may be swept away.
-    pub fn sweeps(mut self, most: u8) -> Self {
-        self.budget.sweeps = most;
-        self
-    }
-
-    /// Changes of the leader, or restarts of the only server: every connection breaks, sessions get a fresh time-out.
-    pub fn elections(mut self, most: u8) -> Self {
-        self.budget.elections = most;
-        self
-    }
-
     /// Keys with an expiration that may expire, at any moment. Where programs set such keys in Redis it has to be said, if only that there are none.
     pub fn key_expiries(mut self, most: u8) -> Self {
         self.key_expiries_said = true;
         self.budget.key_expiries = most;
-        self
-    }
-
-    /// Keys that may be evicted.
-    pub fn evictions(mut self, most: u8) -> Self {
-        self.budget.evictions = most;
-        self
-    }
-
-    /// Calls to a store whose caller may get no answer: the call is lost, or arrives later, or its answer is lost.
-    pub fn timeouts(mut self, most: u8) -> Self {
-        self.budget.timeouts = most;
         self
     }
 
@@ -161,39 +147,9 @@ impl Scenario {
         self.machine.is_some()
     }
 
-    /// Calls to a store that may arrive twice.
-    pub fn duplicates(mut self, most: u8) -> Self {
-        self.budget.duplicates = most;
-        self
-    }
-
-    /// Nodes of a store that may be lost; in Redis a replica takes over.
-    pub fn node_losses(mut self, most: u8) -> Self {
-        self.budget.node_losses = most;
-        self
-    }
-
     /// Redis servers that may fail, each with a replica that takes over and may lack the latest writes, answered or not. What is on its way then arrives
     /// all the same, unless [connections](Self::connection_losses) may be lost, too.
     pub fn failovers(self, most: u8) -> Self {
         self.node_losses(most)
-    }
-
-    /// Lost nodes that may come back with what they had.
-    pub fn node_returns(mut self, most: u8) -> Self {
-        self.budget.node_returns = most;
-        self
-    }
-
-    /// Nodes of a store that may start again, empty.
-    pub fn node_restarts(mut self, most: u8) -> Self {
-        self.budget.node_restarts = most;
-        self
-    }
-
-    /// Messages that may be delivered again.
-    pub fn redeliveries(mut self, most: u8) -> Self {
-        self.budget.redeliveries = most;
-        self
     }
 }

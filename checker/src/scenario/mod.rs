@@ -10,14 +10,15 @@ use overtake_recipes::CreateMode;
 use overtake_sim::program::machine::Machine;
 use overtake_sim::program::{Context, Naming, Program, ProgramResult};
 use overtake_sim::stores::Stores;
-use overtake_sim::world::{Budget, View};
+use overtake_sim::world::{Budget, ClientSetup, View};
 use overtake_sim::zookeeper::ensemble::Quirks;
 
 use crate::property::{Property, no_program_fails, no_program_panics};
 
 /// Starts a scenario. Without more, it has no clients, no faults and no properties.
 pub fn scenario(name: impl Into<String>) -> Scenario {
-    Scenario::new(name)
+    let properties = vec![no_program_panics(), no_program_fails()];
+    Scenario { name: name.into(), servers: 1, properties, subject: "scenarios", ..Scenario::default() }
 }
 
 /// Most servers in one world.
@@ -27,9 +28,10 @@ pub const MOST_SERVERS: usize = 5;
 const EVERYWHERE: usize = 2;
 
 /// What a scenario is expected to end with.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub enum Expected {
     /// Every property holds within the bounds.
+    #[default]
     Proved,
     /// The property of that name is violated.
     Falsified(&'static str),
@@ -55,20 +57,13 @@ impl fmt::Display for Expected {
 /// Clients that run the same program.
 #[derive(Clone, Debug)]
 struct Group {
-    name: String,
     count: usize,
     program: Program,
-    victim: bool,
-    hit_while: Option<&'static str>,
-    resends_watches: bool,
-    server: u8,
-    roams: bool,
-    expires_locally: bool,
-    may_fail: bool,
+    setup: ClientSetup,
 }
 
-/// A named world with bounds, properties and the expected verdict.
-#[derive(Clone, Debug)]
+/// A named world with bounds, properties and the expected verdict. Start one with [`scenario`]: the default has no server, and makes no world.
+#[derive(Clone, Debug, Default)]
 pub struct Scenario {
     name: String,
     about: String,
@@ -99,35 +94,6 @@ pub struct Scenario {
 }
 
 impl Scenario {
-    fn new(name: impl Into<String>) -> Self {
-        Self {
-            name: name.into(),
-            about: String::new(),
-            source: String::new(),
-            groups: Vec::new(),
-            tree: Vec::new(),
-            budget: Budget::default(),
-            naming: Naming::default(),
-            calls_are_steps: false,
-            zxids: false,
-            servers: 1,
-            quirks: Quirks::default(),
-            resource: false,
-            stores: Stores::default(),
-            zookeeper_too: false,
-            machine: None,
-            may_grow: false,
-            key_expiries_said: false,
-            pauses_said: false,
-            properties: vec![no_program_panics(), no_program_fails()],
-            judged: false,
-            expected: Expected::Proved,
-            fixed_by: None,
-            only_bounds_help: false,
-            subject: "scenarios",
-        }
-    }
-
     /// What happens in it, as a paragraph.
     pub fn about(mut self, about: impl Into<String>) -> Self {
         self.about = about.into();
@@ -184,20 +150,11 @@ impl Scenario {
         Fut: Future + 'static,
         Fut::Output: ProgramResult,
     {
-        self.group("client", count, program)
+        self.client("client", program).last_group(|group| group.count = count)
     }
 
     /// One client with a name of its own.
-    pub fn client<F, Fut>(self, name: impl Into<String>, program: F) -> Self
-    where
-        F: Fn(Context) -> Fut + Send + Sync + 'static,
-        Fut: Future + 'static,
-        Fut::Output: ProgramResult,
-    {
-        self.group(name, 1, program)
-    }
-
-    fn group<F, Fut>(mut self, name: impl Into<String>, count: usize, program: F) -> Self
+    pub fn client<F, Fut>(mut self, name: impl Into<String>, program: F) -> Self
     where
         F: Fn(Context) -> Fut + Send + Sync + 'static,
         Fut: Future + 'static,
@@ -205,71 +162,56 @@ impl Scenario {
     {
         let name = name.into();
         let program = Program::new(name.clone(), program);
-        self.groups.push(Group {
-            name,
-            count,
-            program,
-            victim: true,
-            hit_while: None,
-            resends_watches: true,
-            server: 0,
-            roams: true,
-            expires_locally: false,
-            may_fail: false,
-        });
+        self.groups.push(Group { count: 1, program, setup: ClientSetup::new(name, 0) });
+        self
+    }
+
+    fn last_group(mut self, change: impl FnOnce(&mut Group)) -> Self {
+        change(self.groups.last_mut().expect("clients come first"));
         self
     }
 
     /// The programs of the clients added last may end with an error: what they are asked to do may be impossible under the faults.
     /// Elsewhere an error violates the property `no program fails`, since a program that is gone can do nothing wrong any more.
-    pub fn may_fail(mut self) -> Self {
-        self.groups.last_mut().expect("clients come first").may_fail = true;
-        self
+    pub fn may_fail(self) -> Self {
+        self.last_group(|group| group.setup.may_fail = true)
     }
 
     /// Faults do not hit the clients added last.
-    pub fn spared(mut self) -> Self {
-        self.groups.last_mut().expect("clients come first").victim = false;
-        self
+    pub fn spared(self) -> Self {
+        self.last_group(|group| group.setup.victim = false)
     }
 
     /// Faults (but for interrupts, which the program asks for itself) hit the clients added last only while they carry
     /// the mark: the holder, or a waiter.
-    pub fn hit_while(mut self, mark: &'static str) -> Self {
-        self.groups.last_mut().expect("clients come first").hit_while = Some(mark);
-        self
+    pub fn hit_while(self, mark: &'static str) -> Self {
+        self.last_group(|group| group.setup.hit_while = Some(mark))
     }
 
     /// The clients added last start without a session.
-    pub fn unconnected(mut self) -> Self {
-        let group = self.groups.last_mut().expect("clients come first");
-        group.program = group.program.clone().unconnected();
-        self
+    pub fn unconnected(self) -> Self {
+        self.last_group(|group| group.program = group.program.clone().unconnected())
     }
 
     /// The library of the clients added last does not register its watches again on reconnecting.
-    pub fn without_set_watches(mut self) -> Self {
-        self.groups.last_mut().expect("clients come first").resends_watches = false;
-        self
+    pub fn without_set_watches(self) -> Self {
+        self.last_group(|group| group.setup.resends_watches = false)
     }
 
     /// The clients added last are attached to that server at the start: 0 is the leader, followers are 1, 2 ….
-    pub fn attached_to(mut self, server: u8) -> Self {
-        self.groups.last_mut().expect("clients come first").server = server;
-        self
+    pub fn attached_to(self, server: u8) -> Self {
+        self.last_group(|group| group.setup.server = server)
     }
 
     /// The library of the clients added last comes back to the same server only.
-    pub fn stays(mut self) -> Self {
-        self.groups.last_mut().expect("clients come first").roams = false;
-        self
+    pub fn stays(self) -> Self {
+        self.last_group(|group| group.setup.roams = false)
     }
 
     /// The library of the clients added last gives a session up by its own clock while it is disconnected, which may
     /// be before or after the server does.
-    pub fn expires_locally(mut self) -> Self {
-        self.groups.last_mut().expect("clients come first").expires_locally = true;
-        self
+    pub fn expires_locally(self) -> Self {
+        self.last_group(|group| group.setup.expires_locally = true)
     }
 
     /// Number of servers: a leader, and followers that may lag behind it. One without this.

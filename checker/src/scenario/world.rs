@@ -97,21 +97,11 @@ impl Scenario {
                 if at == 0 || program.draws_numbers() {
                     programs.push(program.clone());
                 }
-                let name = match group.name.as_str() {
+                let name = match group.setup.name.as_str() {
                     "client" => format!("client {}", clients.len() + 1),
                     name => name.to_owned(),
                 };
-                clients.push(ClientSetup {
-                    name,
-                    program: programs.len() as u16 - 1,
-                    victim: group.victim,
-                    hit_while: group.hit_while,
-                    resends_watches: group.resends_watches,
-                    server: group.server,
-                    roams: group.roams,
-                    expires_locally: group.expires_locally,
-                    may_fail: group.may_fail,
-                });
+                clients.push(ClientSetup { name, program: programs.len() as u16 - 1, ..group.setup });
             }
         }
         Ok(World::new(Setup {
