@@ -87,8 +87,6 @@ pub async fn answer(ask: &Ask, node: Node, command: Command) -> Result<String, S
     let told = if is_meta { meta(ask, node, &command).await } else { classic(ask, node, &command).await };
     let told = told.or_else(|error| {
         Ok(match error {
-            StoreError::TooLarge => "SERVER_ERROR object too large for cache\r\n".into(),
-            StoreError::OutOfMemory => "SERVER_ERROR out of memory storing object\r\n".into(),
             StoreError::NotANumber => "CLIENT_ERROR cannot increment or decrement non-numeric value\r\n".into(),
             StoreError::BadRequest => MALFORMED.into(),
             unanswered => return Err(unanswered),

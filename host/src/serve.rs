@@ -45,80 +45,45 @@ pub(crate) trait Server {
     type Connection: Default;
 
     /// Somebody has connected.
-    fn open(&mut self, line: &Line) -> Self::Connection;
-
+    fn open(&mut self, _: &Line) -> Self::Connection {
+        Self::Connection::default()
+    }
     /// Takes what has come, and sends what there is for the client; answers whether there was anything.
     fn work(&mut self, line: &mut Line, connection: &mut Self::Connection) -> bool;
-
     /// The connection is gone.
-    fn close(&mut self, line: &Line, connection: &Self::Connection);
-
-    /// So late is it now, in milliseconds since 1970.
-    fn pass(&mut self, now: i64);
-
-    /// Faults of its own, as a person asks for them.
-    const FAULTS: &[&str];
-
-    /// Lets one of them strike whose words are these; answers what it has done, or nothing where it is none of them.
-    fn strike(&mut self, fault: &[&str]) -> Option<String>;
-}
-
-/// What answers one request of a connection after the other.
-pub(crate) trait InTurn {
-    /// Takes the next request off the bytes, and tells whether it is only a greeting or a heartbeat; `None` until all of it is there.
-    fn next(&mut self, input: &mut Vec<u8>) -> Option<(Reply, bool)>;
-
-    /// So late is it now, in milliseconds since 1970.
+    fn close(&mut self, _: &Line, _: &Self::Connection) {}
+    /// Sets its clock, in milliseconds since 1970.
     fn pass(&mut self, _now: i64) {}
-
     /// Faults of its own, as a person asks for them.
     const FAULTS: &[&str] = &[];
-
-    /// Lets one of them strike.
+    /// Lets one of them strike whose words are these; answers what it has done, or nothing where it is none of them.
     fn strike(&mut self, _fault: &[&str]) -> Option<String> {
         None
     }
 }
 
-impl<S: InTurn> Server for S {
-    /// The reply to the last request, until it is there.
-    type Connection = Option<(Reply, bool)>;
+/// The reply to a request that is being served, and whether that is only a greeting or a heartbeat.
+pub(crate) type Pending = Option<(Reply, bool)>;
 
-    fn open(&mut self, _: &Line) -> Self::Connection {
-        None
-    }
-
-    fn work(&mut self, line: &mut Line, open: &mut Self::Connection) -> bool {
-        let mut moved = false;
-        while !line.socket.is_closed {
-            let Some((reply, is_aside)) = open else {
-                let next = self.next(&mut line.socket.input);
-                let Some(next) = next.filter(|(_, is_aside)| *is_aside || line.brings_request()) else { break };
-                *open = Some(next);
-                continue;
-            };
-            let (Some(reply), is_aside) = (look(reply.as_mut()), *is_aside) else { break };
-            (*open, moved) = (None, true);
-            match reply {
-                Some(reply) if is_aside => line.socket.send(&reply),
-                Some(reply) => line.reply(&reply),
-                None => line.socket.is_closed = true,
-            }
+/// Answers one request of a connection after the other. `next` takes one off the bytes, once all of it is there.
+pub(crate) fn in_turn(line: &mut Line, open: &mut Pending, mut next: impl FnMut(&mut Vec<u8>) -> Pending) -> bool {
+    let mut moved = false;
+    while !line.socket.is_closed {
+        let Some((reply, is_aside)) = open else {
+            let next = next(&mut line.socket.input);
+            let Some(next) = next.filter(|(_, is_aside)| *is_aside || line.brings_request()) else { break };
+            *open = Some(next);
+            continue;
+        };
+        let (Some(reply), is_aside) = (look(reply.as_mut()), *is_aside) else { break };
+        (*open, moved) = (None, true);
+        match reply {
+            Some(reply) if is_aside => line.socket.send(&reply),
+            Some(reply) => line.reply(&reply),
+            None => line.socket.is_closed = true,
         }
-        moved
     }
-
-    fn close(&mut self, _: &Line, _: &Self::Connection) {}
-
-    fn pass(&mut self, now: i64) {
-        InTurn::pass(self, now);
-    }
-
-    const FAULTS: &[&str] = S::FAULTS;
-
-    fn strike(&mut self, fault: &[&str]) -> Option<String> {
-        InTurn::strike(self, fault)
-    }
+    moved
 }
 
 /// What is to be lost next.

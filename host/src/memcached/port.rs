@@ -12,8 +12,7 @@ use overtake_sim::stores::dht::Inner;
 use overtake_sim::stores::{HashTable, Served, Service, inside, outside};
 
 use super::{Ask, answer, next};
-use crate::serve::InTurn;
-use crate::socket::Reply;
+use crate::serve::{self, Line, Pending, in_turn};
 
 /// One node, with a clock: in a world an item may expire at any moment.
 struct Table {
@@ -61,12 +60,16 @@ impl Default for Server {
     }
 }
 
-impl InTurn for Server {
-    fn next(&mut self, input: &mut Vec<u8>) -> Option<(Reply, bool)> {
-        let (command, table) = (next(input)?, self.0.clone());
-        let ask: Ask = Box::new(move |request| Box::pin(ready(table.borrow_mut().request(&request))));
-        let reply = async move { answer(&ask, Node(0), command).await.ok().map(String::into_bytes) };
-        Some((Box::pin(reply), false))
+impl serve::Server for Server {
+    type Connection = Pending;
+
+    fn work(&mut self, line: &mut Line, open: &mut Pending) -> bool {
+        in_turn(line, open, |input| {
+            let (command, table) = (next(input)?, self.0.clone());
+            let ask: Ask = Box::new(move |request| Box::pin(ready(table.borrow_mut().request(&request))));
+            let reply = async move { answer(&ask, Node(0), command).await.ok().map(String::into_bytes) };
+            Some((Box::pin(reply), false))
+        })
     }
 
     fn pass(&mut self, now: i64) {

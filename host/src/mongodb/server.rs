@@ -15,8 +15,7 @@ use super::client::{Client, Store};
 use super::commands;
 use super::{message, next};
 use crate::machine::look;
-use crate::serve::InTurn;
-use crate::socket::Reply;
+use crate::serve::{self, Line, Pending, in_turn};
 
 /// Documents without a world: each call is served at once.
 struct Alone {
@@ -83,11 +82,15 @@ impl Default for Server {
     }
 }
 
-impl InTurn for Server {
-    fn next(&mut self, input: &mut Vec<u8>) -> Option<(Reply, bool)> {
-        let (asked, command) = next(input)?;
-        let is_aside = command.keys().next().is_some_and(|name| commands::is_aside(name));
-        let answer = commands::answer(self.0.clone(), command);
-        Some((Box::pin(async move { answer.await.map(|reply| message(asked, &reply)) }), is_aside))
+impl serve::Server for Server {
+    type Connection = Pending;
+
+    fn work(&mut self, line: &mut Line, open: &mut Pending) -> bool {
+        in_turn(line, open, |input| {
+            let (asked, command) = next(input)?;
+            let is_aside = command.keys().next().is_some_and(|name| commands::is_aside(name));
+            let answer = commands::answer(self.0.clone(), command);
+            Some((Box::pin(async move { answer.await.map(|reply| message(asked, &reply)) }), is_aside))
+        })
     }
 }

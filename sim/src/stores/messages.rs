@@ -12,6 +12,7 @@
 //! from 1. Only the last one is good. A message of a session is under the lock of that session.
 
 use std::collections::BTreeMap;
+use std::convert::Infallible;
 
 use overtake_recipes::StoreError;
 use overtake_recipes::client::stores::messages as wire;
@@ -29,10 +30,6 @@ pub type Request = wire::Request<Text>;
 pub type Response = wire::Response<Text>;
 /// A message as it is delivered.
 pub type Message = wire::Message<Text>;
-
-/// Every call is one step.
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub enum Progress {}
 
 /// What may happen inside.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -265,10 +262,11 @@ impl Kept {
 impl Service for Queues {
     type Request = Request;
     type Response = Response;
-    type Progress = Progress;
+    /// Every call is one step.
+    type Progress = Infallible;
     type Inner = Inner;
 
-    fn serve(&mut self, caller: OwnerId, request: &Request, _: Option<&Progress>) -> Served<Response, Progress> {
+    fn serve(&mut self, caller: OwnerId, request: &Request, _: Option<&Infallible>) -> Served<Response, Infallible> {
         let (Request::Send(name, ..)
         | Request::Receive(name)
         | Request::TryReceive(name)
@@ -376,11 +374,5 @@ impl VisitIds for Queues {
             }
             queue.ids.iter_mut().for_each(|id| id.names(visit));
         }
-    }
-}
-
-impl VisitIds for Progress {
-    fn names(&mut self, _: &mut dyn FnMut(Id<'_>)) {
-        match *self {}
     }
 }

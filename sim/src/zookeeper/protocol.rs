@@ -279,20 +279,11 @@ pub enum WatchTable {
 impl WatchTable {
     /// Whether a watch of that table on `own` hears of the event.
     pub fn hears(self, own: Text, kind: EventKind, path: Text) -> bool {
-        let below = |mut path: Text| loop {
-            if path == own {
-                return true;
-            }
-            match path.parent() {
-                Some(parent) => path = parent,
-                None => return false,
-            }
-        };
         match self {
             Self::Data | Self::Exist => own == path && kind != EventKind::ChildrenChanged,
             Self::Child => own == path && matches!(kind, EventKind::ChildrenChanged | EventKind::Deleted),
             Self::Persistent => own == path,
-            Self::Recursive => kind != EventKind::ChildrenChanged && below(path),
+            Self::Recursive => kind != EventKind::ChildrenChanged && (own == path || super::order::is_below(path, own)),
         }
     }
 

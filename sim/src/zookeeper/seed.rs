@@ -23,31 +23,26 @@ pub mod permissions {
 }
 
 impl ZooKeeper {
-    /// Puts a node into the tree and answers its path. Takes no zxid (the node bears the last one) and
+    /// Puts a node into the tree. Takes no zxid (the node bears the last one) and
     /// fires no watch, but is counted by its parent as any create is.
     ///
     /// # Panics
-    /// When the mode is ephemeral, the node is there, or the parent is missing.
-    pub fn seed_node(&mut self, path: Text, data: Option<Text>, mode: CreateMode) -> Text {
+    /// When the mode is ephemeral or sequential, the node is there, or the parent is missing.
+    pub fn seed_node(&mut self, path: Text, data: Option<Text>, mode: CreateMode) {
         let kind = match mode {
-            CreateMode::Persistent | CreateMode::PersistentSequential => Kind::Persistent,
+            CreateMode::Persistent => Kind::Persistent,
             CreateMode::Container => Kind::Container,
-            CreateMode::Ephemeral | CreateMode::EphemeralSequential => {
-                panic!("{path}: an ephemeral node needs a session to create it")
-            }
+            _ => panic!("{path}: an ephemeral or sequential node needs a session to create it"),
         };
         let parent_path = path.parent().unwrap_or(path);
         let parent = self.seeded(parent_path);
-        let path = if mode.is_sequential() { path.with_seq(self.nodes[parent].counter) } else { path };
         assert!(self.find(path).is_none(), "{path} is in the tree already");
         let zxid = self.last_zxid;
         let parent = &mut self.nodes[parent];
         parent.children += 1;
         parent.counter += 1;
         parent.pzxid = zxid;
-        parent.sequential |= mode.is_sequential();
         self.insert(Node::new(path, data, kind, zxid));
-        path
     }
 
     /// Sets the counter behind the sequential names of a node's children, which is a name from
@@ -88,22 +83,6 @@ impl ZooKeeper {
 mod tests {
     use super::super::Config;
     use super::*;
-
-    #[test]
-    fn a_seeded_node_is_counted_like_a_created_one_but_takes_no_zxid() {
-        let mut server = ZooKeeper::new(Config::default());
-        let queue = server.seed_node(Text::new("/q"), None, CreateMode::Persistent);
-        let data = Some(Text::new("first"));
-        let prefix = Text::new("/q/n-");
-        server.seed_node(prefix, data, CreateMode::PersistentSequential);
-        let second = server.seed_node(prefix, None, CreateMode::PersistentSequential);
-        assert_eq!(second, Text::new("/q/n-0000000001"));
-        assert_eq!(server.counter(queue), 2);
-        assert_eq!(server.children(queue), [prefix.with_seq(0), second]);
-        assert_eq!(server.data(prefix.with_seq(0)), Some(data));
-        assert_eq!(server.node(queue).unwrap().children, 2);
-        assert_eq!(server.last_zxid(), 0);
-    }
 
     #[test]
     #[should_panic(expected = "seed its parents first")]

@@ -145,23 +145,6 @@ impl ZooKeeper {
         let at = self.find(order::looked_up(path)).ok_or(ZkError::NoNode)?;
         if self.nodes[at].allows(permissions::READ) { Ok(at) } else { Err(ZkError::NoAuth) }
     }
-
-    /// A create with an empty access control list, which no [`Request`] can express: refused before the
-    /// parent is looked up. For tests.
-    #[doc(hidden)]
-    pub fn create_without_acl(&mut self, session: OwnerId, path: Text) -> Reply {
-        let error = if !self.is_alive(session) {
-            ZkError::SessionExpired
-        } else {
-            self.next_zxid();
-            if !path.to_string().contains('/') || order::has_nul(path) {
-                ZkError::BadArguments
-            } else {
-                ZkError::InvalidAcl
-            }
-        };
-        Reply { zxid: self.last_zxid, result: Err(single(error)) }
-    }
 }
 
 /// The failure of a request that is no multi.

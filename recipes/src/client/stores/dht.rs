@@ -108,9 +108,6 @@ pub trait HashTableClient: Clone {
     fn owner(&self, key: &str) -> Node;
 
     /// SET key, data, expiration.
-    ///
-    /// # Errors
-    /// [`StoreError::TooLarge`] and [`StoreError::OutOfMemory`]: the old value is gone all the same.
     async fn set(&self, key: &str, data: Value, expiration: Expiration) -> Result<(), StoreError> {
         self.request(Request::Set(self.owner(key), key.into(), data, expiration)).await.map(drop)
     }
@@ -156,18 +153,6 @@ pub trait HashTableClient: Clone {
         self.request(Request::Update(self.owner(key), key.into(), data, version, None)).await.map(Response::updated)
     }
 
-    /// The same with an expiration that takes the place of the old one.
-    async fn update_until(
-        &self,
-        key: &str,
-        data: Value,
-        version: Version,
-        expiration: Expiration,
-    ) -> Result<Updated, StoreError> {
-        let request = Request::Update(self.owner(key), key.into(), data, version, Some(expiration));
-        self.request(request).await.map(Response::updated)
-    }
-
     /// Gives the item another life; the version stays. `false` when there is none.
     async fn touch(&self, key: &str, expiration: Expiration) -> Result<bool, StoreError> {
         self.request(Request::Touch(self.owner(key), key.into(), expiration)).await.map(Response::was)
@@ -184,11 +169,6 @@ pub trait HashTableClient: Clone {
     /// Adds elements to the end of a list; `false` when there is no item.
     async fn append(&self, key: &str, elements: Value) -> Result<bool, StoreError> {
         self.request(Request::Append(self.owner(key), key.into(), elements)).await.map(Response::was)
-    }
-
-    /// Puts elements in front of a list; `false` when there is no item.
-    async fn prepend(&self, key: &str, elements: Value) -> Result<bool, StoreError> {
-        self.request(Request::Prepend(self.owner(key), key.into(), elements)).await.map(Response::was)
     }
 }
 

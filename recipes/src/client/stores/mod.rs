@@ -42,12 +42,6 @@ pub enum StoreError {
     /// The operation needs a number, and the value is none.
     #[error("not a number")]
     NotANumber,
-    /// The value is larger than the store takes.
-    #[error("too large")]
-    TooLarge,
-    /// The store has no room and does not evict.
-    #[error("out of memory")]
-    OutOfMemory,
     /// The request is malformed.
     #[error("bad request")]
     BadRequest,

@@ -63,11 +63,6 @@ impl NodeState {
         self.lost
     }
 
-    /// The last version given out in this life; 0 when there was none, or when items count for themselves.
-    pub fn given(&self) -> u64 {
-        self.given
-    }
-
     /// Whether a restart would be seen.
     pub(super) fn is_fresh(&self) -> bool {
         *self == Self::default()
@@ -168,7 +163,7 @@ impl NodeState {
     /// Stores an item, in place of the old one if there is any.
     pub(super) fn store(&mut self, rules: &Rules, key: Text, data: &Value, until: Expiration) {
         let at = self.items.binary_search_by(|item| order(item.key, key));
-        let version = self.next_version(rules, at.ok().map(|at| self.items[at].version));
+        let version = self.next_version(rules);
         if until == Expiration::AtOnce {
             self.remove(key);
             return;
@@ -183,23 +178,17 @@ impl NodeState {
     /// New data and a new version, all else as it was.
     fn change(&mut self, rules: &Rules, key: Text, data: Value) {
         let at = self.items.iter().position(|item| item.key == key).expect("it was looked up");
-        let version = self.next_version(rules, Some(self.items[at].version));
+        let version = self.next_version(rules);
         let item = &mut self.items[at];
         (item.data, item.version) = (data, version);
     }
 
-    fn next_version(&mut self, rules: &Rules, old: Option<u64>) -> u64 {
-        match rules.versions {
-            Versions::OfItem => old.unwrap_or(0) + 1,
-            Versions::OfNode => {
-                self.given += 1;
-                self.given
-            }
-            Versions::Below(values) => {
-                self.given = self.given % values + 1;
-                self.given
-            }
-        }
+    fn next_version(&mut self, rules: &Rules) -> u64 {
+        self.given = match rules.versions {
+            Versions::OfNode => self.given + 1,
+            Versions::Below(values) => self.given % values + 1,
+        };
+        self.given
     }
 }
 

@@ -24,8 +24,6 @@ pub(super) struct Rules {
 pub enum Versions {
     /// One counter for each life of a node (memcached, M33, M44).
     OfNode,
-    /// A counter in each item: one that is deleted and stored again starts anew.
-    OfItem,
     /// A counter for each life of a node, of so many values: then it starts again at 1.
     Below(u64),
 }

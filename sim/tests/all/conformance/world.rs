@@ -125,11 +125,6 @@ impl World {
                 events.retain(|event| event.session != session);
                 self.sent(events.into_iter().map(Sent::Event).collect());
             }
-            "create-without-acl" => {
-                let session = self.clients[&letter].session;
-                let reply = self.ensemble.leader.create_without_acl(session, Text::new(&words[1]));
-                self.reply(letter, &reply);
-            }
             _ => {
                 let request = request::parse(words).unwrap_or_else(|| panic!("unknown line: {letter} {words:?}"));
                 let client = self.client(letter);
