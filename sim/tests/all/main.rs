@@ -1,7 +1,7 @@
 //! The world against real rules: conformance cases, renamings, and an explorer that knows no identity.
 
 mod conformance;
-mod dht_conformance;
+mod dht;
 mod documents_conformance;
 mod documents_transactions;
 mod ensemble;

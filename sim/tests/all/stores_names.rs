@@ -1,7 +1,7 @@
 //! Renaming a store and then asking it is the same as asking it and then renaming: no name is forgotten, whatever a call has come to.
 
 use super::conformance::language::words;
-use super::{dht_conformance, documents_conformance, messages_conformance};
+use super::{dht, documents_conformance, messages_conformance};
 use overtake_recipes::client::stores::Texts;
 use overtake_sim::names::{Id, OwnerId, Text, VisitIds, unique_id, who};
 use overtake_sim::stores::{Call, Documents, HashTable, Queues, Served, Stores};
@@ -61,7 +61,7 @@ fn call(rng: &mut Rng) -> Call {
         }
         "table" => {
             let words = words(&text).expect("words");
-            Call::HashTable(dht_conformance::table::request(&HashTable::memcached(1), 0, &words))
+            Call::HashTable(dht::request(&HashTable::memcached(1), 0, &words))
         }
         _ => Call::Queues(messages_conformance::request(&words(&text).expect("words"))),
     }

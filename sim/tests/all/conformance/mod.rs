@@ -2,6 +2,7 @@
 
 pub mod language;
 pub mod request;
+pub mod store;
 mod world;
 
 use std::collections::BTreeSet;

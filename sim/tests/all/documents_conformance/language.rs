@@ -91,8 +91,3 @@ fn operation_of(verb: &str, rest: &str) -> Result<(&'static str, Op), String> {
     };
     Ok((collection, op))
 }
-
-/// A document to begin with.
-pub fn document(text: &str) -> Result<Value, String> {
-    json::value(text).map(|(value, _)| value)
-}

@@ -1,47 +1,19 @@
-//! A table and the clients of a case, told apart by letters.
+//! The conformance cases of the hash table, and what a case cannot say.
 
-use std::collections::BTreeMap;
 use std::time::Duration;
 
-use overtake_recipes::client::stores::Value;
 use overtake_recipes::client::stores::dht::{Expiration, Node, Request, Response, Updated, Version};
+use overtake_recipes::client::stores::{StoreError, Value};
 use overtake_sim::names::{Text, who};
-use overtake_sim::stores::dht::{Inner, Progress, exptime};
+use overtake_sim::stores::dht::{Inner, exptime, ring};
 use overtake_sim::stores::{HashTable, Served, Service};
 
-use crate::conformance::language::Case;
+use crate::conformance::check;
+use crate::conformance::language::{Step, words};
+use crate::conformance::store::{Dialect, run};
 
 /// A moment of Unix time.
 const NOW: i64 = 1_700_000_000;
-
-struct World {
-    table: HashTable,
-    /// The ring that each client knows.
-    rings: BTreeMap<char, u16>,
-    log: Vec<String>,
-}
-
-/// Runs a case and answers what was observed.
-pub fn run(case: &Case) -> Vec<String> {
-    let mut steps = &case.steps[..];
-    let mut table = HashTable::memcached(1);
-    if steps.first().is_some_and(|step| step.words[0] == "table") {
-        table = read_table(&steps[0].words[1..]);
-        steps = &steps[1..];
-    }
-    let rings = ['A', 'B', 'C'].map(|letter| (letter, table.ring_version())).into();
-    let mut world = World { table, rings, log: Vec::new() };
-    for step in steps {
-        let before = world.log.len();
-        world.step(&step.words);
-        if step.setup {
-            let lines = world.log.split_off(before);
-            let failed = lines.iter().find(|line| line.contains("error") || line.contains("NOT_"));
-            assert!(failed.is_none(), "{} {}, line {}: the set-up failed: {failed:?}", case.id, case.place, step.line);
-        }
-    }
-    world.log
-}
 
 fn read_table(words: &[String]) -> HashTable {
     let nodes = words[1].parse().expect("a number of nodes");
@@ -85,78 +57,43 @@ fn until(word: Option<&String>) -> Expiration {
     exptime(seconds, NOW)
 }
 
-impl World {
-    fn step(&mut self, words: &[String]) {
-        let word = |at: usize| words[at].as_str();
-        let node = || Node(word(1).parse::<u8>().expect("a node") - 1);
-        match word(0) {
-            letter if letter.len() == 1 => self.client_step(letter.chars().next().expect("a letter"), &words[1..]),
+#[test]
+fn every_case_is_observed_as_written() {
+    check("dht/cases", |case| run(HashTable::memcached(1), case));
+}
+
+impl Dialect for HashTable {
+    fn request(&self, learnt: Option<&Self>, text: &str) -> Self::Request {
+        let ring = learnt.map_or(ring::of(self.nodes().len() as u8), Self::ring_version);
+        request(self, ring, &words(text).expect(text))
+    }
+
+    fn response(text: &str, response: Self::Response) -> String {
+        said(&words(text).expect(text)[0], &response)
+    }
+
+    fn line(&mut self, Step { words, .. }: &Step, log: &mut Vec<String>) {
+        match words[0].as_str() {
+            "table" => *self = read_table(&words[1..]),
             "wait" => {
-                let seconds = Duration::from_secs(word(1).parse().expect("seconds"));
-                let over = |until| matches!(until, Expiration::After(life) if life <= seconds);
-                let all: Vec<_> = self.table.items().map(|(node, item)| (node, item.key, item.until)).collect();
-                for (node, key, _) in all.into_iter().filter(|(.., until)| over(*until)) {
-                    self.take(Inner::Expires(node, key));
+                let seconds = Duration::from_secs(words[1].parse().expect("seconds"));
+                for (node, item) in self.clone().items() {
+                    if matches!(item.until, Expiration::After(life) if life <= seconds) {
+                        self.take(&Inner::Expires(node, item.key));
+                    }
                 }
             }
-            "expire" | "evict" => {
-                let key = Text::new(word(1));
-                let (node, _) = self.table.items().find(|(_, item)| item.key == key).expect("an item");
-                self.take(if word(0) == "expire" { Inner::Expires(node, key) } else { Inner::IsEvicted(node, key) });
-            }
-            "lose" => self.take(Inner::IsLost(node())),
-            "return" => self.take(Inner::ComesBack(node())),
-            "restart" => self.take(Inner::StartsAgain(node())),
-            "may" => {
-                let may: Vec<_> = self.table.inner().iter().map(|inner| self.table.describe(inner)).collect();
-                self.log.extend(may);
-            }
-            "show" => {
-                let several = self.table.nodes().len() > 1;
-                let at = |node: Node| if several { format!(" at node {}", node.0 + 1) } else { String::new() };
-                let lines = self.table.items().map(|(node, item)| {
-                    let data = self.table.nodes()[usize::from(node.0)].item(item.key).expect("an item");
-                    format!("{} = {} ({}){}{}", item.key, data.data, data.version, item.until, at(node))
-                });
-                let lines: Vec<_> = lines.collect();
-                self.log.extend(if lines.is_empty() { vec!["no items".to_owned()] } else { lines });
-            }
+            "show" if self.items().count() == 0 => log.push("no items".into()),
+            "show" => log.extend(self.items().map(|(node, item)| {
+                let at = if self.nodes().len() > 1 { format!(" at node {}", node.0 + 1) } else { String::new() };
+                format!("{} = {} ({}){}{at}", item.key, item.data, item.version, item.until)
+            })),
             "calls" => {
-                let slot = usize::from(word(1).as_bytes()[0] - b'A');
-                self.log.push(format!("{} has made {} calls", word(1), self.table.calls(slot)));
+                let slot = usize::from(words[1].as_bytes()[0] - b'A');
+                log.push(format!("{} has made {} calls", words[1], self.calls(slot)));
             }
             other => panic!("unknown line: {other}"),
         }
-    }
-
-    /// An inner step, which must be one of those that may happen now.
-    fn take(&mut self, inner: Inner) {
-        assert!(self.table.inner().contains(&inner), "this cannot happen now: {}", self.table.describe(&inner));
-        assert!(HashTable::fault(&inner).is_some());
-        self.table.take(&inner);
-    }
-
-    fn client_step(&mut self, letter: char, words: &[String]) {
-        if words[0] == "learns" {
-            self.rings.insert(letter, self.table.ring_version());
-            return;
-        }
-        let request = request(&self.table, self.rings[&letter], words);
-        let caller = who(usize::from(letter as u8 - b'A'), 0);
-        let mut progress: Option<Progress> = None;
-        let result = loop {
-            match self.table.serve(caller, &request, progress.as_ref()) {
-                Served::Done(result) => break result,
-                Served::Going(further) => progress = Some(further),
-                Served::Waits => panic!("a node never lets wait"),
-            }
-        };
-        let line = match result {
-            Ok(response) => said(&words[0], &response),
-            Err(error) => format!("error: {error}"),
-        };
-        assert!(progress.is_none() || words[0] == "batch", "only batches take several steps");
-        self.log.push(format!("{letter}: {line}"));
     }
 }
 
@@ -220,4 +157,39 @@ fn said(verb: &str, response: &Response<Text>) -> String {
             item.collect::<Vec<_>>().join(", ")
         }
     }
+}
+
+/// M31: a batch is a series of look-ups.
+#[test]
+fn anything_may_happen_between_two_keys_of_a_batch() {
+    let batch = Request::GetMany(Node(0), vec![Text::new("a"), Text::new("b")]);
+    let mut table = HashTable::seed(1).with("a", 1).with("b", 1);
+    let Served::Going(progress) = table.serve(who(0, 0), &batch, None) else { panic!("it is done at once") };
+    for key in ["a", "b"] {
+        table.take(&Inner::IsEvicted(Node(0), Text::new(key)));
+    }
+    let Served::Done(Ok(Response::Items(items))) = table.serve(who(0, 0), &batch, Some(&progress)) else {
+        panic!("it is not done")
+    };
+    assert_eq!(items.iter().map(Option::is_some).collect::<Vec<_>>(), [true, false]);
+}
+
+/// A node that is lost in the middle of a batch does not answer.
+#[test]
+fn a_lost_node_does_not_finish_a_batch() {
+    let node = Node(0);
+    let batch = Request::GetMany(node, vec![Text::new("a"), Text::new("b")]);
+    let mut table = HashTable::seed(1);
+    let Served::Going(progress) = table.serve(who(0, 0), &batch, None) else { panic!("it is done at once") };
+    table.take(&Inner::IsLost(node));
+    let unavailable = Served::Done(Err(StoreError::Unavailable));
+    assert_eq!(table.serve(who(0, 0), &batch, Some(&progress)), unavailable);
+}
+
+/// Memcached counts on to 2^64; what it would answer has no place in a value.
+#[test]
+#[should_panic(expected = "make a number of more than 63 bits")]
+fn a_counter_that_outgrows_a_value_is_refused_with_a_sentence() {
+    let more = Request::Increment(Node(0), Text::new("k"), 1);
+    let _ = HashTable::memcached(1).with("k", i64::MAX).serve(who(0, 0), &more, None);
 }
