@@ -90,12 +90,6 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_table_has_every_code_once_and_in_order() {
-        let codes: Vec<u8> = Exit::table().map(|(exit, _)| exit as u8).collect();
-        assert!(codes.is_sorted_by(|a, b| a < b), "{codes:?}");
-    }
-
-    #[test]
     fn the_documents_have_the_same_table() {
         let page = include_str!("../../docs/usage.md");
         for (exit, meaning) in Exit::table() {

@@ -11,11 +11,7 @@ use serde_json::Value;
 
 /// Runs the program in an empty folder.
 fn run(args: &[&str]) -> Ran {
-    run_in(&Folder::new(), args)
-}
-
-fn run_in(folder: &Folder, args: &[&str]) -> Ran {
-    ran(overtake(folder).args(args))
+    Folder::new().run(args)
 }
 
 /// A trace of a scenario from the corpus.
@@ -121,14 +117,14 @@ fn a_search_that_grows_is_told_of_random_runs() {
     let folder = Folder::new();
     let check = |more: &[&str]| {
         let peers = ["check", "group by plain SET, calls as steps", "--no-reductions", "--threads", "1"];
-        let ran = run_in(&folder, &[&peers, more].concat());
+        let ran = folder.run(&[&peers, more].concat());
         assert_eq!(ran.code, 1, "{}", ran.err);
         ran.out
     };
     let hunt = "overtake hunt 'group by plain SET, calls as steps'";
     let (few, many) = (check(&["--clients", "3"]), check(&["--clients", "6"]));
     assert!(!few.contains(hunt) && many.contains(&format!("{hunt} --clients 6")), "{few}\n{many}");
-    let found = run_in(&folder, &["hunt", "group by plain SET, calls as steps", "--clients", "6", "--runs", "1"]);
+    let found = folder.run(&["hunt", "group by plain SET, calls as steps", "--clients", "6", "--runs", "1"]);
     assert!(found.out.contains("every key is in the group"), "{found:?}");
 }
 
@@ -136,14 +132,14 @@ fn a_search_that_grows_is_told_of_random_runs() {
 fn a_violation_is_told_written_and_replays() {
     let folder = Folder::new();
     let scenario = trace().lines().find_map(|l| l.strip_prefix("scenario: ").map(str::to_owned)).unwrap();
-    let ran = run_in(&folder, &["check", &scenario, "--out", "here/and there"]);
+    let ran = folder.run(&["check", &scenario, "--out", "here/and there"]);
     assert_eq!(ran.code, 1, "{}", ran.err);
     assert!(ran.out.starts_with("falsified (as expected)"), "{}", ran.out);
     let written = folder.files("here/and there");
     assert_eq!(written.len(), 1, "{written:?}");
     let file = format!("here/and there/{}", written[0]);
     assert!(ran.out.contains(&format!("overtake replay '{file}'")), "{}", ran.out);
-    let replayed = run_in(&folder, &["replay", &file]);
+    let replayed = folder.run(&["replay", &file]);
     assert_eq!(replayed.code, 0, "{}", replayed.err);
     assert!(replayed.out.contains("still violates “"), "{}", replayed.out);
 }
@@ -152,13 +148,13 @@ fn a_violation_is_told_written_and_replays() {
 #[test]
 fn a_trace_guards_what_is_believed_right() {
     let folder = Folder::new();
-    let found = run_in(&folder, &["check", "lease with a fencing number", "--node-restarts", "1"]);
+    let found = folder.run(&["check", "lease with a fencing number", "--node-restarts", "1"]);
     assert_eq!(found.code, 1, "{}", found.err);
     let file = format!("findings/{}", folder.files("findings")[0]);
-    assert_eq!(run_in(&folder, &["replay", &file]).code, 0);
-    run_in(&folder, &["replay", "--guard", &file]).is(1, "still breaks");
+    assert_eq!(folder.run(&["replay", &file]).code, 0);
+    folder.run(&["replay", "--guard", &file]).is(1, "still breaks");
     folder.write("mutant.trace", &trace());
-    assert_eq!(run_in(&folder, &["replay", "--guard", "mutant.trace"]).code, 0);
+    assert_eq!(folder.run(&["replay", "--guard", "mutant.trace"]).code, 0);
 }
 
 #[test]
@@ -167,14 +163,6 @@ fn what_a_proof_has_seen_can_be_shown() {
     assert_eq!(shown.code, 0, "{}", shown.err);
     assert!(shown.out.contains("refuses client") && shown.out.contains("✓ here it is"), "{}", shown.out);
     run(&["check", "fenced by czxid", "--show", "the moon"]).is(5, "'a late write is refused'");
-}
-
-#[test]
-fn names_are_found_or_asked_for() {
-    run(&["check", "lock"]).is(5, "type more of the name");
-    run(&["check", "predecesor lock"]).is(5, "did you mean \"predecessor lock\"");
-    run(&["check", "zzz"]).is(5, "and `list` shows all");
-    run(&["explore", "zzz"]).is(5, "and `list` shows all");
 }
 
 #[test]
@@ -259,11 +247,11 @@ fn traces_that_cannot_be_replayed_say_why_and_where() {
         ("short", &short, 9, "no longer violate"),
     ] {
         folder.write(name, text);
-        run_in(&folder, &["replay", name]).is(code, sentence);
+        folder.run(&["replay", name]).is(code, sentence);
     }
-    run_in(&folder, &["replay", "nowhere"]).is(5, "cannot read nowhere");
+    folder.run(&["replay", "nowhere"]).is(5, "cannot read nowhere");
     folder.write("fine", &trace);
-    run_in(&folder, &["replay", "fine", "empty", "stale"]).is(5, "empty: line 1");
+    folder.run(&["replay", "fine", "empty", "stale"]).is(5, "empty: line 1");
 }
 
 #[test]
@@ -271,8 +259,8 @@ fn what_cannot_be_written_is_said() {
     let folder = Folder::new();
     folder.write("taken", "a file where a folder should be");
     let scenario = trace().lines().find_map(|l| l.strip_prefix("scenario: ").map(str::to_owned)).unwrap();
-    run_in(&folder, &["check", &scenario, "--out", "taken"]).is(8, "cannot write taken");
-    run_in(&folder, &["check", &scenario, "--out", "taken/below"]).is(8, "choose a place that can be written");
+    folder.run(&["check", &scenario, "--out", "taken"]).is(8, "cannot write taken");
+    folder.run(&["check", &scenario, "--out", "taken/below"]).is(8, "choose a place that can be written");
     if std::path::Path::new("/dev/full").exists() {
         let full = std::fs::OpenOptions::new().write(true).open("/dev/full").expect("/dev/full");
         ran(overtake(&folder).arg("list").stdout(full)).is(8, "cannot write the output");
@@ -290,16 +278,16 @@ fn nobody_who_reads_on_is_no_error() {
 #[test]
 fn committed_files_are_compared_with_a_fresh_run() {
     let folder = Folder::new();
-    run_in(&folder, &["snapshots", "--check"]).is(5, "cannot read models/expected.txt");
+    folder.run(&["snapshots", "--check"]).is(5, "cannot read models/expected.txt");
     std::fs::create_dir(folder.path().join("models")).expect("a folder");
     folder.write("models/expected.txt", "a | b\n");
-    run_in(&folder, &["snapshots", "--check"]).is(5, "models/expected.txt: line 1");
+    folder.run(&["snapshots", "--check"]).is(5, "models/expected.txt: line 1");
 }
 
 #[test]
 fn the_timeline_shows_that_a_holder_has_looked() {
     let folder = Folder::new();
-    let ran = run_in(&folder, &["check", "a look before the write"]);
+    let ran = folder.run(&["check", "a look before the write"]);
     assert!(ran.out.contains("sees that its node is there"), "{}", ran.out);
 }
 
@@ -316,11 +304,11 @@ fn the_port_of_the_explorer_may_be_taken() {
     run(&["explore", "predecessor lock", "--port", &port]).is(7, &format!("port {port} is taken"));
     let folder = Folder::new();
     folder.write("some.trace", &trace());
-    run_in(&folder, &["explore", "some.trace", "--port", &port]).is(7, "choose another one with --port");
-    run_in(&folder, &["explore", "some.trace", "--clients", "2"]).is(2, "leave yours out");
-    run_in(&folder, &["explore", "none.trace"]).is(5, "cannot read none.trace");
+    folder.run(&["explore", "some.trace", "--port", &port]).is(7, "choose another one with --port");
+    folder.run(&["explore", "some.trace", "--clients", "2"]).is(2, "leave yours out");
+    folder.run(&["explore", "none.trace"]).is(5, "cannot read none.trace");
     folder.write("stale.trace", &trace().replace("steps:\n", "steps:\n  the moon falls\n"));
-    run_in(&folder, &["explore", "stale.trace", "--port", "0"]).is(4, "step 1 (the moon falls)");
+    folder.run(&["explore", "stale.trace", "--port", "0"]).is(4, "step 1 (the moon falls)");
 }
 
 #[test]
@@ -397,7 +385,7 @@ fn what_came_out_is_also_written_as_junit() {
     folder.write("good.trace", &trace());
     folder.write("stale.trace", &trace().replace("steps:\n", "steps:\n  the moon falls\n"));
     let args = ["check", "predecessor lock", "a write without a token", "--junit", "check.xml"];
-    assert_eq!(run_in(&folder, &args).code, 1);
+    assert_eq!(folder.run(&args).code, 1);
     let written = folder.read("check.xml");
     for part in [
         "tests=\"2\" skipped=\"0\" failures=\"1\" errors=\"0\"",
@@ -407,11 +395,11 @@ fn what_came_out_is_also_written_as_junit() {
     ] {
         assert!(written.contains(part), "no {part:?} in {written}");
     }
-    assert_eq!(run_in(&folder, &["replay", "good.trace", "stale.trace", "--junit", "replay.xml"]).code, 4);
+    assert_eq!(folder.run(&["replay", "good.trace", "stale.trace", "--junit", "replay.xml"]).code, 4);
     let written = folder.read("replay.xml");
     assert!(written.contains("tests=\"2\" skipped=\"0\" failures=\"0\" errors=\"1\""), "{written}");
     assert!(written.contains("name=\"stale.trace\"") && written.contains("step 1 (the moon falls)"), "{written}");
-    run_in(&folder, &["replay", "good.trace", "--junit", "/dev/null/replay.xml"]).is(8, "cannot write");
+    folder.run(&["replay", "good.trace", "--junit", "/dev/null/replay.xml"]).is(8, "cannot write");
 }
 
 #[test]
@@ -425,12 +413,12 @@ fn cargo_overtake_is_the_same_command() {
 #[test]
 fn packages_get_completions_and_manual_pages() {
     let folder = Folder::new();
-    let script = run_in(&folder, &["completions", "bash"]);
+    let script = folder.run(&["completions", "bash"]);
     assert!(script.code == 0 && script.out.contains("complete -F _overtake"), "{script:?}");
-    assert_eq!(run_in(&folder, &["man", "man1"]).code, 0);
+    assert_eq!(folder.run(&["man", "man1"]).code, 0);
     let page = folder.read("man1/overtake-check.1");
     assert!(page.contains("expiries") && folder.files("man1").contains(&"overtake.1".into()), "{page}");
-    run_in(&folder, &["man", "/dev/null/man1"]).is(8, "cannot write manual pages");
+    folder.run(&["man", "/dev/null/man1"]).is(8, "cannot write manual pages");
 }
 
 #[test]

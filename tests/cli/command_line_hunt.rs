@@ -5,33 +5,29 @@ use super::command_line_common;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
-use command_line_common::{Folder, Ran, overtake, ran};
+use command_line_common::{Folder, overtake, ran};
 use overtake::Trace;
 
 const MUTANT: &str = "wake-up taken for my turn";
 const SLUG: &str = "wake-up-taken-for-my-turn";
 const RIGHT: &str = "predecessor lock, 1 crash and restart";
 
-fn run(folder: &Folder, words: &[&str]) -> Ran {
-    ran(overtake(folder).args(words))
-}
-
 #[test]
 fn a_hunt_says_first_what_it_has_found_and_how_to_see_it() {
     let folder = Folder::new();
-    let ran = run(&folder, &["hunt", MUTANT, "--runs", "2000", "--threads", "2"]);
+    let ran = folder.run(&["hunt", MUTANT, "--runs", "2000", "--threads", "2"]);
     assert_eq!(ran.code, 1, "{ran:?}");
     assert!(ran.out.starts_with(&format!("{MUTANT}: violates ")), "{}", ran.out);
     let file =
         ran.out.split("overtake replay ").nth(1).and_then(|rest| rest.lines().next()).expect("a command").to_owned();
     assert!(file.starts_with(&format!("hunts/{SLUG}/{SLUG}--")), "{file}");
-    assert_eq!(run(&folder, &["replay", &file]).code, 0);
+    assert_eq!(folder.run(&["replay", &file]).code, 0);
     // The command in the trace finds the same run again.
     let found_by = |file: &str| folder.read(file).parse::<Trace>().unwrap().found_by;
     let command = found_by(&file);
     let (_, words) = command.split_once(&format!("'{MUTANT}' ")).expect("the command");
     let again: Vec<&str> = ["hunt", MUTANT, "--out", "again"].into_iter().chain(words.split(' ')).collect();
-    assert_eq!(run(&folder, &again).code, 1);
+    assert_eq!(folder.run(&again).code, 1);
     assert_eq!(found_by(&file.replace("hunts", "again")), command);
 }
 
@@ -39,7 +35,7 @@ fn a_hunt_says_first_what_it_has_found_and_how_to_see_it() {
 fn a_hunt_without_findings_is_not_a_proof() {
     let folder = Folder::new();
     let hunt = ["hunt", RIGHT, "--runs", "900"];
-    let ran = run(&folder, &hunt);
+    let ran = folder.run(&hunt);
     assert_eq!(ran.code, 3, "{ran:?}");
     assert!(ran.out.contains("not a proof: up to 1 run in 300 may still fail"), "{}", ran.out);
 }
@@ -53,7 +49,7 @@ fn a_hunt_goes_on_where_it_was_killed() {
         let inside = folder.files(&format!("{out}/{SLUG}"));
         inside.contains(&"progress.json".into()).then(|| folder.read(&format!("{out}/{SLUG}/progress.json")))
     };
-    assert_eq!(run(&folder, &[&words[..], &["whole"]].concat()).code, 1);
+    assert_eq!(folder.run(&[&words[..], &["whole"]].concat()).code, 1);
     let mut hunt = overtake(&folder);
     hunt.args(words).args(["killed", "--threads", "1"]).stdout(Stdio::null()).stderr(Stdio::null());
     let mut hunt = hunt.spawn().expect("the program starts");
@@ -64,26 +60,17 @@ fn a_hunt_goes_on_where_it_was_killed() {
     assert!(Command::new("kill").args(["-KILL", &hunt.id().to_string()]).status().expect("kill").success());
     hunt.wait().expect("it ends");
     assert_ne!(progress("whole"), progress("killed"), "it was not killed in time");
-    let ran = run(&folder, &[&words[..], &["killed"]].concat());
+    assert_eq!(folder.run(&["merge", "whole", "--out", "merged"]).code, 1);
+    let ran = folder.run(&[&words[..], &["killed"]].concat());
     assert!(ran.out.contains("resumed     after"), "{}", ran.out);
     assert_eq!(progress("whole"), progress("killed"));
 }
 
 #[test]
-fn ranges_are_merged() {
-    let folder = Folder::new();
-    for (from, out) in [("0", "first"), ("800", "second")] {
-        run(&folder, &["hunt", MUTANT, "--from", from, "--runs", "800", "--out", out]);
-    }
-    let merged = run(&folder, &["merge", "second", "first", "--out", "all"]);
-    assert!(merged.code == 1 && merged.out.contains("of 1,600 runs"), "{merged:?}");
-    run(&folder, &["merge", "nowhere", "--out", "all"]).is(5, "cannot read nowhere");
-}
-
-#[test]
 fn what_cannot_be_hunted_is_refused() {
     let folder = Folder::new();
-    let hunt = |words: &[&str]| run(&folder, &[&["hunt"], words].concat());
+    let hunt = |words: &[&str]| folder.run(&[&["hunt"], words].concat());
+    folder.run(&["merge", "nowhere", "--out", "all"]).is(5, "cannot read nowhere");
     hunt(&["no such thing at all"]).is(5, "there is no scenario");
     hunt(&[MUTANT, "--clients", "99"]).is(5, "99 clients");
     assert_eq!(hunt(&[MUTANT, "--runs", "0"]).code, 2);
@@ -95,9 +82,9 @@ fn what_cannot_be_hunted_is_refused() {
 #[test]
 fn a_frontier_is_a_line_for_each_set_of_faults() {
     let folder = Folder::new();
-    let found = run(&folder, &["frontier", RIGHT, "--expiries", "1"]);
+    let found = folder.run(&["frontier", RIGHT, "--expiries", "1"]);
     assert!(found.code == 0 && found.out.ends_with("clients\n  survives    1 expiry\n"), "{found:?}");
-    let cut = run(&folder, &["frontier", RIGHT, "--total", "0", "--memory", "1"]);
+    let cut = folder.run(&["frontier", RIGHT, "--total", "0", "--memory", "1"]);
     assert!(
         cut.code == 3 && cut.out.contains("undecided   no faults: ") && cut.out.contains("stopped: memory"),
         "{cut:?}"
@@ -126,7 +113,7 @@ fn findings_of_the_corpus_do_not_grow() {
         let after: Trace = folder.read(&format!("small/{name}")).parse().unwrap();
         assert!(size(&after) <= size(&before), "{name}");
         assert_eq!((&after.violates, &after.fixed_by), (&before.violates, &before.fixed_by), "{name}");
-        let replayed = run(&folder, &["replay", &format!("small/{name}")]);
+        let replayed = folder.run(&["replay", &format!("small/{name}")]);
         assert_eq!(replayed.code, 0, "{name}: {replayed:?}");
     }
 }

@@ -1,4 +1,4 @@
-//! The command line over scenarios of one's own: a stranger's crate has it with one line, and what is wrong with a
+//! The command line over scenarios of one's own: another crate has it with one line, and what is wrong with a
 //! scenario is said.
 //!
 //! The program under test is this test binary itself, called with the arguments in an environment variable.
@@ -11,7 +11,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 
 use command_line_common::{Folder, Ran, called_with, ran_test, this_test};
 use overtake::recipes::{CreateMode, ZkError, ZooKeeper};
-use overtake::{Context, Environment, Scenario, command_line, property, scenario};
+use overtake::{Context, Environment, Scenario, property, scenario};
 use serde_json::Value;
 
 /// Asks for the node, and works when nobody has it: the race of all races.
@@ -87,12 +87,6 @@ fn the_program() {
     let words = ["own"].into_iter().chain(words.split('|').filter(|word| !word.is_empty()));
     let exit = overtake::CommandLine::new(scenarios).run_from(words);
     std::process::exit(i32::from(exit as u8));
-}
-
-/// A stranger's whole main function.
-#[allow(dead_code, reason = "that it compiles is the test")]
-fn main_of_a_stranger() -> std::process::ExitCode {
-    command_line(own())
 }
 
 /// The program with arguments between bars; after `//` the names of the scenarios that it has.

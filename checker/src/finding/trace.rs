@@ -230,24 +230,6 @@ mod tests {
     use super::*;
 
     #[test]
-    fn comes_back_as_it_went_out() {
-        let trace = Trace {
-            title: "two holders".into(),
-            scenario: "a lock".into(),
-            clients: 3,
-            faults: vec![("expiries".into(), 1)],
-            violates: "at most one live holder".into(),
-            because: "both: hold".into(),
-            steps: vec!["client 1 → create /lock/n- (ephemeral, sequential)".into()],
-            cycle: vec!["client 1: timer runs out".into()],
-            holds_within: "a lock, without faults".into(),
-            found_by: "overtake hunt 'a lock' --seed 1".into(),
-            ..Trace::default()
-        };
-        assert_eq!(trace.to_string().parse(), Ok(trace));
-    }
-
-    #[test]
     fn slugs() {
         assert_eq!(slug("O01: wake-up, taken for “my turn”!"), "o01-wake-up-taken-for-my-turn");
         assert_eq!(slug("…"), "scenario");

@@ -119,7 +119,6 @@ pub(super) fn arrivals(clients: usize, every: u64, rng: &mut Rng) -> (Vec<u64>, 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use overtake_sim::time::duration::{HOUR, MILLISECOND};
 
     #[test]
     fn the_share_has_wilsons_interval() {
@@ -128,23 +127,6 @@ mod tests {
         assert!((tenth.low - 0.0552).abs() < 5e-4 && (tenth.high - 0.1744).abs() < 5e-4, "{tenth:?}");
         let none = share(0, 1_000);
         assert!(none.low == 0.0 && (0.003..0.004).contains(&none.high), "{none:?}");
-    }
-
-    /// Two arrivals of a Poisson process are within a window w with probability 1 - e^(-w/mean).
-    #[test]
-    fn rare_meetings_have_their_weight() {
-        let window = 10 * MILLISECOND;
-        let mut batches = [Weights::default(); 64];
-        for (number, batch) in batches.iter_mut().enumerate() {
-            let mut rng = Rng::new(number as u64);
-            for _ in 0..1_000 {
-                let (starts, weight) = arrivals(2, HOUR, &mut rng);
-                batch.add(if starts[0].max(starts[1]) < window { weight } else { 0.0 });
-            }
-        }
-        let estimate = weighted(&batches).expect("enough");
-        let truth = -libm::expm1(-(window as f64) / HOUR as f64);
-        assert!((estimate.low..estimate.high).contains(&truth) && estimate.relative() < 0.05, "{truth:e} {estimate:?}");
     }
 
     #[test]

@@ -14,9 +14,8 @@ const PACES: [u64; 3] = [1, 4, 16];
 /// Takes a run to its end by a walk over the enabled steps, in which faults are rarer. The seed decides it.
 pub fn random_walk(mut execution: Execution<'_, '_>, seed: u64) -> Run {
     let mut rng = Rng::new(seed);
-    let fault_chance = FAULT_CHANCES[rng.below(FAULT_CHANCES.len() as u64) as usize];
-    let paces: Option<[u64; MOST_CLIENTS]> =
-        rng.chance(0.5).then(|| std::array::from_fn(|_| PACES[rng.below(PACES.len() as u64) as usize]));
+    let fault_chance = rng.pick(&FAULT_CHANCES);
+    let paces: Option<[u64; MOST_CLIENTS]> = rng.chance(0.5).then(|| std::array::from_fn(|_| rng.pick(&PACES)));
     loop {
         if let Some(ended) = execution.over() {
             return execution.end(ended);
@@ -27,23 +26,17 @@ pub fn random_walk(mut execution: Execution<'_, '_>, seed: u64) -> Run {
             if !rng.chance(fault_chance.max(0.25)) {
                 return execution.end(Ended::AtRest);
             }
-            pick(&mut rng, faults)
+            rng.pick(faults)
         } else if !faults.is_empty() && rng.chance(fault_chance) {
-            pick(&mut rng, faults)
+            rng.pick(faults)
         } else {
             match &paces {
-                None => pick(&mut rng, due),
+                None => rng.pick(due),
                 Some(paces) => pick_at_paces(&mut rng, due, paces),
             }
         };
         execution.take(step);
     }
-}
-
-/// Any of them.
-#[inline]
-fn pick(rng: &mut Rng, steps: &[Step]) -> Step {
-    steps[rng.below(steps.len() as u64) as usize]
 }
 
 /// Any of them, each as likely as its client is quick.

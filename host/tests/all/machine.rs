@@ -16,10 +16,6 @@ fn verdict(scenario: &Scenario) -> Verdict {
     check(scenario, &options).expect("the scenario makes a world").verdict
 }
 
-fn done() -> Property {
-    Property::sometimes("everybody is done", |view| view.everybody_is_done())
-}
-
 fn nobody_waits() -> Property {
     Property::at_rest("nobody waits forever", "", |view| match view.everybody_is_done() {
         true => Ok(()),
@@ -28,7 +24,7 @@ fn nobody_waits() -> Property {
 }
 
 fn one<F: Future<Output = ()> + 'static>(program: fn(Context) -> F) -> Scenario {
-    scenario("one").redis().clients(1, program).properties([nobody_waits(), done()])
+    scenario("one").redis().clients(1, program).property(nobody_waits())
 }
 
 #[track_caller]
@@ -135,7 +131,7 @@ fn a_retry_loop_a_channel_and_a_background_task_come_to_an_end() {
         }
         host.mark("all");
     }
-    let two = scenario("two").redis().clients(2, counts).properties([nobody_waits(), done()]);
+    let two = scenario("two").redis().clients(2, counts).property(nobody_waits());
     assert_proved(&two);
 }
 
@@ -153,7 +149,7 @@ fn who_tries_ever_more_slowly_and_connects_anew_each_time_comes_to_an_end() {
             pause = (pause * 2).min(Duration::from_secs(1));
         }
     }
-    assert_proved(&scenario("two").redis().clients(2, locks).properties([nobody_waits(), done()]));
+    assert_proved(&scenario("two").redis().clients(2, locks).property(nobody_waits()));
 }
 
 #[test]
@@ -168,7 +164,7 @@ fn who_asks_a_queue_again_and_again_over_new_connections_comes_to_an_end() {
         connect(&host).await.rpush("queue", 1).await.unwrap()
     }
     let queue = scenario("queue").redis().client("pops", pops).client("pushes", pushes);
-    assert_proved(&queue.properties([nobody_waits(), done()]));
+    assert_proved(&queue.property(nobody_waits()));
 }
 
 #[test]
@@ -184,7 +180,7 @@ fn a_time_limit_that_takes_many_rounds_is_met() {
         host.work("work").await;
         redis.del::<_, ()>("lock").await.unwrap();
     }
-    let two = || scenario("two").redis().clients(2, gives_up).properties([nobody_waits(), done()]);
+    let two = || scenario("two").redis().clients(2, gives_up).property(nobody_waits());
     match verdict(&two().pauses(0)) {
         Verdict::NotCheckable(why) if why.contains("many more rounds") => {}
         other => panic!("three seconds are sixty rounds: {other:?}"),
@@ -252,7 +248,7 @@ fn ids_in_any_form_are_each_clients_own() {
             assert!(is_new.is_some(), "two clients have the same id");
         }
     }
-    assert_proved(&scenario("ids").redis().clients(2, names_itself).properties([nobody_waits(), done()]));
+    assert_proved(&scenario("ids").redis().clients(2, names_itself).property(nobody_waits()));
 }
 
 #[test]

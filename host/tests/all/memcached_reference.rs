@@ -44,39 +44,35 @@ fn without_versions(reply: &str) -> (String, Option<String>) {
     (reply.split("\r\n").map(line).collect::<Vec<_>>().join("\r\n"), last)
 }
 
-fn one<'a>(rng: &mut Rng, of: &[&'a str]) -> &'a str {
-    of[rng.below(of.len() as u64) as usize]
-}
-
 /// A command. `VERSION` stands for the last version that the client has seen.
 fn draw(rng: &mut Rng) -> String {
     let long = "k".repeat(251);
     let (key, other, until) =
-        (one(rng, &["a", "b", "c"]), one(rng, &["a", "b", "c"]), one(rng, &["0", "0", "0", "100", "-1", "2592001"]));
-    let data = one(rng, &["", "1", "7", "18", "-5", "x", "two words", "a\r\nb"]);
-    let (by, length) = (one(rng, &["0", "1", "5", "x"]), data.len());
-    let flags = one(rng, &["", " k", " O1 k", " q", " k q"]);
+        (rng.pick(&["a", "b", "c"]), rng.pick(&["a", "b", "c"]), rng.pick(&["0", "0", "0", "100", "-1", "2592001"]));
+    let data = rng.pick(&["", "1", "7", "18", "-5", "x", "two words", "a\r\nb"]);
+    let (by, length) = (rng.pick(&["0", "1", "5", "x"]), data.len());
+    let flags = rng.pick(&["", " k", " O1 k", " q", " k q"]);
     match rng.below(24) {
         0 => format!("get {key}\r\n"),
-        1 => format!("get {}\r\n", one(rng, &[key, &long])),
+        1 => format!("get {}\r\n", rng.pick(&[key, &long])),
         2 => format!("gets {key} {other}\r\n"),
         3 | 4 => format!("gets {key}\r\n"),
         5 => format!("gat {until} {key} {other}\r\n"),
-        6 | 7 => format!("{} {key} 0 {until} {length}\r\n{data}\r\n", one(rng, &["set", "add", "replace"])),
-        8 => format!("{} {key} 0 {until} {length}\r\n{data}\r\n", one(rng, &["append", "prepend"])),
+        6 | 7 => format!("{} {key} 0 {until} {length}\r\n{data}\r\n", rng.pick(&["set", "add", "replace"])),
+        8 => format!("{} {key} 0 {until} {length}\r\n{data}\r\n", rng.pick(&["append", "prepend"])),
         9 => format!("set {key} 0 {until} {length} noreply\r\n{data}\r\n"),
         10..12 => format!("cas {key} 0 {until} {length} VERSION\r\n{data}\r\n"),
         12 => format!("delete {key}\r\n"),
         // A number that gets shorter keeps its length in a real server, with spaces: none does here, nor begins with 0.
         13 | 14 => format!("incr {key} {by}\r\n"),
         15 => format!("touch {key} {until}\r\n"),
-        16 => format!("mg {key}{}{flags}\r\n", one(rng, &["", " v", " c v", " s v", " f", " v T100"])),
+        16 => format!("mg {key}{}{flags}\r\n", rng.pick(&["", " v", " c v", " s v", " f", " v T100"])),
         17 => format!("ms {key} {length} T{until}{flags}\r\n{data}\r\n"),
-        18 => format!("ms {key} {length} M{}{flags}\r\n{data}\r\n", one(rng, &["E", "A", "P", "R", "S"])),
+        18 => format!("ms {key} {length} M{}{flags}\r\n{data}\r\n", rng.pick(&["E", "A", "P", "R", "S"])),
         19 => format!("ms {key} {length} CVERSION{flags}\r\n{data}\r\n"),
-        20 => format!("md {key}{}{flags}\r\n", one(rng, &["", " CVERSION"])),
-        21 | 22 => format!("ma {key} D{by}{}{flags}\r\n", one(rng, &["", " v", " MI v"])),
-        _ => one(rng, &["flush_all\r\n", "get\r\n"]).into(),
+        20 => format!("md {key}{}{flags}\r\n", rng.pick(&["", " CVERSION"])),
+        21 | 22 => format!("ma {key} D{by}{}{flags}\r\n", rng.pick(&["", " v", " MI v"])),
+        _ => rng.pick(&["flush_all\r\n", "get\r\n"]).into(),
     }
 }
 

@@ -89,39 +89,37 @@ struct Draw {
 }
 
 impl Draw {
-    fn one<T: Copy>(&mut self, of: &[T]) -> T {
-        of[self.rng.below(of.len() as u64) as usize]
-    }
-
     fn path(&mut self) -> String {
         let names = ["/a", "/b", "/n-0000000000", "/n-0000000001", "/a/a", "/a/n-0000000000", "/b/b", "/a/a/a"];
         let odd = ["", "/", "/a/", "//a", "/./a", "/a/..", "/\u{1f}", "/é", "/n-2147483648"];
-        let name = if self.rng.chance(0.05) { self.one(&odd) } else { self.one(&names) };
+        let name = if self.rng.chance(0.05) { self.rng.pick(&odd) } else { self.rng.pick(&names) };
         if self.rng.chance(0.01) { name.into() } else { self.root.clone() + name }
     }
 
     fn version(&mut self) -> i32 {
-        self.one(&[-1, -1, -1, 0, 0, 1, 2, i32::MAX])
+        self.rng.pick(&[-1, -1, -1, 0, 0, 1, 2, i32::MAX])
     }
 
     fn create(&mut self, operation: &'static str) -> Record {
-        let mode = if operation == "createContainer" { 4 } else { self.one(&[0, 0, 1, 2, 3, 3]) };
+        let mode = if operation == "createContainer" { 4 } else { self.rng.pick(&[0, 0, 1, 2, 3, 3]) };
         let path = match mode {
-            2 | 3 => self.root.clone() + self.one(&["/n-", "/n-", "/", "/m", "/a/n-", "/b/"]),
+            2 | 3 => self.root.clone() + self.rng.pick(&["/n-", "/n-", "/", "/m", "/a/n-", "/b/"]),
             _ => self.path(),
         };
-        let (data, rights) =
-            (self.one(&[None, Some(""), Some("1"), Some("two")]), self.one(&[31, 31, 31, 31, 31, 31, 29, 27, 23]));
+        let (data, rights) = (
+            self.rng.pick(&[None, Some(""), Some("1"), Some("two")]),
+            self.rng.pick(&[31, 31, 31, 31, 31, 31, 29, 27, 23]),
+        );
         Record::new(operation).text(&*path).text(data).rights(rights).number(mode)
     }
 
     fn write(&mut self, more: &[&'static str]) -> Record {
-        let operation = self.one(&[&["create", "create", "create", "delete", "delete", "setData"], more].concat());
+        let operation = self.rng.pick(&[&["create", "create", "create", "delete", "delete", "setData"], more].concat());
         if operation.starts_with("create") {
             return self.create(operation);
         }
         let record = Record::new(operation).text(&*self.path());
-        let record = if operation == "setData" { record.text(self.one(&[None, Some("3")])) } else { record };
+        let record = if operation == "setData" { record.text(self.rng.pick(&[None, Some("3")])) } else { record };
         record.number(self.version())
     }
 
@@ -135,11 +133,11 @@ impl Draw {
                 multi.bytes.put_slice(&[255, 255, 255, 255, 1, 255, 255, 255, 255]);
                 multi
             }
-            11 | 12 => Record::new("addWatch").text(&*self.path()).number(self.one(&[0, 1])),
+            11 | 12 => Record::new("addWatch").text(&*self.path()).number(self.rng.pick(&[0, 1])),
             13 => Record::new("removeWatches").text(&*self.path()).number(3),
             14 => Record::new("sync").text(&*self.path()),
             _ => {
-                let operation = self.one(&["exists", "getData", "getChildren", "getChildren2"]);
+                let operation = self.rng.pick(&["exists", "getData", "getChildren", "getChildren2"]);
                 Record::new(operation).text(&*self.path()).flag(watches)
             }
         }
@@ -148,7 +146,7 @@ impl Draw {
     /// What a library tells that comes back: the last transaction that it has heard of, and what it watches.
     fn watches(&mut self, zxid: i64) -> Record {
         let mut record = Record::new("setWatches2");
-        let zxid = (zxid - self.one(&[0, 0, 1, 3])).max(0);
+        let zxid = (zxid - self.rng.pick(&[0, 0, 1, 3])).max(0);
         record.told += &format!(" since {zxid}");
         record.bytes.put_i64(zxid);
         for _table in ["data", "exist", "child", "persistent", "recursive"] {

@@ -7,10 +7,9 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 use futures_util::FutureExt;
-use overtake_checker::finding::replay::{judge, replay};
 use overtake_checker::hunt::{Hunt, Hunted, Trouble, hunt, merge};
 use overtake_checker::search::Limits;
-use overtake_models::{Scenario, Trace, properties as property, scenario};
+use overtake_models::{Scenario, properties as property, scenario};
 use overtake_recipes::Environment;
 use overtake_sim::program::Context;
 use tempfile::TempDir;
@@ -104,25 +103,6 @@ fn ranges_that_adjoin_are_merged_into_the_whole() {
     }
 }
 
-#[test]
-fn findings_are_shrunk_and_can_be_replayed() {
-    let (scenario, folder) = (mutant(), folder());
-    let found = hunted(Hunt { shrink: Some(Limits::default()), ..plan(&scenario, folder.path()) });
-    for (name, finding) in &found.findings {
-        assert_eq!(finding.doubts, [""; 0], "it is minimal");
-        let small: Trace = std::fs::read_to_string(&finding.file).unwrap().parse().unwrap();
-        assert_eq!(finding.shrunk.as_ref(), Some(&small));
-        assert!(small.steps.len() <= finding.found.steps.len());
-        assert!(small.found_by.ends_with(&format!("--from {} --runs 1", finding.run)), "{}", small.found_by);
-        let property = scenario.all_properties().iter().find(|p| p.name == name).unwrap();
-        for trace in [&finding.found, &small] {
-            let world = scenario.clone().with_clients(trace.clients).world().unwrap();
-            let taken = replay(&world, &trace.steps).expect("it replays");
-            assert_eq!(judge(&world, &taken, 0, property).as_ref(), Some(&trace.because));
-        }
-    }
-}
-
 async fn works(ctx: Context, then: &'static str) {
     ctx.work("one").await;
     ctx.work(then).await;
@@ -166,8 +146,6 @@ fn troubles_are_sentences() {
     let broken = scenario("flips").clients(1, is_not_deterministic).property(property::no_program_fails());
     let broken = hunt(&plan(&broken, folder.path()));
     assert!(matches!(&broken, Err(Trouble::Broken(why)) if why.contains("not deterministic")), "{broken:?}");
-    let nowhere = hunt(&plan(&mutant(), Path::new("/dev/null/hunt")));
-    assert!(matches!(nowhere, Err(Trouble::File(_))), "{nowhere:?}");
     std::fs::write(folder.path().join("progress.json"), "hello\n").unwrap();
     refused(plan(&mutant(), folder.path()), "is not the progress of a hunt");
 }

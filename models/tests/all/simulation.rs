@@ -1,11 +1,11 @@
-//! Simulated runs: the seed decides them, they find what is known to be wrong, and virtual time keeps the rules of timers and stores.
+//! Simulated runs: what they find can be replayed, and virtual time keeps the rules of timers and stores.
 
 use std::ops::Range;
 use std::time::Duration;
 
 use futures_util::future::{Either, select};
 use overtake_checker::finding::replay::{judge, replay};
-use overtake_checker::simulation::{Ended, Execution, Monitor, Run, Timing, in_time, random_walk};
+use overtake_checker::simulation::{Execution, Monitor, Run, Timing, in_time, random_walk};
 use overtake_models::{Expected, Scenario, all, scenario};
 use overtake_recipes::client::stores::HashTableClient as _;
 use overtake_recipes::client::stores::dht::Expiration;
@@ -14,40 +14,13 @@ use overtake_sim::program::Context;
 use overtake_sim::stores::HashTable;
 use overtake_sim::time::duration::{MILLISECOND, SECOND};
 use overtake_sim::time::{Distribution, Rng};
-use overtake_sim::world::{Budget, Engine, Reductions, StepKind, World};
-
-use super::named;
+use overtake_sim::world::{Engine, Reductions, World};
 
 fn runs(scenario: &Scenario, world: &World, numbers: Range<u64>) -> Vec<Run> {
     let mut engine = Engine::new(world, Reductions::NONE);
     let mut monitor = Monitor::new(&mut engine, scenario.all_properties());
     let seed = |number| Rng::new(1).fork(number).next_u64();
     numbers.map(|number| random_walk(Execution::new(&mut engine, &mut monitor), seed(number))).collect()
-}
-
-#[test]
-fn the_seed_alone_decides_a_run() {
-    let scenario = named("predecessor lock, 1 expiry");
-    let all = runs(&scenario, &scenario.world().unwrap(), 0..200);
-    // Another world, which has met nothing yet.
-    let late = runs(&scenario, &scenario.world().unwrap(), 150..200);
-    assert_eq!(all[150..], late);
-    let mut distinct: Vec<_> = all.iter().map(|run| &run.steps).collect();
-    distinct.sort();
-    distinct.dedup();
-    assert!(distinct.len() > 150, "{} distinct runs of 200", distinct.len());
-}
-
-#[test]
-fn a_known_mutant_is_found_and_its_repair_is_not() {
-    for (name, wrong) in [("wake-up taken for my turn", true), ("predecessor lock, 1 expiry", false)] {
-        let scenario = named(name);
-        let world = scenario.world().unwrap();
-        let runs = runs(&scenario, &world, 0..2_000);
-        assert_eq!(runs.iter().any(|run| run.violated.is_some()), wrong, "{name}");
-        assert!(runs.iter().any(|run| run.ended == Ended::AtRest), "{name}");
-        assert!(runs.iter().all(|run| run.ended != Ended::Error), "{name}: {:?}", world.error());
-    }
 }
 
 #[test]

@@ -17,6 +17,11 @@ impl Folder {
         self.0.path()
     }
 
+    /// Runs the program here.
+    pub fn run(&self, args: &[&str]) -> Ran {
+        ran(overtake(self).args(args))
+    }
+
     pub fn write(&self, name: &str, text: &str) {
         std::fs::write(self.path().join(name), text).expect("a file");
     }

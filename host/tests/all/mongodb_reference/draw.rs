@@ -3,34 +3,26 @@
 use bson::{Bson, Document, doc};
 use overtake_sim::time::Rng;
 
-fn below(rng: &mut Rng, most: u64) -> u64 {
-    rng.below(most)
-}
-
-fn pick<T: Copy>(rng: &mut Rng, from: &[T]) -> T {
-    from[below(rng, from.len() as u64) as usize]
-}
-
 fn field(rng: &mut Rng) -> &'static str {
-    pick(rng, &["a", "a", "b", "b", "l", "l.0", "l.x", "d", "d.x", "d.y"])
+    rng.pick(&["a", "a", "b", "b", "l", "l.0", "l.x", "d", "d.x", "d.y"])
 }
 
 fn scalar(rng: &mut Rng) -> Bson {
-    match below(rng, 12) {
+    match rng.below(12) {
         0 => Bson::Null,
         1 => true.into(),
-        2 => Bson::Int64(below(rng, 4) as i64),
-        3 => (below(rng, 6) as f64 / 2.0).into(),
-        4 | 5 => pick(rng, &["x", "y", ""]).into(),
-        6 => bson::DateTime::from_millis(below(rng, 3) as i64).into(),
-        _ => Bson::Int32(below(rng, 5) as i32 - 1),
+        2 => Bson::Int64(rng.below(4) as i64),
+        3 => (rng.below(6) as f64 / 2.0).into(),
+        4 | 5 => rng.pick(&["x", "y", ""]).into(),
+        6 => bson::DateTime::from_millis(rng.below(3) as i64).into(),
+        _ => Bson::Int32(rng.below(5) as i32 - 1),
     }
 }
 
 fn value(rng: &mut Rng) -> Bson {
-    match below(rng, 8) {
-        0 => (0..below(rng, 4)).map(|_| scalar(rng)).collect::<Vec<_>>().into(),
-        1 => (0..below(rng, 3)).map(|_| doc! { "x": scalar(rng) }.into()).collect::<Vec<Bson>>().into(),
+    match rng.below(8) {
+        0 => (0..rng.below(4)).map(|_| scalar(rng)).collect::<Vec<_>>().into(),
+        1 => (0..rng.below(3)).map(|_| doc! { "x": scalar(rng) }.into()).collect::<Vec<Bson>>().into(),
         2 => doc! { "x": scalar(rng) }.into(),
         3 => doc! { "x": scalar(rng), "y": scalar(rng) }.into(),
         _ => scalar(rng),
@@ -40,7 +32,7 @@ fn value(rng: &mut Rng) -> Bson {
 fn document(rng: &mut Rng) -> Document {
     let mut document = Document::new();
     if rng.chance(0.8) {
-        document.insert("_id", below(rng, 8) as i32);
+        document.insert("_id", rng.below(8) as i32);
     }
     for field in ["a", "b", "l", "d"] {
         if rng.chance(0.6) {
@@ -51,11 +43,11 @@ fn document(rng: &mut Rng) -> Document {
 }
 
 fn values(rng: &mut Rng) -> Vec<Bson> {
-    (0..below(rng, 4)).map(|_| value(rng)).collect()
+    (0..rng.below(4)).map(|_| value(rng)).collect()
 }
 
 fn condition(rng: &mut Rng) -> Bson {
-    match below(rng, 18) {
+    match rng.below(18) {
         0 => doc! { "$ne": value(rng) },
         1 => doc! { "$lt": value(rng) },
         2 => doc! { "$lte": value(rng) },
@@ -65,7 +57,7 @@ fn condition(rng: &mut Rng) -> Bson {
         6 => doc! { "$nin": values(rng) },
         7 => doc! { "$exists": rng.chance(0.5) },
         8 => doc! { "$not": { "$gt": value(rng) } },
-        9 => doc! { "$size": below(rng, 3) as i32 },
+        9 => doc! { "$size": rng.below( 3) as i32 },
         10 => doc! { "$all": values(rng) },
         11 => doc! { "$elemMatch": { "$gte": scalar(rng) } },
         12 => doc! { "$elemMatch": { "x": scalar(rng) } },
@@ -75,14 +67,14 @@ fn condition(rng: &mut Rng) -> Bson {
 }
 
 fn filter(rng: &mut Rng) -> Document {
-    match below(rng, 12) {
+    match rng.below(12) {
         0 => doc! {},
         1 => doc! { "$or": [filter(rng), filter(rng)] },
         2 => doc! { "$and": [filter(rng), filter(rng)] },
         3 => doc! { "$nor": [filter(rng)] },
-        4 => doc! { "$expr": { pick(rng, &["$eq", "$lt", "$gte"]): ["$a", scalar(rng)] } },
-        5..=7 => doc! { "_id": below(rng, 8) as i32 },
-        8 if rng.chance(0.5) => doc! { "a": condition(rng), "_id": { "$gt": below(rng, 8) as i32 } },
+        4 => doc! { "$expr": { rng.pick(&["$eq", "$lt", "$gte"]): ["$a", scalar(rng)] } },
+        5..=7 => doc! { "_id": rng.below( 8) as i32 },
+        8 if rng.chance(0.5) => doc! { "a": condition(rng), "_id": { "$gt": rng.below( 8) as i32 } },
         8 => {
             let mut filter = doc! { "a": condition(rng) };
             filter.insert(field(rng), condition(rng));
@@ -98,9 +90,9 @@ fn wanted(rng: &mut Rng) -> (Document, bool) {
     if rng.chance(0.6) {
         return (filter(rng), false);
     }
-    let of = match below(rng, 5) {
-        0 => doc! { "_id": below(rng, 8) as i32 },
-        1 => doc! { "_id": below(rng, 8) as i32, "b": condition(rng) },
+    let of = match rng.below(5) {
+        0 => doc! { "_id": rng.below( 8) as i32 },
+        1 => doc! { "_id": rng.below( 8) as i32, "b": condition(rng) },
         2 => doc! { "$and": [{ "a": value(rng) }, { "d.x": { "$gt": scalar(rng) } }] },
         _ => doc! { field(rng): condition(rng) },
     };
@@ -108,9 +100,9 @@ fn wanted(rng: &mut Rng) -> (Document, bool) {
 }
 
 fn change(rng: &mut Rng) -> (&'static str, Bson) {
-    match below(rng, 21) {
+    match rng.below(21) {
         0..=3 => ("$set", value(rng)),
-        4..=6 => ("$inc", pick(rng, &[&Bson::Int32(1), &Bson::Int32(-2), &Bson::Int64(1), &Bson::Double(0.5)]).clone()),
+        4..=6 => ("$inc", rng.pick(&[&Bson::Int32(1), &Bson::Int32(-2), &Bson::Int64(1), &Bson::Double(0.5)]).clone()),
         7 => ("$mul", Bson::Int32(2)),
         8 => ("$unset", "".into()),
         9 => ("$push", value(rng)),
@@ -118,19 +110,19 @@ fn change(rng: &mut Rng) -> (&'static str, Bson) {
             "$push",
             {
                 // One that changes nothing counts as a change to a real server.
-                let (new, place) = (below(rng, 1 << 30) as i32, pick(rng, &[0, 100]));
-                let size = 1 + below(rng, 3) as i32;
+                let (new, place) = (rng.below(1 << 30) as i32, rng.pick(&[0, 100]));
+                let size = 1 + rng.below(3) as i32;
                 doc! { "$each": [new], "$position": place, "$slice": if place == 0 { size } else { -size } }
             }
             .into(),
         ),
-        11 => ("$push", doc! { "$each": values(rng), "$position": below(rng, 5) as i32 - 2 }.into()),
+        11 => ("$push", doc! { "$each": values(rng), "$position": rng.below( 5) as i32 - 2 }.into()),
         12 => ("$addToSet", value(rng)),
         13 => ("$addToSet", doc! { "$each": values(rng) }.into()),
         14 => ("$pull", if rng.chance(0.5) { scalar(rng) } else { doc! { "$gte": scalar(rng) }.into() }),
         15 => ("$pullAll", values(rng).into()),
-        16 => ("$pop", pick(rng, &[1, -1]).into()),
-        17 => ("$rename", pick(rng, &["a", "b", "new", "d.z"]).into()),
+        16 => ("$pop", rng.pick(&[1, -1]).into()),
+        17 => ("$rename", rng.pick(&["a", "b", "new", "d.z"]).into()),
         18 => ("$min", value(rng)),
         19 => ("$setOnInsert", value(rng)),
         _ => ("$max", value(rng)),
@@ -138,9 +130,9 @@ fn change(rng: &mut Rng) -> (&'static str, Bson) {
 }
 
 fn expression(rng: &mut Rng) -> Bson {
-    let other = pick(rng, &["$a", "$b", "$l", "$d", "$d.x", "$l.x", "$missing", "$$ROOT"]);
-    match below(rng, 15) {
-        13 => doc! { "$dateAdd": { "startDate": other, "unit": pick(rng, &["week", "millisecond"]), "amount": scalar(rng) } },
+    let other = rng.pick(&["$a", "$b", "$l", "$d", "$d.x", "$l.x", "$missing", "$$ROOT"]);
+    match rng.below( 15) {
+        13 => doc! { "$dateAdd": { "startDate": other, "unit": rng.pick(&["week", "millisecond"]), "amount": scalar(rng) } },
         0 => doc! { "$add": [other, 1] },
         1 => doc! { "$subtract": [other, scalar(rng)] },
         2 => doc! { "$multiply": ["$a", scalar(rng)] },
@@ -153,7 +145,7 @@ fn expression(rng: &mut Rng) -> Bson {
         9 => doc! { "$and": [other, { "$eq": ["$a", "$b"] }] },
         10 => doc! { "$literal": "$a" },
         11 => doc! { "$mergeObjects": ["$d", { "z": "$a" }] },
-        12 => doc! { "$arrayElemAt": ["$l", below(rng, 3) as i32 - 1] },
+        12 => doc! { "$arrayElemAt": ["$l", rng.below( 3) as i32 - 1] },
         _ => return other.into(),
     }
     .into()
@@ -165,16 +157,16 @@ fn update(rng: &mut Rng) -> Bson {
         if rng.chance(0.3) {
             return vec![Bson::from(doc! { "$replaceWith": { "a": expression(rng), "b": 1 } })].into();
         }
-        let stages = (0..1 + below(rng, 2)).map(|_| match below(rng, 4) {
+        let stages = (0..1 + rng.below(2)).map(|_| match rng.below(4) {
             0 => doc! { "$unset": field(rng) },
             // Into a list without documents nothing is computed.
-            1 => doc! { "$set": { pick(rng, &["d.x", "l.x"]): pick(rng, &["$a", "$d", "$missing"]) } },
-            _ => doc! { "$set": { pick(rng, &["a", "b", "d", "new"]): expression(rng) } },
+            1 => doc! { "$set": { rng.pick(&["d.x", "l.x"]): rng.pick(&["$a", "$d", "$missing"]) } },
+            _ => doc! { "$set": { rng.pick(&["a", "b", "d", "new"]): expression(rng) } },
         });
         return stages.map(Bson::from).collect::<Vec<_>>().into();
     }
     let mut update = Document::new();
-    for _ in 0..1 + below(rng, 2) {
+    for _ in 0..1 + rng.below(2) {
         let (operator, value) = change(rng);
         let fields = update.entry(operator).or_insert_with(|| Document::new().into());
         fields.as_document_mut().expect("a document").insert(field(rng), value);
@@ -183,9 +175,9 @@ fn update(rng: &mut Rng) -> Bson {
 }
 
 fn sort(rng: &mut Rng) -> Document {
-    let mut sort = doc! { pick(rng, &["a", "b", "l", "d.x"]): pick(rng, &[1, -1]) };
+    let mut sort = doc! { rng.pick(&["a", "b", "l", "d.x"]): rng.pick(&[1, -1]) };
     if rng.chance(0.4) {
-        sort.insert(pick(rng, &["a", "b"]), pick(rng, &[1, -1]));
+        sort.insert(rng.pick(&["a", "b"]), rng.pick(&[1, -1]));
     }
     // Otherwise equal ones stand in no order.
     sort.insert("_id", 1);
@@ -193,8 +185,8 @@ fn sort(rng: &mut Rng) -> Document {
 }
 
 fn projection(rng: &mut Rng) -> Document {
-    let shown = pick(rng, &[0, 1]);
-    let mut projection = doc! { pick(rng, &["a", "d.x", "l.x", "d"]): shown };
+    let shown = rng.pick(&[0, 1]);
+    let mut projection = doc! { rng.pick(&["a", "d.x", "l.x", "d"]): shown };
     if rng.chance(0.5) {
         projection.insert("b", shown);
     }
@@ -205,16 +197,16 @@ fn projection(rng: &mut Rng) -> Document {
 }
 
 fn stage(rng: &mut Rng) -> Document {
-    match below(rng, 10) {
+    match rng.below(10) {
         0 | 1 => doc! { "$match": filter(rng) },
-        2 => doc! { "$sort": { pick(rng, &["a", "b", "l", "d.x"]): pick(rng, &[1, -1]), "_id": 1 } },
-        3 => doc! { "$limit": 1 + below(rng, 3) as i32 },
-        4 => doc! { "$skip": below(rng, 3) as i32 },
+        2 => doc! { "$sort": { rng.pick(&["a", "b", "l", "d.x"]): rng.pick(&[1, -1]), "_id": 1 } },
+        3 => doc! { "$limit": 1 + rng.below( 3) as i32 },
+        4 => doc! { "$skip": rng.below( 3) as i32 },
         5 => doc! { "$project": projection(rng) },
         6 => doc! { "$set": { "new": expression(rng) } },
-        7 => doc! { "$unwind": pick(rng, &["$l", "$a", "$d.x"]) },
+        7 => doc! { "$unwind": rng.pick(&["$l", "$a", "$d.x"]) },
         8 => {
-            doc! { "$group": { "_id": null, "n": { "$sum": 1 }, "s": { pick(rng, &["$sum", "$avg", "$min", "$max", "$push", "$first"]): "$a" } } }
+            doc! { "$group": { "_id": null, "n": { "$sum": 1 }, "s": { rng.pick(&["$sum", "$avg", "$min", "$max", "$push", "$first"]): "$a" } } }
         }
         _ => doc! { "$count": "n" },
     }
@@ -245,7 +237,7 @@ pub fn command(rng: &mut Rng) -> Document {
 }
 
 fn any(rng: &mut Rng) -> Document {
-    match below(rng, 24) {
+    match rng.below(24) {
         0..=5 => doc! { "insert": "c", "documents": [document(rng)] },
         6 => doc! { "insert": "c", "documents": [document(rng), document(rng)], "ordered": rng.chance(0.5) },
         7..=11 => {
@@ -259,7 +251,7 @@ fn any(rng: &mut Rng) -> Document {
             let (q, upsert) = wanted(rng);
             doc! { "update": "c", "updates": [{ "q": q, "u": by, "upsert": upsert }] }
         }
-        14 => doc! { "delete": "c", "deletes": [{ "q": filter(rng), "limit": pick(rng, &[0, 1, 1]) }] },
+        14 => doc! { "delete": "c", "deletes": [{ "q": filter(rng), "limit": rng.pick(&[0, 1, 1]) }] },
         15 | 16 => {
             let upsert = rng.chance(0.3);
             let query = if upsert {
@@ -275,7 +267,7 @@ fn any(rng: &mut Rng) -> Document {
             let mut ops = [
                 doc! { "insert": 0, "document": document(rng) },
                 doc! { "update": 0, "filter": q, "updateMods": update(rng), "multi": false, "upsert": upsert, "hint": { "$natural": 1 } },
-                doc! { "delete": 0, "filter": { "_id": below(rng, 8) as i32 }, "multi": false },
+                doc! { "delete": 0, "filter": { "_id": rng.below( 8) as i32 }, "multi": false },
             ];
             if shows_order(&ops[1]) {
                 ops[1].insert("upsert", false);
@@ -283,17 +275,17 @@ fn any(rng: &mut Rng) -> Document {
             let (ns, database) = (format!("{}.c", super::database()), "admin");
             doc! { "bulkWrite": 1, "ops": ops.to_vec(), "nsInfo": [{ "ns": ns }], "ordered": rng.chance(0.5), "$db": database }
         }
-        18 => doc! { "find": "c", "filter": filter(rng), "sort": sort(rng), "limit": below(rng, 4) as i32 },
+        18 => doc! { "find": "c", "filter": filter(rng), "sort": sort(rng), "limit": rng.below( 4) as i32 },
         19 => doc! { "find": "c", "filter": filter(rng), "projection": projection(rng) },
         20 => doc! { "count": "c", "query": filter(rng) },
         21 => {
-            let key = pick(rng, &[&["a"][..], &["b", "a"], &["l"], &["d.x"]]);
+            let key = rng.pick(&[&["a"][..], &["b", "a"], &["l"], &["d.x"]]);
             let name = key.join(" ");
             let key: Document = key.iter().map(|field| ((*field).to_owned(), 1.into())).collect();
             doc! { "createIndexes": "c", "indexes": [{ "key": key, "name": name, "unique": true }] }
         }
         _ => {
-            let mut stages: Vec<Document> = (0..1 + below(rng, 3)).map(|_| stage(rng)).collect();
+            let mut stages: Vec<Document> = (0..1 + rng.below(3)).map(|_| stage(rng)).collect();
             // A server looks for fewer documents first where it can, so that a computation may fail or not.
             if let Some(at) = stages.iter().position(|stage| stage.contains_key("$set")) {
                 stages.truncate(at + 1);

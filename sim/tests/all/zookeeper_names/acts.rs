@@ -118,25 +118,21 @@ close
 const PATHS: &str = "/a /b /a/k /a/k/g /b/k /a/s-0000000000 /a/s-0000000001 /a/s-0000000002 /b/t-0000000000 /b/0000000001 \
     / /a//b /no/k /a/s-2147483647";
 
-fn one<'a>(rng: &mut Rng, of: &[&'a str]) -> &'a str {
-    of[rng.below(of.len() as u64) as usize]
-}
-
 fn path(rng: &mut Rng) -> &'static str {
-    one(rng, &PATHS.split(' ').collect::<Vec<_>>())
+    rng.pick(&PATHS.split(' ').collect::<Vec<_>>())
 }
 
 fn request(rng: &mut Rng) -> Request {
-    let lock = format!("/a/{}", one(rng, &[ID, OTHER_ID]));
+    let lock = format!("/a/{}", rng.pick(&[ID, OTHER_ID]));
     let deep = format!("/a/s-0000000000/{ID}");
     let lines: Vec<&str> = REQUESTS.trim().lines().collect();
-    let line = one(rng, &lines).replace("\"ID", &format!("\"{ID}"));
+    let line = rng.pick(&lines).replace("\"ID", &format!("\"{ID}"));
     let mut words = words(&line).expect("words");
     for word in &mut words {
         match word.as_str() {
             "P" => *word = path(rng).into(),
-            "S" => *word = one(rng, &["/a/s-", "/a/s-", "/a/t-", "/b/t-", "/b/", "/a/k/s-", &lock, &deep]).into(),
-            "V" => *word = one(rng, &["-1", "-1", "0", "1", "2"]).into(),
+            "S" => *word = rng.pick(&["/a/s-", "/a/s-", "/a/t-", "/b/t-", "/b/", "/a/k/s-", &lock, &deep]).into(),
+            "V" => *word = rng.pick(&["-1", "-1", "0", "1", "2"]).into(),
             _ => {}
         }
     }
