@@ -29,7 +29,6 @@ pub fn render(scenarios: &[Scenario]) -> Result<String, String> {
                     "Curator mutex",
                     "Curator mutex as shipped",
                     "kazoo lock as shipped",
-                    "zookeeper-client lock as shipped",
                 ],
             ),
             "two groups" => matrix(

@@ -1,5 +1,8 @@
 //! The lock that `zookeeper-client` brings.
 
+#[cfg(test)]
+mod real;
+
 use overtake::{Context, Scenario, property};
 use zookeeper_client::{Acls, Client, CreateMode, Error, LockClient, LockOptions, LockPrefix};
 
@@ -20,7 +23,7 @@ async fn work(host: &Context, lock: LockClient<'_>) {
 }
 
 /// The end of a process takes its nodes away, so only a second round shows whether the first has left one.
-pub async fn holds(host: Context, rounds: usize) -> Result<(), Error> {
+async fn holds(host: Context, rounds: usize) -> Result<(), Error> {
     let client = Client::connect(&host.zookeeper_address()).await?;
     for _ in 0..rounds {
         work(&host, lock(&client).await?).await;
@@ -29,7 +32,7 @@ pub async fn holds(host: Context, rounds: usize) -> Result<(), Error> {
 }
 
 /// A timed lock by `select!`, as the crate's documentation suggests; then another try.
-pub async fn gives_up_once(host: Context) -> Result<(), Error> {
+async fn gives_up_once(host: Context) -> Result<(), Error> {
     let client = Client::connect(&host.zookeeper_address()).await?;
     tokio::select! {
         biased;

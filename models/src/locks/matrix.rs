@@ -10,7 +10,7 @@ use overtake_recipes::{ParentLock, PredecessorLock};
 use overtake_sim::program::Context;
 
 use super::programs::{Call, LOCK, take};
-use super::shipped::{self, KazooLock, ZookeeperClientLock};
+use super::shipped::{self, KazooLock};
 use crate::properties::*;
 
 /// What every lock must keep.
@@ -189,7 +189,6 @@ pub fn scenarios() -> Vec<Scenario> {
     const CURATOR_AS_SHIPPED: Named =
         ("Curator mutex as shipped", "https://curator.apache.org/docs/recipes-shared-reentrant-lock");
     const KAZOO: Named = ("kazoo lock as shipped", "https://kazoo.readthedocs.io/en/latest/api/recipe/lock.html");
-    const CRATE: Named = ("zookeeper-client lock as shipped", "https://docs.rs/zookeeper-client");
 
     const OK: Expected = None;
     /// The node of a former session is taken for one's own.
@@ -206,7 +205,6 @@ pub fn scenarios() -> Vec<Scenario> {
         row(CURATOR, curator, right),
         row(CURATOR_AS_SHIPPED, curator_as_shipped, [OK, OLD, OK, OLD, OK, OK, OK, OK, OK, OK, HANGS]),
         row(KAZOO, KazooLock::new, [OK, OLD, OK, OLD, OK, LEFT, OK, LEFT, LEFT, OK, HANGS]),
-        row(CRATE, ZookeeperClientLock::new, [OK, OK, OK, OK, OK, OK, OK, OK, OK, OK, HANGS]),
     ]
     .concat();
     for scenario in all.iter_mut().filter(|s| s.name().starts_with("Curator mutex") && s.budget().expiries > 0) {

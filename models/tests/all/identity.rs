@@ -267,7 +267,7 @@ fn answers_of_the_resource_overtake_each_other_and_come_together() {
 fn ids_of_documents_do_not_tell_which_came_first() {
     async fn inserts(ctx: Context, holds: fn(i64, i64) -> bool) {
         let documents = ctx.documents();
-        documents.insert_one("bids", doc([("by", "late".into())])).await.unwrap();
+        documents.insert("bids", doc([("by", "late".into())])).await.unwrap();
         let id = async |by: &str| documents.find_one("bids", eq("by", by)).await.unwrap().unwrap().int("_id");
         assert!(holds(id("early").await, id("late").await));
     }

@@ -43,7 +43,8 @@ impl Captured {
 fn contents_of_arc(at: u64) -> Option<(u64, usize)> {
     let [size, strong, weak] = words((at.checked_sub(8)?, 24))[..] else { return None };
     let is_count = |count| (1..1024).contains(&count);
-    let is_arc = at % 16 == 0 && size & 8 == 0 && (32..1 << 17).contains(&size) && is_count(strong) && is_count(weak);
+    let is_arc =
+        at.is_multiple_of(16) && size & 8 == 0 && (32..1 << 17).contains(&size) && is_count(strong) && is_count(weak);
     is_arc.then(|| (at + 16, ((size & !7) as usize - 24).min(MOST_BYTES)))
 }
 

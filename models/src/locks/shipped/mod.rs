@@ -3,14 +3,12 @@
 
 mod curator;
 mod kazoo;
-mod zookeeper_client;
 
 use std::future::{pending, ready};
 use std::pin::Pin;
 
 pub use curator::CuratorMutex;
 pub use kazoo::KazooLock;
-pub use zookeeper_client::ZookeeperClientLock;
 
 use overtake_recipes::Environment;
 use overtake_recipes::locks::Patience;

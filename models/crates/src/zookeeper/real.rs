@@ -1,0 +1,128 @@
+//! Both findings on a real ensemble of two servers, from Debian's package.
+
+use std::path::Path;
+use std::process::{Command, Stdio};
+use std::sync::atomic::{AtomicBool, Ordering::SeqCst};
+use std::time::Duration;
+
+use overtake::RealServers;
+use tokio::io::{AsyncReadExt, AsyncWriteExt};
+use tokio::net::{TcpListener, TcpStream};
+use tokio::time::{sleep, timeout};
+use zookeeper_client::{Client, Error};
+
+use crate::real::Server;
+
+const MOMENT: Duration = Duration::from_millis(50);
+
+/// The follower hears nothing from the leader, so nothing is committed.
+static STALLED: AtomicBool = AtomicBool::new(false);
+
+fn server(folder: &Path, id: u8, port: u16, [one, two]: [(u16, u16); 2]) -> Server {
+    let config = format!(
+        "dataDir={}\nclientPort={port}\nclientPortAddress=127.0.0.1\nadmin.enableServer=false\ninitLimit=10\nsyncLimit=10\n\
+         server.1=127.0.0.1:{}:{}\nserver.2=127.0.0.1:{}:{}\n",
+        folder.display(),
+        one.0,
+        one.1,
+        two.0,
+        two.1
+    );
+    std::fs::write(folder.join("zoo.cfg"), config).unwrap();
+    std::fs::write(folder.join("myid"), id.to_string()).unwrap();
+    let jars = ["zookeeper", "servlet-api", "slf4j-simple"].map(|jar| format!("/usr/share/java/{jar}.jar")).join(":");
+    let mut java = Command::new("java");
+    java.args(["-cp", &jars, "org.apache.zookeeper.server.quorum.QuorumPeerMain"]).arg(folder.join("zoo.cfg"));
+    Server(java.stdout(Stdio::null()).stderr(Stdio::null()).spawn().expect("this test needs java"))
+}
+
+/// Carries a connection to a port. `delay` may hold back what comes from there.
+async fn carry(from: &TcpListener, to: u16, delay: impl AsyncFn(&[u8])) -> std::io::Result<()> {
+    let (mut near, _) = from.accept().await?;
+    let mut far = TcpStream::connect(("127.0.0.1", to)).await?;
+    let (mut asked, mut told) = ([0; 4096], [0; 4096]);
+    loop {
+        let (is_answer, bytes) = tokio::select! {
+            read = near.read(&mut asked) => (false, &asked[..read?]),
+            read = far.read(&mut told) => (true, &told[..read?]),
+        };
+        if bytes.is_empty() {
+            return Ok(());
+        }
+        if is_answer {
+            delay(bytes).await;
+        }
+        if is_answer { &mut near } else { &mut far }.write_all(bytes).await?;
+    }
+}
+
+async fn until(is_so: impl AsyncFn() -> bool) {
+    while !is_so().await {
+        sleep(MOMENT).await;
+    }
+}
+
+/// The program must come to wait behind a node of its own session.
+async fn waits_for_itself(observer: &Client, program: impl Future<Output = Result<(), Error>>) {
+    let mut program = Box::pin(program);
+    let ended = timeout(Duration::from_secs(10), &mut program).await;
+    assert!(ended.is_err(), "it has ended: {ended:?}");
+    let mut owners = Vec::new();
+    for node in observer.list_children("/lock").await.unwrap() {
+        owners.push(observer.get_data(&format!("/lock/{node}")).await.unwrap().1.ephemeral_owner);
+    }
+    assert!(matches!(owners[..], [one, two] if one == two), "{owners:?}");
+    drop(program);
+    until(async || observer.list_children("/lock").await.unwrap().is_empty()).await;
+}
+
+#[tokio::test]
+async fn real_servers_keep_a_node_that_nobody_knows() {
+    let free = [(); 6].map(|()| std::net::TcpListener::bind("127.0.0.1:0").unwrap());
+    let [follower, leader, quorum_1, votes_1, quorum_2, votes_2] = free.map(|port| port.local_addr().unwrap().port());
+    let (link, door) =
+        (TcpListener::bind("127.0.0.1:0").await.unwrap(), TcpListener::bind("127.0.0.1:0").await.unwrap());
+    let port = |listener: &TcpListener| listener.local_addr().unwrap().port();
+    let folders = [(); 2].map(|()| tempfile::tempdir().unwrap());
+    // The higher id leads.
+    let _servers = [
+        server(folders[0].path(), 1, follower, [(quorum_1, votes_1), (port(&link), votes_2)]),
+        server(folders[1].path(), 2, leader, [(quorum_1, votes_1), (quorum_2, votes_2)]),
+    ];
+    let is_create = |bytes: &[u8]| bytes.windows(9).any(|word| word == b"/lock/_c_");
+    let is_armed = AtomicBool::new(false);
+    // The leader's proposal of a create stays on its way while the client moves from the follower to the leader.
+    let stalls = async |bytes: &[u8]| {
+        if is_create(bytes) && is_armed.swap(false, SeqCst) {
+            STALLED.store(true, SeqCst);
+            sleep(Duration::from_secs(2)).await;
+        }
+    };
+    let between_servers = async {
+        loop {
+            let _ = carry(&link, quorum_2, &stalls).await;
+        }
+    };
+    let client_moves = async {
+        tokio::select! {
+            _ = carry(&door, follower, async |_| ()) => {}
+            () = until(async || STALLED.load(SeqCst)) => {}
+        }
+        loop {
+            let _ = carry(&door, leader, async |_| ()).await;
+        }
+    };
+    let findings = async {
+        let address = |port: u16| format!("127.0.0.1:{port}");
+        let host = |port| RealServers { zookeeper: Some(address(port)), ..Default::default() }.host();
+        until(async || super::holds(host(follower), 1).await.is_ok()).await;
+        let observer = Client::connect(&address(leader)).await.unwrap();
+        waits_for_itself(&observer, super::gives_up_once(host(leader))).await;
+        is_armed.store(true, SeqCst);
+        waits_for_itself(&observer, super::holds(host(port(&door)), 1)).await;
+    };
+    tokio::select! {
+        done = timeout(Duration::from_secs(180), findings) => done.expect("this test needs the package zookeeper"),
+        _ = async { tokio::join!(between_servers, client_moves) } => {}
+    }
+}
