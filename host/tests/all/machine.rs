@@ -206,7 +206,10 @@ fn what_a_machine_does_not_have_is_said() {
     async fn writes_a_file(_: Context) {
         let _ = std::fs::write(std::env::temp_dir().join("orders.lock"), "mine");
     }
-    assert_proved(&one(|_| async { assert!(std::fs::read("Cargo.toml").is_ok()) }));
+    assert_proved(&one(|host| async move {
+        host.work("work").await;
+        assert!(std::fs::read("Cargo.toml").is_ok());
+    }));
     for (program, why) in [
         (one(writes_a_file), "orders.lock, which is no part of the world"),
         (one(elsewhere), "a server at 127.0.0.1:5432, which this world does not have"),

@@ -56,7 +56,7 @@ fn a_world_does_the_same_whether_programs_are_told_by_memory_by_history_or_by_cl
 #[test]
 fn counts_do_not_depend_on_threads() {
     let mut counted = 0;
-    for scenario in small(20_000).step_by(3) {
+    for scenario in small(20_000).step_by(2) {
         let world = scenario.world().unwrap();
         let count = |threads: usize| {
             let space = WorldSpace::new(&world, Reductions::ALL, &[]).for_threads(threads);

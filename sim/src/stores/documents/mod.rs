@@ -320,7 +320,7 @@ impl Documents {
     }
 
     /// Whether ids that are drawn from now on lie below all earlier ones.
-    pub(crate) fn draw_low_ids(&mut self, low: bool) {
+    pub fn draw_low_ids(&mut self, low: bool) {
         self.settings.low_ids = low;
     }
 
@@ -339,8 +339,10 @@ impl Documents {
                 mine || self.open.iter().any(|open| open.written(collection, id).is_some())
             };
             let next = self.data.collections.get(collection).map_or(0, |collection| collection.next);
-            let sign = if self.settings.low_ids { -1 } else { 1 };
-            let name = |number| if self.settings.for_machines { object_id(number) } else { Value::Int(sign * number) };
+            let name = |number: i64| match self.settings.for_machines {
+                true => object_id(number),
+                false => Value::Int(if self.settings.low_ids && number > 1 { -number } else { number }),
+            };
             let number = (next + 1..).find(|number| !taken(&name(*number))).expect("a number is free");
             doc.insert_first("_id", name(number));
             self.data.collections.entry(collection).or_default().next = number;

@@ -103,8 +103,8 @@ pub enum Step {
     Lapse(OwnerId),
     /// In which order its nodes go.
     Apply(OwnerId, u8),
-    /// A store goes on with the call of that place.
-    Call(usize, usize),
+    /// A store goes on with the call of that place; whether new documents get low ids.
+    Call(usize, usize, bool),
     Answer(usize, usize),
     NoAnswer(usize, usize),
     Duplicate(usize, usize),
@@ -238,7 +238,8 @@ impl State {
                     let caller = who(slot, open.life);
                     if self.stores.clone().serve(caller, &open.call, progress.as_ref()) != Served::Waits {
                         // What nobody waits for may never arrive.
-                        steps.push((Step::Call(slot, at), open.number.is_some() || progress.is_some()));
+                        let forced = open.number.is_some() || progress.is_some();
+                        steps.extend([false, true].map(|low| (Step::Call(slot, at, low), forced)));
                     }
                     if open.number.is_some() && outlives && self.left(Fault::Duplicate) {
                         steps.push((Step::Duplicate(slot, at), false));

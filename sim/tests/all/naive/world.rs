@@ -206,7 +206,8 @@ impl World {
                     client.closed();
                 }
             }
-            Step::Call(slot, at) => {
+            Step::Call(slot, at, low) => {
+                state.stores.documents.iter_mut().for_each(|documents| documents.draw_low_ids(low));
                 let open = &mut Rc::make_mut(&mut state.clients[slot]).calls[at];
                 let Flight::There(progress) = &open.flight else { unreachable!("an answered call") };
                 match state.stores.serve(who(slot, open.life), &open.call, progress.as_ref()) {
@@ -215,6 +216,7 @@ impl World {
                     Served::Done(_) if open.number.is_none() => drop(state.at(slot).calls.remove(at)),
                     Served::Done(answer) => open.flight = Flight::Back(answer),
                 }
+                state.stores.documents.iter_mut().for_each(|documents| documents.draw_low_ids(false));
             }
             Step::Answer(slot, at) => {
                 let Open { flight: Flight::Back(answer), number: Some(number), .. } = state.at(slot).calls.remove(at)
