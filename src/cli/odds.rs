@@ -1,19 +1,25 @@
 //! `odds`: how likely one run goes wrong, and how many incidents a month that makes.
 
+use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 use clap::Args;
 use overtake_checker::check::guarded;
+use overtake_checker::odds::pauses::{TIMEOUTS, harm};
 use overtake_checker::odds::{Estimate, Method, Question, at_least_one, runs_a_month};
 use overtake_checker::search::Limits;
 use overtake_checker::simulation::Timing;
 use overtake_sim::time::{Distribution, duration};
+use serde_json::{Value, json};
 
 use super::exit::{Exit, Failure, Outcome};
 use super::progress::Watcher;
-use super::screen::{BUG, STRONG, field, grouped, say, styled};
+use super::screen::{BUG, STRONG, Table, field, grouped, quoted, say, styled};
 use super::{CommandLine, interrupts};
 use crate::traces::with_clients;
+
+/// Pauses that are drawn for each session time-out.
+const PAUSES: u64 = 200_000;
 
 /// What to ask.
 #[derive(Clone, Debug, Args)]
@@ -28,7 +34,8 @@ pub(in crate::cli) struct Asking {
     /// Number of places in the code with the same mistake
     #[arg(long, value_name = "N", default_value_t = 1.0, value_parser = positive)]
     pub cases: f64,
-    /// One-way latency between a client and its server: exp:2ms, const:1ms, uniform:1ms..3ms or lognormal:1ms,0.5
+    /// One-way latency between a client and its server: exp:2ms, const:1ms, uniform:1ms..3ms, lognormal:1ms,0.5 or
+    /// pareto:1ms,1.2,cap=60s
     #[arg(long, value_name = "DISTRIBUTION", default_value = "exp:1ms")]
     pub latency: Distribution,
     /// Time between reading and writing, or inside a critical section
@@ -47,8 +54,11 @@ pub(in crate::cli) struct Asking {
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..))]
     pub threads: Option<u16>,
     /// Instead of a scenario: the probability that one run fails, to compute the incidents per month
-    #[arg(long, value_name = "P", value_parser = probability, requires = "every", conflicts_with = "name")]
+    #[arg(long, value_name = "P", value_parser = probability, requires = "every", conflicts_with_all = ["name", "pauses"])]
     pub chance: Option<f64>,
+    /// Instead of a scenario: how often a pause (Full GC) of this length leaves two clients holding one lock
+    #[arg(long, value_name = "DISTRIBUTION", conflicts_with = "name")]
+    pub pauses: Option<Distribution>,
 }
 
 fn every(text: &str) -> Result<u64, String> {
@@ -68,6 +78,10 @@ fn probability(text: &str) -> Result<f64, String> {
 }
 
 impl Asking {
+    fn timing(&self) -> Timing {
+        Timing { latency: self.latency.clone(), work: self.think.clone(), ..Timing::default() }
+    }
+
     /// Incidents in a month, where a run of so many clients goes wrong with that probability.
     fn incidents(&self, clients: usize, probability: f64) -> Option<f64> {
         Some(self.things * self.cases * runs_a_month(clients, self.every?) * probability)
@@ -100,15 +114,16 @@ fn number(x: f64) -> String {
 }
 
 pub(super) fn odds(line: &CommandLine, name: Option<&str>, clients: Option<usize>, asking: &Asking) -> Outcome {
-    match (name, asking.chance) {
+    match (name, asking.chance, &asking.pauses) {
         (Some(name), ..) => of_scenario(line, name, clients, asking),
-        (_, Some(chance)) => {
+        (_, Some(chance), _) => {
             // Two clients, of which each pair of neighbours is a run.
             let incidents = asking.incidents(2, chance).unwrap_or_default();
             say(format!("{} incidents a month", styled(STRONG, number(incidents))))?;
             Ok(Exit::AsExpected)
         }
-        _ => Err(Failure::bad_input("odds needs the name of a scenario, or --chance")),
+        (.., Some(pauses)) => of_pauses(asking, pauses),
+        _ => Err(Failure::bad_input("odds needs the name of a scenario, or --chance, or --pauses")),
     }
 }
 
@@ -119,7 +134,7 @@ fn of_scenario(line: &CommandLine, name: &str, clients: Option<usize>, asking: &
         None => scenario,
     };
     let question = Question {
-        timing: Timing { latency: asking.latency.clone(), work: asking.think.clone(), ..Timing::default() },
+        timing: asking.timing(),
         every: asking.every,
         within: f64::from(asking.within) / 100.0,
         runs: asking.runs,
@@ -164,5 +179,23 @@ fn of_scenario(line: &CommandLine, name: &str, clients: Option<usize>, asking: &
     };
     let timing = format!("latency {}, think time {}, no faults", asking.latency, asking.think);
     field("assumes", format!("{clients} clients that {arrive}; {timing}"))?;
+    Ok(Exit::AsExpected)
+}
+
+/// For each session time-out: the shares of pauses that did some harm.
+fn of_pauses(asking: &Asking, pauses: &Distribution) -> Outcome {
+    let harm = harm(pauses, &asking.timing(), &TIMEOUTS, PAUSES, asking.seed);
+    let cell = |share: &Estimate| match share.value {
+        0.0 => (STRONG, format!("fewer than 1 in {}", grouped((1.0 / share.high) as usize))),
+        p => (BUG, format!("1 in {}", grouped((1.0 / p).round() as usize))),
+    };
+    let row = |harm: &overtake_checker::odds::pauses::Harm| {
+        let timeout = (STRONG, duration::text(harm.timeout));
+        vec![timeout, cell(&harm.expired), cell(&harm.two_holders), cell(&harm.two_writers)]
+    };
+    say(format!("Of all pauses ({}) of a lock's holder:", quoted(&pauses.to_string())))?;
+    let head = vec!["session time-out", "session lost", "two hold the lock", "two write"];
+    Table { head, right: &[], rows: harm.iter().map(row).collect() }.lines().into_iter().try_for_each(say)?;
+    field("assumes", format!("latency {}, critical section {}", asking.latency, asking.think))?;
     Ok(Exit::AsExpected)
 }

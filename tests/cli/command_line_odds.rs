@@ -32,7 +32,7 @@ fn the_answer_comes_first() {
 
 #[test]
 fn refusals_are_sentences() {
-    run(&[]).is(5, "needs the name of a scenario, or --chance");
+    run(&[]).is(5, "needs the name of a scenario, or --chance, or --pauses");
     run(&["zzz"]).is(5, "no scenario");
     run(&[SNIPPET, "--latency", "const:1ms", "--every", "1h", "--runs", "100", "--within", "1"]).is(3, "too few");
     for args in [&[SNIPPET, "--latency", "5ms"][..], &["--chance", "0.5"], &["--chance", "2", "--every", "1h"]] {

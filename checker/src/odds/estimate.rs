@@ -32,7 +32,7 @@ impl Estimate {
 }
 
 /// The share of `hits` in so many runs, with the interval of Wilson (1927), which says something even where there were none.
-fn share(hits: u64, runs: u64) -> Estimate {
+pub fn share(hits: u64, runs: u64) -> Estimate {
     let (n, p) = (runs as f64, hits as f64 / runs as f64);
     let spread = Z * (p * (1.0 - p) / n + Z * Z / (4.0 * n * n)).sqrt();
     let (middle, scale) = (p + Z * Z / (2.0 * n), 1.0 + Z * Z / n);

@@ -6,9 +6,11 @@
 
 mod estimate;
 mod exact;
+pub mod pauses;
 
 use std::panic::resume_unwind;
 use std::sync::Arc;
+use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use overtake_sim::program::ProgramError;
@@ -16,12 +18,12 @@ use overtake_sim::time::Rng;
 use overtake_sim::time::duration::DAY;
 use overtake_sim::world::{Budget, Engine, Fault, Reductions};
 
-use crate::decide::decide;
+use crate::decide::{Decided, decide};
 use crate::scenario::Scenario;
 use crate::search::{Limits, Progress};
 use crate::simulation::{Ended, Execution, Monitor, Timing, in_time};
 
-pub use estimate::Estimate;
+pub use estimate::{Estimate, share};
 use estimate::{Weights, arrivals, weighted};
 
 /// Batches of runs, from whose means the interval is computed.

@@ -5,8 +5,8 @@ use std::time::Duration;
 use overtake_recipes::client::stores::dht::Expiration;
 use overtake_sim::program::OpView;
 use overtake_sim::stores::{Inner, dht, documents};
-use overtake_sim::time::Distribution;
 use overtake_sim::time::duration::SECOND;
+use overtake_sim::time::{Distribution, Rng};
 use overtake_sim::world::{Step, StepKind, View};
 
 /// The lengths of time of a simulation; plain numbers are nanoseconds.
@@ -20,6 +20,8 @@ pub struct Timing {
     pub replication: Distribution,
     /// The session time-out that the server grants.
     pub session_timeout: u64,
+    /// The server looks for expired sessions once in this time (`tickTime`).
+    pub tick: u64,
 }
 
 fn known(text: &str) -> Distribution {
@@ -34,11 +36,23 @@ impl Default for Timing {
             work: known("lognormal:2s,1"),
             replication: known("lognormal:2ms,1"),
             session_timeout: 6 * SECOND,
+            tick: 2 * SECOND,
         }
     }
 }
 
 impl Timing {
+    /// When a client that falls silent at the moment loses its connection, and when its session expires.
+    ///
+    /// A client pings when it has sent nothing for a third of the time-out, so the server has heard of it in that time. The Java library
+    /// gives a connection up after two thirds of the time-out without an answer (`ClientCnxn`). The server puts a session into the
+    /// bucket of the tick after its time-out (`ExpiryQueue`), so it expires within a tick of it.
+    pub fn silence(&self, at: u64, rng: &mut Rng) -> (u64, u64) {
+        let timeout = self.session_timeout;
+        let heard = at.saturating_sub(rng.below(timeout / 3 + 1));
+        (heard + timeout / 3 * 2, ((heard + timeout) / self.tick + 1) * self.tick)
+    }
+
     /// How long it takes until the step happens, from when it may happen; `None` for a step that does not happen by itself.
     pub(crate) fn takes(&self, view: &View<'_>, step: Step) -> Option<Distribution> {
         match step.kind {
@@ -82,4 +96,25 @@ impl Timing {
 
 fn nanoseconds(length: Duration) -> u64 {
     u64::try_from(length.as_nanos()).unwrap_or(u64::MAX)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_silent_session_expires_within_a_tick_of_its_time_out() {
+        let timing = Timing::default();
+        let at = 100 * SECOND;
+        let mut rng = Rng::new(1);
+        for _ in 0..1_000 {
+            let (dropped, expired) = timing.silence(at, &mut rng);
+            let heard = dropped - timing.session_timeout / 3 * 2;
+            assert!((at - timing.session_timeout / 3..=at).contains(&heard));
+            assert!(
+                expired > heard + timing.session_timeout && expired <= heard + timing.session_timeout + timing.tick
+            );
+            assert!(expired % timing.tick == 0);
+        }
+    }
 }

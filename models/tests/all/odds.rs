@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use overtake_checker::odds::{Method, Odds, Question};
-use overtake_checker::simulation::Timing;
-use overtake_models::properties::Property;
+use overtake_checker::simulation::{Execution, Monitor, Timing, in_time};
+use overtake_models::properties::{self as property, Property};
 use overtake_models::{Scenario, scenario};
 use overtake_recipes::client::stores::HashTableClient as _;
 use overtake_recipes::client::stores::dht::Expiration;
@@ -12,7 +12,11 @@ use overtake_recipes::{DataEnvironment, Environment, StoreError, ZkError, ZooKee
 use overtake_sim::names::Text;
 use overtake_sim::program::Context;
 use overtake_sim::stores::HashTable;
+use overtake_sim::time::Rng;
 use overtake_sim::time::duration::{HOUR, MILLISECOND, SECOND};
+use overtake_sim::world::{Engine, Reductions};
+
+use super::named;
 
 fn timing(latency: &str, work: &str) -> Timing {
     let known = |text: &str| text.parse().expect("a distribution");
@@ -86,7 +90,7 @@ fn what_is_proved_has_no_odds() {
 fn sampling_agrees_with_the_exact_method() {
     let exact = odds(&tally(false), exponential(), None, 0.1).probability.value;
     // The think time of either client is longer than that of the other and four latencies with little probability.
-    let sampled = odds(&tally(false), timing("uniform:1us..2us", "exp:50ms"), None, 0.02);
+    let sampled = odds(&tally(false), timing("pareto:1us,1,cap=2us", "exp:50ms"), None, 0.02);
     assert_eq!(sampled.method, Method::Sampling);
     assert!(exact > 0.9 && sampled.probability.value > 0.99, "{exact} {sampled:?}");
 }

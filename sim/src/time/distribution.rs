@@ -17,15 +17,16 @@ use super::rng::Rng;
 /// | `uniform:1ms..10ms` | each length from the first to the second, both included, equally likely |
 /// | `exp:5ms` | exponential with that mean: gaps of a Poisson process |
 /// | `lognormal:2ms,0.8` | log-normal: median, and standard deviation of the logarithm |
+/// | `pareto:1ms,1.2,cap=60s` | heavy tail: at least the first; longer than x with probability (first / x)^second; cut at the cap |
 ///
 /// ```
 /// use overtake_sim::time::distribution::Distribution;
 /// use overtake_sim::time::rng::Rng;
 ///
-/// let pauses: Distribution = "uniform:10ms..60s".parse()?;
+/// let pauses: Distribution = "pareto:10ms,1.2,cap=60s".parse()?;
 /// let pause = pauses.sample(&mut Rng::new(7));
 /// assert!((10_000_000..=60_000_000_000).contains(&pause));
-/// assert_eq!(pauses.to_string(), "uniform:10ms..60s");
+/// assert_eq!(pauses.to_string(), "pareto:10ms,1.2,cap=60s");
 /// # Ok::<(), String>(())
 /// ```
 #[derive(Clone, Debug, PartialEq)]
@@ -43,6 +44,15 @@ pub enum Distribution {
         /// Standard deviation of the natural logarithm.
         sigma: f64,
     },
+    /// Heavy-tailed.
+    Pareto {
+        /// The shortest, more than 0.
+        least: u64,
+        /// How quickly longer ones get rarer; with 1 or less the mean is infinite without the cap.
+        shape: f64,
+        /// Longer draws become this.
+        cap: u64,
+    },
 }
 
 impl Distribution {
@@ -56,6 +66,9 @@ impl Distribution {
             Self::Uniform(low, high) => low + rng.below(high - low + 1),
             Self::Exponential(mean) => whole(*mean as f64 * -libm::log(positive(rng))),
             Self::LogNormal { median, sigma } => whole(*median as f64 * libm::exp(sigma * normal(rng))),
+            Self::Pareto { least, shape, cap } => {
+                whole(*least as f64 * libm::pow(positive(rng), -1.0 / shape)).min(*cap)
+            }
         };
         drawn.min(LONGEST)
     }
@@ -86,6 +99,8 @@ impl fmt::Display for Distribution {
             Self::Uniform(low, high) => write!(f, "uniform:{}..{}", text(*low), text(*high)),
             Self::Exponential(mean) => write!(f, "exp:{}", text(*mean)),
             Self::LogNormal { median, sigma } => write!(f, "lognormal:{},{sigma}", text(*median)),
+            Self::Pareto { least, shape, cap: LONGEST } => write!(f, "pareto:{},{shape}", text(*least)),
+            Self::Pareto { least, shape, cap } => write!(f, "pareto:{},{shape},cap={}", text(*least), text(*cap)),
         }
     }
 }
@@ -99,7 +114,7 @@ impl FromStr for Distribution {
     /// A sentence that names the text and what is wrong with it.
     fn from_str(text: &str) -> Result<Self, String> {
         let text = text.trim();
-        let forms = "const:5ms, uniform:1ms..10ms, exp:5ms, lognormal:2ms,0.8";
+        let forms = "const:5ms, uniform:1ms..10ms, exp:5ms, lognormal:2ms,0.8, pareto:1ms,1.2,cap=60s";
         let Some((kind, rest)) = text.split_once(':') else {
             return Err(format!("{text:?} is no distribution; there are {forms}"));
         };
@@ -125,6 +140,17 @@ impl FromStr for Distribution {
             }
             ("exp", [mean]) => Ok(Self::Exponential(length(mean)?)),
             ("lognormal", [median, sigma]) => Ok(Self::LogNormal { median: some(median)?, sigma: shape(sigma, 10.0)? }),
+            ("pareto", [least, alpha, cap @ ..]) if cap.len() < 2 => {
+                let (least, alpha) = (some(least)?, shape(alpha, 100.0)?);
+                let cap = match cap {
+                    [] => LONGEST,
+                    [cap, ..] => length(cap.strip_prefix("cap=").ok_or_else(|| within("write cap=60s".into()))?)?,
+                };
+                match cap >= least {
+                    true => Ok(Self::Pareto { least, shape: alpha, cap }),
+                    false => Err(within("the cap is shorter than the shortest length".into())),
+                }
+            }
             _ => Err(format!("{text:?} is no distribution; there are {forms}")),
         }
     }
@@ -134,7 +160,34 @@ impl FromStr for Distribution {
 mod tests {
     use super::*;
 
-    const TEXTS: [&str; 5] = ["const:5ms", "uniform:1ms..10ms", "exp:5ms", "lognormal:2ms,0.8", "const:0s"];
+    const TEXTS: [&str; 7] = [
+        "const:5ms",
+        "uniform:1ms..10ms",
+        "exp:5ms",
+        "lognormal:2ms,0.8",
+        "pareto:1ms,1.2,cap=60s",
+        "pareto:1ms,2.5",
+        "const:0s",
+    ];
+
+    /// The probability that a draw is longer than that, by the textbook.
+    fn longer_than(distribution: &Distribution, length: u64) -> f64 {
+        use Distribution::{Constant, Exponential, LogNormal, Pareto, Uniform};
+        let x = length as f64;
+        match distribution {
+            Constant(n) => f64::from(u8::from(*n > length)),
+            Uniform(low, _) if length < *low => 1.0,
+            Uniform(low, high) => high.saturating_sub(length) as f64 / (high - low + 1) as f64,
+            Exponential(mean) => libm::exp(-x / *mean as f64),
+            LogNormal { .. } | Pareto { .. } if length == 0 => 1.0,
+            LogNormal { median, sigma } => {
+                0.5 * libm::erfc(libm::log(x / *median as f64) / (sigma * std::f64::consts::SQRT_2))
+            }
+            Pareto { least, .. } if length < *least => 1.0,
+            Pareto { cap, .. } if length >= *cap => 0.0,
+            Pareto { least, shape, .. } => libm::pow(*least as f64 / x, *shape),
+        }
+    }
 
     #[test]
     fn what_is_written_is_read_again() {
@@ -155,6 +208,9 @@ mod tests {
             ("lognormal:0ms,1", "above 0"),
             ("lognormal:1ms,NaN", "number above 0"),
             ("lognormal:1ms,-1", "number above 0"),
+            ("pareto:1ms,0", "number above 0"),
+            ("pareto:1ms,1.2,60s", "write cap="),
+            ("pareto:1s,1.2,cap=1ms", "cap is shorter"),
             ("exp:11000000d", "ten years"),
         ];
         for (text, expected) in cases {
@@ -166,11 +222,35 @@ mod tests {
     /// These draws are what seeds stand for: they never change, on no machine.
     #[test]
     fn draws_are_frozen() {
-        let drawn = TEXTS[1..4].iter().map(|text| {
+        let drawn = TEXTS[1..6].iter().map(|text| {
             let (distribution, mut rng) = (text.parse::<Distribution>().unwrap(), Rng::new(2026));
             [distribution.sample(&mut rng), distribution.sample(&mut rng), distribution.sample(&mut rng)]
         });
-        let expected = [[6163584, 3553115, 8312585], [4263429, 1668138, 8370134], [1605951, 6310890, 2846431]];
+        let expected = [
+            [6163584, 3553115, 8312585],
+            [4263429, 1668138, 8370134],
+            [1605951, 6310890, 2846431],
+            [2035154, 1320516, 4035064],
+            [1406458, 1142765, 1953477],
+        ];
         assert_eq!(drawn.collect::<Vec<_>>(), expected);
+    }
+
+    /// The share of draws beyond a length is what the formula says, within five standard deviations.
+    #[test]
+    fn draws_follow_their_distribution() {
+        const N: u32 = 40_000;
+        for text in TEXTS {
+            let distribution: Distribution = text.parse().unwrap();
+            let mut rng = Rng::new(1);
+            let drawn: Vec<u64> = (0..N).map(|_| distribution.sample(&mut rng)).collect();
+            for length in ["0s", "500us", "1ms", "2ms", "4ms", "5ms", "10ms", "100ms", "59s", "60s"] {
+                let length = duration::parse(length).unwrap();
+                let expected = longer_than(&distribution, length);
+                let seen = drawn.iter().filter(|&&n| n > length).count() as f64 / f64::from(N);
+                let deviation = (expected * (1.0 - expected) / f64::from(N)).sqrt();
+                assert!((seen - expected).abs() <= 5.0 * deviation + 1e-9, "{text} > {length}: {seen}, not {expected}");
+            }
+        }
     }
 }
