@@ -127,7 +127,7 @@ pub fn replay(world: &World, steps: &[String]) -> Result<Vec<Taken>, Stale> {
     if steps.iter().any(|step| step.contains(NODE_FIRST)) {
         world.automaton().list_in_any_order();
     }
-    if steps.iter().any(|step| step.ends_with(UNPOLLED)) {
+    if steps.iter().any(|step| step.contains(UNPOLLED)) {
         world.automaton().coalesce();
     }
     let mut engine = Engine::new(world, Reductions::NONE);

@@ -61,10 +61,13 @@ impl fmt::Display for Malformed {
 
 impl std::error::Error for Malformed {}
 
+/// Stands for a line break in a value, such as the message of `assert_eq!`.
+const NEWLINE: &str = "⏎";
+
 impl fmt::Display for Trace {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         writeln!(f, "{HEAD}")?;
-        writeln!(f, "title: {}", self.title)?;
+        writeln!(f, "title: {}", self.title.replace('\n', NEWLINE))?;
         if !self.source.is_empty() {
             writeln!(f, "source: {}", self.source)?;
         }
@@ -80,7 +83,7 @@ impl fmt::Display for Trace {
             writeln!(f, "faults: none")?;
         }
         writeln!(f, "violates: {}", self.violates)?;
-        writeln!(f, "because: {}", self.because)?;
+        writeln!(f, "because: {}", self.because.replace('\n', NEWLINE))?;
         let optional =
             [("fixed by", &self.fixed_by), ("holds within", &self.holds_within), ("found by", &self.found_by)];
         for (key, value) in optional.into_iter().filter(|(_, value)| !value.is_empty()) {
@@ -164,7 +167,7 @@ impl std::str::FromStr for Trace {
 impl Trace {
     /// Takes a line of the head.
     fn set(&mut self, key: &str, value: &str) -> Result<(), String> {
-        let text = || value.to_owned();
+        let text = || value.replace(NEWLINE, "\n");
         match key {
             "title" => self.title = text(),
             "source" => self.source = text(),

@@ -28,6 +28,7 @@ fn by_chance(scenario: &Scenario) -> Trace {
         clients: scenario.size(),
         violates: property.name.into(),
         because: judge(&fresh, &replay(&fresh, &steps).unwrap(), 0, property).expect("violated"),
+        source: "a ticket".into(),
         steps,
         ..Trace::default()
     }
@@ -43,6 +44,7 @@ fn shrunk(scenario: &Scenario, repair: Option<&Scenario>, trace: &Trace, memory:
     assert_eq!(judge(&world, &taken, 0, property).as_ref(), Some(&shrunk.finding.trace.because));
     assert_eq!(reason_kind(&shrunk.finding.trace.because), reason_kind(&trace.because));
     assert!(shrunk.finding.trace.steps.len() <= trace.steps.len());
+    assert_eq!(shrunk.finding.trace.source, trace.source);
     shrunk
 }
 

@@ -86,7 +86,8 @@ pub fn shrink(
             doubts.push(format!("a shorter trace was not ruled out ({cut})"));
         }
     }
-    found.finding.trace.found_by.clone_from(&trace.found_by);
+    let Trace { source, fixed_by, holds_within, found_by, .. } = trace.clone();
+    found.finding.trace = Trace { source, fixed_by, holds_within, found_by, ..found.finding.trace };
     Ok(Shrunk { doubts, ..found })
 }
 
