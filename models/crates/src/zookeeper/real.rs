@@ -1,9 +1,9 @@
 //! Both findings on a real ensemble of two servers, from Debian's package.
 
+use std::cell::Cell;
 use std::path::Path;
 use std::process::{Command, Stdio};
-use std::sync::atomic::{AtomicBool, Ordering::SeqCst};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use overtake::RealServers;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
@@ -15,12 +15,12 @@ use crate::real::Server;
 
 const MOMENT: Duration = Duration::from_millis(50);
 
-/// The follower hears nothing from the leader, so nothing is committed.
-static STALLED: AtomicBool = AtomicBool::new(false);
+/// How a follower begins its acknowledgement of a proposal.
+const ACK: [u8; 4] = 3i32.to_be_bytes();
 
 fn server(folder: &Path, id: u8, port: u16, [one, two]: [(u16, u16); 2]) -> Server {
     let config = format!(
-        "dataDir={}\nclientPort={port}\nclientPortAddress=127.0.0.1\nadmin.enableServer=false\ninitLimit=10\nsyncLimit=10\n\
+        "dataDir={}\nclientPort={port}\nclientPortAddress=127.0.0.1\nadmin.enableServer=false\ntickTime=500\ninitLimit=40\nsyncLimit=10\n\
          server.1=127.0.0.1:{}:{}\nserver.2=127.0.0.1:{}:{}\n",
         folder.display(),
         one.0,
@@ -36,23 +36,22 @@ fn server(folder: &Path, id: u8, port: u16, [one, two]: [(u16, u16); 2]) -> Serv
     Server(java.stdout(Stdio::null()).stderr(Stdio::null()).spawn().expect("this test needs java"))
 }
 
-/// Carries a connection to a port. `delay` may hold back what comes from there.
-async fn carry(from: &TcpListener, to: u16, delay: impl AsyncFn(&[u8])) -> std::io::Result<()> {
+/// Carries a connection to a port; `filter` decides what goes there.
+async fn carry(from: &TcpListener, to: u16, mut filter: impl FnMut(&[u8]) -> Vec<u8>) -> std::io::Result<()> {
     let (mut near, _) = from.accept().await?;
     let mut far = TcpStream::connect(("127.0.0.1", to)).await?;
     let (mut asked, mut told) = ([0; 4096], [0; 4096]);
     loop {
-        let (is_answer, bytes) = tokio::select! {
-            read = near.read(&mut asked) => (false, &asked[..read?]),
-            read = far.read(&mut told) => (true, &told[..read?]),
-        };
-        if bytes.is_empty() {
-            return Ok(());
+        tokio::select! {
+            read = near.read(&mut asked) => match read? {
+                0 => return Ok(()),
+                read => far.write_all(&filter(&asked[..read])).await?,
+            },
+            read = far.read(&mut told) => match read? {
+                0 => return Ok(()),
+                read => near.write_all(&told[..read]).await?,
+            },
         }
-        if is_answer {
-            delay(bytes).await;
-        }
-        if is_answer { &mut near } else { &mut far }.write_all(bytes).await?;
     }
 }
 
@@ -89,27 +88,35 @@ async fn real_servers_keep_a_node_that_nobody_knows() {
         server(folders[0].path(), 1, follower, [(quorum_1, votes_1), (port(&link), votes_2)]),
         server(folders[1].path(), 2, leader, [(quorum_1, votes_1), (quorum_2, votes_2)]),
     ];
-    let is_create = |bytes: &[u8]| bytes.windows(9).any(|word| word == b"/lock/_c_");
-    let is_armed = AtomicBool::new(false);
-    // The leader's proposal of a create stays on its way while the client moves from the follower to the leader.
-    let stalls = async |bytes: &[u8]| {
-        if is_create(bytes) && is_armed.swap(false, SeqCst) {
-            STALLED.store(true, SeqCst);
-            sleep(Duration::from_secs(2)).await;
+    let created: Cell<Option<Instant>> = Cell::new(None);
+    let mut held = Vec::new();
+    // As with a slow disk: the follower acknowledges the create late, so it is not committed while the client moves there.
+    let mut acknowledges_late = |bytes: &[u8]| {
+        let is_slow = created.get().is_some_and(|at| at.elapsed() < Duration::from_millis(1500));
+        if is_slow && !bytes.starts_with(&ACK) {
+            return bytes.to_vec();
         }
+        held.extend_from_slice(bytes);
+        if is_slow { Vec::new() } else { std::mem::take(&mut held) }
     };
     let between_servers = async {
         loop {
-            let _ = carry(&link, quorum_2, &stalls).await;
+            let _ = carry(&link, quorum_2, &mut acknowledges_late).await;
         }
+    };
+    let notices_create = |bytes: &[u8]| {
+        if bytes.windows(9).any(|word| word == b"/lock/_c_") {
+            created.set(Some(Instant::now()));
+        }
+        bytes.to_vec()
     };
     let client_moves = async {
         tokio::select! {
-            _ = carry(&door, follower, async |_| ()) => {}
-            () = until(async || STALLED.load(SeqCst)) => {}
+            _ = carry(&door, leader, notices_create) => {}
+            () = until(async || created.get().is_some_and(|at| at.elapsed() > MOMENT)) => {}
         }
         loop {
-            let _ = carry(&door, leader, async |_| ()).await;
+            let _ = carry(&door, follower, <[u8]>::to_vec).await;
         }
     };
     let findings = async {
@@ -118,7 +125,6 @@ async fn real_servers_keep_a_node_that_nobody_knows() {
         until(async || super::holds(host(follower), 1).await.is_ok()).await;
         let observer = Client::connect(&address(leader)).await.unwrap();
         waits_for_itself(&observer, super::gives_up_once(host(leader))).await;
-        is_armed.store(true, SeqCst);
         waits_for_itself(&observer, super::holds(host(port(&door)), 1)).await;
     };
     tokio::select! {
