@@ -40,6 +40,7 @@ pub(crate) fn decide(scenario: &Scenario, limits: &Limits) -> Result<Decided, St
     Ok(match checked.verdict {
         Verdict::Proved => Decided::Proved,
         Verdict::Falsified(findings) => Decided::Violated(Box::new(checked.world), findings),
+        Verdict::Inconclusive(why) if checked.taken_to_be_alike > 0 && !scenario.may_grow() => Decided::Cut(why),
         Verdict::Inconclusive(why) if why.starts_with(VACUOUS) && why.contains(NEVER_STRUCK) => Decided::Unstruck,
         Verdict::Inconclusive(why) if why.starts_with(VACUOUS) => Decided::Vacuous(why),
         Verdict::NotCheckable(why) if checked.world.error().is_some() => return Err(why),

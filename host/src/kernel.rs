@@ -83,6 +83,7 @@ mod linux {
             epoll_wait as *const (),
             open64 as *const (),
         ));
+        std::hint::black_box([mkdir as *const (), rmdir as *const (), unlink as *const (), rename as *const ()]);
         std::hint::black_box((clock_nanosleep as *const (), pthread_create as *const (), recv as *const ()));
     }
 
@@ -152,24 +153,52 @@ mod linux {
         }
     }
 
-    /// A file that is written would be shared by all clients and all runs, outside the world. One that is only read is a constant.
+    /// A file that is changed would be shared by all clients and all runs, outside the world. One that is only read is a constant.
     ///
     /// # Safety
-    /// As the C library's: the path ends in a zero. There the mode is a variadic argument, which Linux passes as any other.
-    #[unsafe(no_mangle)]
-    unsafe extern "C" fn open64(path: *const libc::c_char, flags: libc::c_int, mode: libc::mode_t) -> libc::c_int {
-        // SAFETY: the caller's path is there; the place of this thread's error; the kernel's own call, with the caller's arguments.
-        unsafe {
-            if is_on_machine() && flags & (libc::O_ACCMODE | libc::O_CREAT) != libc::O_RDONLY {
-                let path = std::ffi::CStr::from_ptr(path).to_string_lossy();
-                REFUSED.set(Some(format!(
-                    "writing to the file {path}, which is no part of the world: keep that data in memory or on one of its servers"
-                )));
-                *libc::__errno_location() = libc::EROFS;
-                return -1;
-            }
-            libc::syscall(libc::SYS_openat, libc::AT_FDCWD, path, flags | libc::O_LARGEFILE, mode) as libc::c_int
+    /// The path ends in a zero.
+    unsafe fn refuses_to_change(path: *const libc::c_char) -> bool {
+        if !is_on_machine() {
+            return false;
         }
+        // SAFETY: the caller's path is there.
+        let path = unsafe { std::ffi::CStr::from_ptr(path) }.to_string_lossy();
+        if matches!(&*path, "/dev/null" | "/dev/stdout" | "/dev/stderr") {
+            return false;
+        }
+        let advice = "keep that data in memory or on one of its servers";
+        REFUSED.set(Some(format!("changing the file {path}, which is no part of the world: {advice}")));
+        // SAFETY: the place of this thread's error.
+        unsafe { *libc::__errno_location() = libc::EROFS };
+        true
+    }
+
+    /// Functions of the C library that change the file at their first argument, each with the system call that does its work.
+    macro_rules! changes_files {
+        ($($name:ident($path:ident $(, $arg:ident: $kind:ty)*) $(if $writes:expr)? => $call:ident($($with:expr),*);)*) => {$(
+            /// # Safety
+            /// As the C library's.
+            #[unsafe(no_mangle)]
+            unsafe extern "C" fn $name($path: *const libc::c_char $(, $arg: $kind)*) -> libc::c_int {
+                // SAFETY: the caller's path is there; the kernel's own call, with the caller's arguments.
+                unsafe {
+                    if $($writes &&)? refuses_to_change($path) {
+                        return -1;
+                    }
+                    libc::syscall(libc::$call, libc::AT_FDCWD, $path, $($with),*) as libc::c_int
+                }
+            }
+        )*};
+    }
+
+    changes_files! {
+        // In C the mode is a variadic argument, which Linux passes as any other.
+        open64(path, flags: libc::c_int, mode: libc::mode_t) if flags & (libc::O_ACCMODE | libc::O_CREAT) != libc::O_RDONLY
+            => SYS_openat(flags | libc::O_LARGEFILE, mode);
+        mkdir(path, mode: libc::mode_t) => SYS_mkdirat(mode);
+        rmdir(path) => SYS_unlinkat(libc::AT_REMOVEDIR);
+        unlink(path) => SYS_unlinkat(0);
+        rename(path, to: *const libc::c_char) => SYS_renameat2(libc::AT_FDCWD, to, 0);
     }
 
     /// What only a connection over TCP has is set without effect.
@@ -259,7 +288,7 @@ mod linux {
             *mut libc::c_void,
         ) -> libc::c_int;
         if is_on_machine() {
-            let what = "a thread, whose steps nobody controls: use tasks (a blocking call such as the look-up of a host name starts one; give an \
+            let what = "a thread, whose steps nobody controls: use tasks (spawn_blocking, tokio::fs and the look-up of a host name start one; give an \
                         address in numbers)";
             REFUSED.set(Some(what.into()));
             return libc::EAGAIN;

@@ -11,7 +11,7 @@ use std::time::Duration;
 use overtake_recipes::Environment;
 use overtake_sim::names::LIMIT;
 use overtake_sim::program::Context;
-use overtake_sim::program::machine::{Code, Ends, other_start, pass};
+use overtake_sim::program::machine::{Code, Ends, other_start, pass, take_panic};
 use tokio::runtime::{Builder, Runtime};
 use tracing_core::Dispatch;
 
@@ -132,6 +132,9 @@ impl Machine {
         self.has_rested = polls == 1 && kernel::glances() == 1;
         if let Some(what) = kernel::refused() {
             panic!("{LIMIT}{what}");
+        }
+        if let Some(panic) = take_panic() {
+            resume_unwind(Box::new(panic));
         }
         end.unwrap_or_else(|panic| resume_unwind(panic))
     }

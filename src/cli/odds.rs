@@ -1,6 +1,5 @@
 //! `odds`: how likely one run goes wrong, and how many incidents a month that makes.
 
-use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 use clap::Args;
@@ -10,7 +9,6 @@ use overtake_checker::odds::{Estimate, Method, Question, at_least_one, runs_a_mo
 use overtake_checker::search::Limits;
 use overtake_checker::simulation::Timing;
 use overtake_sim::time::{Distribution, duration};
-use serde_json::{Value, json};
 
 use super::exit::{Exit, Failure, Outcome};
 use super::progress::Watcher;
@@ -162,7 +160,7 @@ fn of_scenario(line: &CommandLine, name: &str, clients: Option<usize>, asking: &
         }
     };
     let wrong = match probability.value {
-        0.0 => "never goes wrong".into(),
+        0.0 => "never goes wrong without faults".into(),
         p if p >= 0.01 => format!("{:.1} % of all runs go wrong", 100.0 * p),
         p => format!("1 run in {} goes wrong", grouped((1.0 / p).round() as usize)),
     };

@@ -310,14 +310,7 @@ fn judge_space(
                 .into(),
         );
     }
-    if scenario.budget().crashes == 0
-        && let Some(program) = world.automaton().writes_after_its_end()
-    {
-        vacuous.push(format!(
-            "a background task of {program:?} writes after the program has returned, when a real process may have exited: await or abort \
-             the task, or let the process go away, with .crashes(1)"
-        ));
-    }
+    vacuous.extend(vacuity::of_clients(world));
     if !vacuous.is_empty() {
         return Some(Verdict::Inconclusive(format!("{VACUOUS} {}", vacuous.join("; "))));
     }

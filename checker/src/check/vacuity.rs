@@ -2,6 +2,8 @@
 
 use std::cell::LazyCell;
 
+use overtake_sim::program::{NodeId, NodeKey, Outcome};
+use overtake_sim::stores::Call;
 use overtake_sim::world::looks::Named;
 use overtake_sim::world::{Fault, Imagined, View, World};
 
@@ -12,8 +14,12 @@ use crate::search::space::WorldSpace;
 
 /// The kinds of faults that the bounds allow and that never struck.
 pub(crate) fn never_struck(world: &World, space: &WorldSpace<'_>) -> Vec<Fault> {
-    // A session that nobody uses may end unnoticed.
-    let is_felt = |fault| !matches!(fault, Fault::Expiry | Fault::Disconnect) || world.automaton().uses_zookeeper();
+    // A session or a table that nobody uses may be hit unnoticed.
+    let is_felt = |fault| match fault {
+        Fault::Expiry | Fault::Disconnect => world.automaton().uses_zookeeper(),
+        Fault::Eviction => nodes(world).flat_map(NodeKey::calls).any(|call| matches!(call.1, Call::HashTable(_))),
+        _ => true,
+    };
     let budget = world.setup().budget.iter();
     budget
         .filter(|(_, n)| *n > 0)
@@ -53,12 +59,61 @@ pub(crate) fn never_was(properties: &[Property], world: &World, seen: &Seen, spa
         sentences.extend(
             too_few(property, world)
                 .or_else(|| untested(property, space.was_guard_met(id)))
+                .or_else(|| too_few_carry(property, world))
                 .or_else(|| missing(property, &asked, world))
                 .or_else(|| unchanged(property, &asked, world))
                 .or_else(|| unbreakable(property, world, &imagined)),
         );
     }
     sentences
+}
+
+/// The states that programs were seen in.
+fn nodes(world: &World) -> impl Iterator<Item = &NodeKey> {
+    (0..world.automaton().len() as NodeId).map(|id| world.automaton().node(id))
+}
+
+/// What clients never did, or were spared, though a proof would seem to cover it.
+pub(crate) fn of_clients(world: &World) -> Option<String> {
+    let failure = nodes(world).find_map(|node| match &node.outcome {
+        Some(Outcome::Failed(why)) => Some(why),
+        _ => None,
+    });
+    let gets_anywhere = |node: &NodeKey| node.outcome == Some(Outcome::Finished) || !node.marks.is_empty();
+    if let Some(why) = failure.filter(|_| !nodes(world).any(gets_anywhere)) {
+        return Some(format!("no program ever ends without an error ({why}): mend its cause"));
+    }
+    let setup = world.setup();
+    setup.clients.iter().find_map(|client| {
+        let name = &client.name;
+        if let Some(mark) = client.hit_while.filter(|mark| !carries(world, client.program, &[mark])) {
+            return Some(format!("faults hit {name} only under the mark {mark:?}, which it never carries: correct the name"));
+        }
+        let may_exit = setup.budget.crashes > 0 && client.victim && client.hit_while.is_none();
+        (setup.programs[usize::from(client.program)].writes_after_its_end() && !may_exit).then(|| {
+            format!(
+                "a background task of {name} writes after the program has returned, when a real process may have exited: await or abort \
+                 the task, or let .crashes(1) hit that client at any moment"
+            )
+        })
+    })
+}
+
+/// Whether the program ever carried one of the marks.
+fn carries(world: &World, program: u16, marks: &[&str]) -> bool {
+    nodes(world).any(|node| node.program == program && marks.iter().any(|mark| node.mark(mark).is_some()))
+}
+
+/// Whether fewer clients ever carried the marks that guard the property than it takes to violate it.
+fn too_few_carry(property: &Property, world: &World) -> Option<String> {
+    let guard = property.guard.as_ref().filter(|guard| guard.at_least > 1 && property.even_without.is_empty())?;
+    let carriers = world.setup().clients.iter().filter(|client| carries(world, client.program, guard.marks)).count();
+    (carriers < guard.at_least).then(|| {
+        format!(
+            "{:?} speaks of {} clients, and only {carriers} ever carried the mark {:?} (if the others rightly never do, add .even_without(…))",
+            property.name, guard.at_least, guard.marks.join(" or ")
+        )
+    })
 }
 
 /// Whether the property speaks of more clients than there are.

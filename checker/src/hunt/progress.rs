@@ -87,12 +87,12 @@ impl Progress {
         };
         let Some(old) = Self::read(&hunt.folder)? else { return Ok(new) };
         let other = match () {
-            () if old.behaviour != new.behaviour => "of this scenario before it was changed",
+            () if old.behaviour != new.behaviour => "of this scenario with other bounds, or before it was changed",
             () if (&old.command, old.from) != (&new.command, new.from) => "with other options",
             () => return Ok(old),
         };
         let folder = hunt.folder.display();
-        Err(Trouble::Mismatch(format!("{folder} holds a hunt {other}; choose another folder or remove it")))
+        Err(Trouble::Mismatch(format!("{folder} holds a hunt {other}; choose another folder or remove it (see --out)")))
     }
 
     /// Reads the progress in a folder; `None` when there is none.

@@ -10,7 +10,6 @@ pub mod pauses;
 
 use std::panic::resume_unwind;
 use std::sync::Arc;
-use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use overtake_sim::program::ProgramError;
@@ -18,7 +17,7 @@ use overtake_sim::time::Rng;
 use overtake_sim::time::duration::DAY;
 use overtake_sim::world::{Budget, Engine, Fault, Reductions};
 
-use crate::decide::{Decided, decide};
+use crate::decide::decide;
 use crate::scenario::Scenario;
 use crate::search::{Limits, Progress};
 use crate::simulation::{Ended, Execution, Monitor, Timing, in_time};

@@ -211,6 +211,7 @@ fn what_a_machine_does_not_have_is_said() {
         assert!(std::fs::read("Cargo.toml").is_ok());
     }));
     for (program, why) in [
+        (one(|_| async { _ = std::fs::remove_file("job-7") }), "changing the file job-7"),
         (one(writes_a_file), "orders.lock, which is no part of the world"),
         (one(elsewhere), "a server at 127.0.0.1:5432, which this world does not have"),
         (one(starts_a_thread), "a thread, whose steps nobody controls"),
@@ -281,4 +282,26 @@ fn what_is_logged_stands_in_the_counterexample() {
     let told = sentences(&checked.world, &found[0].taken, 0).join("\n");
     assert!(told.contains("“WARN all::machine: about to fail key=\"key\"”"), "{told}");
     assert!(told.contains("“INFO all::machine: the last word”"), "{told}");
+}
+
+#[test]
+fn a_panic_in_a_task_that_nobody_joins_is_found() {
+    async fn spawns(host: Context) {
+        tokio::spawn(async { panic!("the renewal is dead") });
+        host.work("work").await;
+    }
+    assert_falsified(&one(spawns), "the renewal is dead");
+}
+
+#[test]
+fn members_and_keys_come_in_either_order_and_lists_in_one() {
+    async fn trusts(host: Context, command: &[&str]) {
+        let mut redis = connect(&host).await;
+        redis::pipe().sadd("a", &["a", "b"]).rpush("b", &["a", "b"]).exec_async(&mut redis).await.unwrap();
+        let found: Vec<String> = redis::Cmd::new().arg(command).query_async(&mut redis).await.unwrap();
+        assert_eq!(found, ["a", "b"], "another order");
+    }
+    assert_falsified(&one(|host| trusts(host, &["SMEMBERS", "a"])), "another order");
+    assert_falsified(&one(|host| trusts(host, &["KEYS", "*"])), "another order");
+    assert_proved(&one(|host| trusts(host, &["LRANGE", "b", "0", "-1"])));
 }

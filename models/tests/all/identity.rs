@@ -5,7 +5,10 @@ use std::sync::{Arc, Mutex};
 
 use futures_util::stream::FuturesUnordered;
 use futures_util::{FutureExt, StreamExt};
-use overtake_models::properties::{at_most_one_live_holder, everybody_is_done, nobody_waits_forever, somebody_holds};
+use overtake_checker::finding::replay::replay;
+use overtake_models::properties::{
+    at_most_one_live_holder, everybody_ends, everybody_is_done, nobody_waits_forever, somebody_holds,
+};
 use overtake_models::{Options, Scenario, Verdict, check, scenario};
 use overtake_recipes::client::stores::documents::eq;
 use overtake_recipes::client::stores::{DataEnvironment, DocumentsClient, doc};
@@ -36,7 +39,10 @@ fn verdict(scenario: &Scenario) -> Verdict {
 /// The name of the property that is violated, or the verdict.
 fn violated(scenario: &Scenario) -> String {
     match verdict(scenario) {
-        Verdict::Falsified(findings) => findings[0].property.into(),
+        Verdict::Falsified(findings) => {
+            assert_eq!(findings[0].trace.to_string().parse().as_ref(), Ok(&findings[0].trace));
+            findings[0].property.into()
+        }
         other => other.word().into(),
     }
 }
@@ -130,7 +136,8 @@ fn number(path: &str) -> i64 {
 #[test]
 fn a_certain_number_or_distance_is_met() {
     type Holds = fn(&[i64]) -> bool;
-    let right: [Holds; 5] = [
+    let right: [Holds; 6] = [
+        |own| own[0] != 2,
         |own| own[0] != 1,
         |own| own[0] % 3 != 1,
         |own| (own[0] ^ own[1]) & 1 == 1,
@@ -255,7 +262,7 @@ fn answers_of_the_resource_overtake_each_other_and_come_together() {
         let writes: FuturesUnordered<_> =
             [1, 2].map(|n| resource.write("/lock", Token::Counter(n))).into_iter().collect();
         let mut answers = writes.map(|answer| answer.is_ok()).ready_chunks(2);
-        assert!(!is_wrong(&answers.next().await.expect("there are two")));
+        assert!(!is_wrong(&answers.next().await.expect("there are two")), "a message\n of two lines");
     }
     let first_answers = |is_wrong| violated(&world(1, move |ctx| writes_twice(ctx, is_wrong)).resource());
     assert_eq!(first_answers(|taken| taken == [false]), "no program panics");
@@ -288,6 +295,8 @@ fn nobody_may_count_on_a_background_task_after_the_end() {
     }
     let leaves = world(1, |ctx| program(ctx, false));
     assert!(verdict(&leaves).why().is_some_and(|why| why.contains("writes after the program has returned")));
+    let spared = leaves.clone().spared().client("other", |ctx| ctx.work("work"));
+    assert_eq!(violated(&spared.crashes(1)), "inconclusive");
     assert_eq!(violated(&leaves.crashes(1)), "proved");
     assert_eq!(violated(&world(1, |ctx| program(ctx, true))), "proved");
 }
@@ -314,4 +323,51 @@ fn a_captured_flag_that_only_the_first_run_finds_is_named() {
     }
     let setting = Arc::new(Mutex::new(false));
     assert_eq!(fails_later(move || *Arc::clone(&setting).lock().unwrap()).word(), "proved");
+}
+
+async fn write(ctx: &Context, token: i64) -> bool {
+    ctx.resource().write("/lock", Token::Counter(token)).await.is_ok()
+}
+
+#[test]
+fn others_may_learn_of_a_write_before_its_writer() {
+    let marks = |token, taken, mark| {
+        move |ctx: Context| async move {
+            if write(&ctx, token).await == taken {
+                ctx.mark(mark);
+            }
+        }
+    };
+    let both = world(1, marks(2, true, "leads")).client("former", marks(1, false, "deposed")).resource();
+    let both = both.always("somebody leads", |view| {
+        let is_vacant = view.client(1).is_marked("deposed") && !view.client(0).is_marked("leads");
+        if is_vacant { Err("nobody does".into()) } else { Ok(()) }
+    });
+    assert_eq!(violated(&both), "somebody leads");
+}
+
+#[test]
+fn a_write_is_answered_however_many_others_are() {
+    async fn program(ctx: Context) {
+        let done = std::cell::Cell::new(false);
+        futures_util::join!(write(&ctx, 2).map(|_| done.set(true)), async {
+            while !done.get() {
+                write(&ctx, 1).await;
+            }
+        });
+    }
+    assert_eq!(violated(&world(1, program).resource().crashes(1).property(everybody_ends())), "proved");
+}
+
+#[test]
+fn equal_answers_that_come_together_replay() {
+    async fn program(ctx: Context) {
+        let writes: FuturesUnordered<_> = (0..3).map(|at| write(&ctx, 1).map(move |_| at)).collect();
+        assert_ne!(writes.ready_chunks(3).next().await, Some(vec![1, 0]));
+    }
+    let scenario = world(1, program).resource();
+    let Verdict::Falsified(found) = check(&scenario, &Options::default()).unwrap().verdict else {
+        panic!("no finding")
+    };
+    replay(&scenario.world().unwrap(), &found[0].trace.steps).unwrap();
 }

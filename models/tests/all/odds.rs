@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use overtake_checker::odds::{Method, Odds, Question};
-use overtake_checker::simulation::{Execution, Monitor, Timing, in_time};
-use overtake_models::properties::{self as property, Property};
+use overtake_checker::simulation::Timing;
+use overtake_models::properties::Property;
 use overtake_models::{Scenario, scenario};
 use overtake_recipes::client::stores::HashTableClient as _;
 use overtake_recipes::client::stores::dht::Expiration;
@@ -12,11 +12,7 @@ use overtake_recipes::{DataEnvironment, Environment, StoreError, ZkError, ZooKee
 use overtake_sim::names::Text;
 use overtake_sim::program::Context;
 use overtake_sim::stores::HashTable;
-use overtake_sim::time::Rng;
 use overtake_sim::time::duration::{HOUR, MILLISECOND, SECOND};
-use overtake_sim::world::{Engine, Reductions};
-
-use super::named;
 
 fn timing(latency: &str, work: &str) -> Timing {
     let known = |text: &str| text.parse().expect("a distribution");

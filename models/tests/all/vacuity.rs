@@ -11,7 +11,7 @@ use overtake_recipes::client::stores::documents::{eq, inc};
 use overtake_recipes::client::stores::{
     DataEnvironment, DocumentsClient, HashTableClient, QueuesClient, StoreError, doc,
 };
-use overtake_recipes::{CreateMode, Environment, ZkError, ZooKeeper};
+use overtake_recipes::{CreateMode, Environment, FencedResource, Token, ZkError, ZooKeeper};
 use overtake_sim::program::Context;
 use overtake_sim::stores::{Documents, Stores};
 use overtake_sim::world::{Budget, ClientView, Fault};
@@ -240,7 +240,9 @@ fn a_program_that_fails_is_not_done() {
     let verdict = check(&judged(alone.clone()), &Options::default()).unwrap().verdict;
     let Verdict::Falsified(findings) = verdict else { panic!("{verdict:?}") };
     assert_eq!(findings[0].property, "no program fails");
-    assert_proved(&judged(alone.may_fail()));
+    let allowed = judged(alone.may_fail());
+    assert!(held(&allowed).contains("no program ever ends without an error"));
+    assert_proved(&allowed.client("other", |ctx| ctx.work("work")));
 }
 
 /// Two clients make the same node; the second takes the one that it finds for its own.
@@ -350,7 +352,7 @@ fn an_eviction_is_no_change_by_a_client() {
     });
     let idle = scenario("idle").hash_table([("count", 0), ("other", 0)]).clients(2, |_: Context| async {});
     let why = held(&idle.evictions(1).property(zero));
-    assert!(why.contains("which no client ever changes"), "{why}");
+    assert!(why.contains("which no client ever changes") && why.contains("no eviction ever struck"), "{why}");
 }
 
 #[test]
@@ -370,4 +372,17 @@ fn more_properties_than_a_search_can_judge_are_refused() {
     let many = (0..70).map(|_| Property::always("one of many", "", |_| Ok(())));
     let refused = check(&scenario("many").clients(1, |_: Context| async {}).properties(many), &Options::default());
     assert!(refused.unwrap_err().contains("a search judges 64 at most"));
+}
+
+#[test]
+fn a_misspelling_in_one_program_of_two_is_no_proof() {
+    let two = scenario("no lock").client("one", |ctx| holds(ctx, "holds")).client("two", |ctx| holds(ctx, "hold"));
+    assert!(held(&two.clone().property(at_most_one_live_holder())).contains("only 1 ever carried"));
+    assert!(held(&two.hit_while("holds").crashes(1).property(no_program_fails())).contains("which it never carries"));
+    async fn writes(ctx: Context, skipped: usize) {
+        let path = ctx.zookeeper().create("/lock/n-", b"", CreateMode::EphemeralSequential).await.unwrap();
+        ctx.resource().write(&path[skipped..], Token::None).await.unwrap();
+    }
+    let two = scenario("no lock").node("/lock").client("one", |ctx| writes(ctx, 0)).client("two", |ctx| writes(ctx, 6));
+    assert!(held(&two.resource().property(no_overtaken_write())).contains("give every write the path"));
 }

@@ -8,7 +8,19 @@
 
 /// Where a closure's own bytes lie, and the contents of the `Arc`s that it can reach: address and length.
 #[derive(Debug, Default)]
-pub(crate) struct Captured(Vec<(u64, usize)>);
+pub(crate) struct Captured {
+    places: Vec<(u64, usize)>,
+    /// So many of them are the closure and the `Arc`s that it holds itself.
+    direct: usize,
+}
+
+/// Whether something captured has changed.
+pub(crate) enum Change {
+    /// The closure has, or an `Arc` that it holds.
+    Certain,
+    /// An `Arc` behind these has. The pointer to it may be left over in the unused end of a block.
+    Possible,
+}
 
 /// So many `Arc`s are followed, and of each so many bytes.
 const MOST_ARCS: usize = 16;
@@ -21,21 +33,31 @@ impl Captured {
             return Self::default();
         }
         let mut places = vec![(std::ptr::from_ref(closure) as u64, size_of::<F>().min(MOST_BYTES))];
-        let mut next = 0;
+        let (mut next, mut direct) = (0, 1);
         while std::mem::needs_drop::<F>() && next < places.len() {
             for contents in words(places[next]).into_iter().filter_map(contents_of_arc) {
                 if places.len() <= MOST_ARCS && !places.contains(&contents) {
                     places.push(contents);
                 }
             }
+            if next == 0 {
+                direct = places.len();
+            }
             next += 1;
         }
-        Self(places)
+        Self { places, direct }
     }
 
     /// What is there now. The counts of references are left out: clones come and go.
     pub fn now(&self) -> Vec<Option<Vec<u8>>> {
-        self.0.iter().copied().map(read).collect()
+        self.places.iter().copied().map(read).collect()
+    }
+
+    pub fn change_since(&self, before: &[Option<Vec<u8>>]) -> Option<Change> {
+        // What the closure holds stays an `Arc`: a block that has been freed was never its own.
+        let is_held = |at: usize| at == 0 || contents_of_arc(self.places[at].0 - 16) == Some(self.places[at]);
+        let at = (0..before.len()).find(|&at| read(self.places[at]) != before[at] && is_held(at))?;
+        Some(if at < self.direct { Change::Certain } else { Change::Possible })
     }
 }
 

@@ -20,7 +20,7 @@ mod tests;
 mod variables;
 
 pub use arena::Heap;
-pub(crate) use captured::Captured;
+pub(crate) use captured::{Captured, Change};
 pub(crate) use image::{FIRST_SEQ, FIRST_ZXID, Image, Known, Value, image};
 pub(crate) use select::{ORDERS, can_pin, made_selects};
 pub(crate) use statics::Statics;

@@ -222,6 +222,8 @@ mod c_library {
     const DAY: i64 = 24 * 60 * 60;
     /// From this way on a program that looks twice finds that seconds or minutes have passed, and not days.
     const SOON: u16 = 60;
+    /// In this way the time of day is set back between two looks.
+    const BACK: u16 = SOON + 8;
     /// Who looks so often without waiting for anything waits for the clock: it goes on then, faster and faster.
     const PATIENCE: u32 = 1000;
 
@@ -248,6 +250,7 @@ mod c_library {
         };
         // No hour, second or nanosecond is as before either. In the end each hour, each minute and each day of the week has been tried.
         let odd = match FOUND.get() {
+            Surroundings::Other { way: BACK, .. } if clock == libc::CLOCK_REALTIME => -2 * i64::from(LOOKS.get()),
             Surroundings::Other { way: way @ SOON.., .. } if !arena::is_machine() => {
                 i64::from(LOOKS.get()) * [1, 3, 8, 20, 70, 250, 900, 3_000][usize::from(way - SOON) % 8]
             }

@@ -15,7 +15,6 @@ use super::node::{IDLE_TIMER, NodeKey, Obs, OpView};
 use super::table::{End, Faults, Naming, NodeId, Table};
 use super::{Program, ProgramError};
 use crate::stores::HashTable;
-use crate::zookeeper::Request;
 
 /// What an observation does to a client.
 #[derive(Clone, Debug)]
@@ -176,20 +175,6 @@ impl Automaton {
     pub fn uses_zookeeper(&self) -> bool {
         let uses = |op: &OpView| matches!(op, OpView::Request(..) | OpView::Watch(..));
         (0..self.len() as NodeId).any(|id| self.node(id).ops.iter().any(uses))
-    }
-
-    /// A program that was seen to be over while one of its background tasks waited for a write.
-    pub fn writes_after_its_end(&self) -> Option<&str> {
-        let writes = |op: &OpView| match op {
-            OpView::Request(request, false) => {
-                matches!(request, Request::Write(_) | Request::Create2(_) | Request::Multi(_))
-            }
-            OpView::Call(call, false) => call.outlives_its_caller(),
-            op => matches!(op, OpView::Effect(_)),
-        };
-        let mut nodes = (0..self.len() as NodeId).map(|id| self.node(id));
-        let node = nodes.find(|node| node.idle && !node.ended && node.ops.iter().any(writes))?;
-        Some(self.program_name(node.program))
     }
 
     /// Number of nodes so far.

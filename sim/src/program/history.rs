@@ -84,7 +84,7 @@ impl History {
                 1 => 2 * rank + 1,
                 // Where a number gets another digit, texts are in another order than numbers.
                 2 => rank * (rank + 1) / 2 + 9,
-                _ => rank + 2 * ((rank + 1) / 2) + i64::from(way),
+                _ => rank + 2 * ((rank + 1) / 2) + i64::from(way - 1),
             };
             [number, number + 1]
         });

@@ -12,6 +12,7 @@ use overtake_recipes::Environment;
 
 use super::context::Context;
 use super::ops::Inner;
+pub use super::panics::take_panic;
 use super::uuids;
 pub use crate::heap::{STILL, Variables, days_ahead, is_on_machine, other_start, pass};
 
@@ -33,6 +34,8 @@ pub(super) struct Learnt {
     has_drawn: AtomicBool,
     /// Whether a timer of its own ran while it waited for an answer.
     has_hurried: AtomicBool,
+    /// Whether it waited for a write after all but its background tasks had ended.
+    pub writes_late: AtomicBool,
     /// Whether what a process draws once, for all of its life, is there.
     has_begun: AtomicBool,
     /// The texts in the form of a random UUID that it has sent, each with the random numbers that it was given then.

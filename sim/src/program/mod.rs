@@ -155,6 +155,11 @@ impl Program {
         self.learnt.stream.fetch_add(1, std::sync::atomic::Ordering::Relaxed);
     }
 
+    /// Whether a background task was seen to write after the program had returned.
+    pub fn writes_after_its_end(&self) -> bool {
+        self.learnt.writes_late.load(std::sync::atomic::Ordering::Relaxed)
+    }
+
     /// Whether the program finds a session open when it starts.
     pub fn starts_connected(&self) -> bool {
         self.connected
@@ -196,7 +201,7 @@ pub enum ProgramError {
         /// What the second run did.
         second: String,
     },
-    /// The program changes what its closure has captured, and may have kept what it found there.
+    /// The program changes what its closure has captured.
     ChangesCaptured {
         /// The program.
         program: String,
@@ -296,8 +301,8 @@ impl fmt::Display for ProgramError {
             ),
             Self::ChangesCaptured { program } => write!(
                 f,
-                "program {program:?} is not deterministic: it changes a value that its closure has captured (an atomic, a mutex), which all runs of all its \
-                 clients share; make the value inside the closure, and show facts to properties with marks"
+                "program {program:?} is not deterministic: it changes a value that its closure has captured (an atomic, a mutex, a OnceLock), which all runs of all its \
+                 clients share; make the value inside the closure or finish it beforehand, and show facts to properties with marks"
             ),
             Self::Stopped => write!(f, "the check was to end"),
             Self::LearntMore { program } => {

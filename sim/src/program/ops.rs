@@ -73,6 +73,8 @@ pub(super) struct Inner {
     pub marks: BTreeMap<&'static str, Option<Text>>,
     /// The task that is polled may watch for ever.
     pub in_background: bool,
+    /// There was a moment with no other tasks than such.
+    pub has_returned: bool,
     #[allow(clippy::vec_box, reason = "each task keeps its address when it gets its place")]
     pub spawned: Vec<Box<Task>>,
     pub session: OwnerId,
@@ -195,6 +197,15 @@ impl Inner {
     /// Whether nobody waits for anything but those who may watch for ever.
     pub(super) fn is_idle(&self) -> bool {
         self.open().into_iter().all(|id| self.ops[id].background)
+    }
+
+    /// Whether a task waits for a write.
+    pub(super) fn writes(&self) -> bool {
+        self.ops.iter().filter(|op| op.is_open() && !op.answered && !op.dropped).any(|op| match &op.kind {
+            Kind::Request(request) => matches!(request, Request::Write(_) | Request::Create2(_) | Request::Multi(_)),
+            Kind::Call(call) => call.outlives_its_caller(),
+            kind => matches!(kind, Kind::Effect(_)),
+        })
     }
 
     /// Those that were made first fail first, and whoever waits for them is woken in that order.

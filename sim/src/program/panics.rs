@@ -10,6 +10,12 @@ use crate::names::LIMIT;
 
 thread_local! {
     static QUIET: Cell<bool> = const { Cell::new(false) };
+    static ON_MACHINE: Cell<Option<String>> = const { Cell::new(None) };
+}
+
+/// The first panic on this thread's machine since this was last asked: tokio keeps those of its tasks to itself.
+pub fn take_panic() -> Option<String> {
+    ON_MACHINE.take()
 }
 
 /// Panics of a program are findings, not noise on the terminal.
@@ -20,6 +26,8 @@ fn quiet_panics() {
         std::panic::set_hook(Box::new(move |info| {
             if !QUIET.get() {
                 before(info);
+            } else if crate::heap::is_on_machine() {
+                ON_MACHINE.set(take_panic().or_else(|| Some(panic_text(info.payload()))));
             }
         }));
     });

@@ -17,7 +17,7 @@ use super::node::{IDLE_TIMER, NodeKey, Obs, OpView, Outcome, Unpolled};
 use super::ops::{Disguise, Inner, Kind};
 use super::panics::{panicked, quietly, without_task_ids};
 use super::{Program, ProgramError, beside, stuck, wake};
-use crate::heap::{self, Draws, Image, Known, Room, Surroundings, Value};
+use crate::heap::{self, Change, Draws, Image, Known, Room, Surroundings, Value};
 use crate::names::{PER_CLIENT, who};
 use crate::stores::HashTable;
 
@@ -106,12 +106,16 @@ pub(super) fn run(
 ) -> Result<RunEnd, ProgramError> {
     let captured = program.captured.now();
     let (end, first) = run_in(room, program, spec, table, history)?;
-    if program.captured.now() != captured {
-        // That is harmless only if the next run, which finds something else there, is left with the same memory.
-        let again = run_in(room, program, spec, table, history)?.0;
-        if spec.on_machine || first.as_ref().unwrap_or(&end).key != again.key {
-            return Err(ProgramError::ChangesCaptured { program: program.name().into() });
+    let keeps_it = match program.captured.change_since(&captured) {
+        None => false,
+        Some(Change::Certain) => true,
+        // The next run finds something else there, which shows in its memory if it is the program's.
+        Some(Change::Possible) => {
+            first.as_ref().unwrap_or(&end).key != run_in(room, program, spec, table, history)?.0.key
         }
+    };
+    if keeps_it {
+        return Err(ProgramError::ChangesCaptured { program: program.name().into() });
     }
     match first.filter(|first| first.seen() != end.seen()) {
         None => Ok(end),
@@ -257,6 +261,9 @@ fn run_loudly(
         }
     }
     let mut end = heap::outside(|| finish(&inner, spec, history, &tasks, outcome.clone()));
+    if !end.key.ended && inner.borrow().has_returned && inner.borrow().writes() {
+        program.learnt.writes_late.store(true, Ordering::Relaxed);
+    }
     end.places = heap::outside(|| {
         let now = inner.borrow().open_by_making();
         open.iter().map(|made| now.iter().position(|other| other == made).map(small)).collect()
@@ -335,6 +342,7 @@ pub(super) fn rest(
     }
     for _ in 0..MOST_POLLS {
         begin_spawned(program, inner, tasks)?;
+        inner.borrow_mut().has_returned |= tasks.iter().flatten().all(|task| task.background);
         let Some(at) = wake::next() else {
             return match wake::was_woken_from_outside() {
                 false => Ok(()),

@@ -15,6 +15,8 @@ pub(super) struct Called {
     pub client: Client,
     /// The answer, in the world's names; `None` while there is more to do.
     pub answer: Option<Result<Answer, StoreError>>,
+    /// Whether [the other way](World::call_in_way) leads somewhere else.
+    pub varies: bool,
 }
 
 /// The name under which stores know that life of the client at the slot.
@@ -23,22 +25,6 @@ pub(super) fn caller(slot: usize, life: u8) -> OwnerId {
 }
 
 impl World {
-    /// As [`call`](Self::call), but documents that come without an `_id` get one below all earlier ones. Drivers make ids of their own
-    /// clock and a random number, so ids do not tell what was inserted first.
-    pub(super) fn call_with_low_ids(
-        &self,
-        services: &Services,
-        client: &Client,
-        slot: usize,
-        at: u8,
-    ) -> Option<Called> {
-        let mut services = services.clone();
-        services.stores.documents.as_mut()?.draw_low_ids(true);
-        let mut called = self.call(&services, client, slot, at)?;
-        called.services.stores.documents.as_mut()?.draw_low_ids(false);
-        Some(called)
-    }
-
     /// The call of that number (from [`LATE`] on: of those that nobody waits for) and how far it has come, in the world's names.
     pub(super) fn call_at(&self, client: &Client, slot: usize, at: u8) -> (Call, Option<Progress>) {
         let (mut call, mut progress) = match at.checked_sub(LATE) {
@@ -65,14 +51,28 @@ impl World {
     /// A store takes the call of that number one step further; `None` when it has to wait. Where calls are steps it is taken to
     /// its end (or to where it has to wait), and the answer is with the program at once.
     pub(super) fn call(&self, services: &Services, client: &Client, slot: usize, at: u8) -> Option<Called> {
+        self.call_in_way(services, client, slot, at, false)
+    }
+
+    /// The same, or the `other` way where a real server promises no order: a new document gets an id below earlier ones, and Redis lists
+    /// members and keys in reverse.
+    pub(super) fn call_in_way(
+        &self,
+        before: &Services,
+        client: &Client,
+        slot: usize,
+        at: u8,
+        other: bool,
+    ) -> Option<Called> {
         let (call, mut progress) = self.call_at(client, slot, at);
-        let mut services = services.clone();
+        let mut services = before.clone();
+        services.stores.documents.iter_mut().for_each(|documents| documents.draw_low_ids(other));
         let life = match at.checked_sub(LATE) {
             Some(late) => client.late_calls[usize::from(late)].life,
             None => client.lives,
         };
         let mut begun = false;
-        let answer = loop {
+        let mut answer = loop {
             match services.stores.serve(caller(slot, life), &call, progress.as_ref()) {
                 Served::Waits if !begun => return None,
                 Served::Waits => break None,
@@ -84,6 +84,19 @@ impl World {
                 break None;
             }
         };
+        let mut varies = false;
+        if let (Some(now), Some(before)) = (&mut services.stores.documents, &before.stores.documents) {
+            now.draw_low_ids(false);
+            varies = now.drew_id_since(before);
+        }
+        if let (Call::Redis(request), Some(Ok(Answer::Redis(replies)))) = (&call, &mut answer) {
+            request.each_unordered(replies, &mut |list| {
+                varies |= list.len() > 1;
+                if other {
+                    list.reverse();
+                }
+            });
+        }
         let mut client = client.clone();
         let (mut own, mut going) = (answer.clone(), progress);
         if let Some(Ok(answer)) = &mut own {
@@ -101,7 +114,7 @@ impl World {
                 client.flights[usize::from(at)] = Flight::Going(going.expect("it has begun"));
             }
         }
-        Some(Called { services, client, answer })
+        Some(Called { services, client, answer, varies })
     }
 }
 

@@ -239,8 +239,8 @@ impl World {
         let flight = || &client.flights[usize::from(at)];
         match step.kind {
             StepKind::Call => {
-                let take = if step.way() > 0 { Self::call_with_low_ids } else { Self::call };
-                let outcome = take(self, services, client, slot, at).and_then(|called| called.answer);
+                let outcome =
+                    self.call_in_way(services, client, slot, at, step.way() > 0).and_then(|called| called.answer);
                 Action::Call { call, late: at >= LATE, outcome: outcome.as_ref().map(told) }
             }
             StepKind::Answer => {
@@ -407,7 +407,7 @@ impl Detail {
         match (&self.action, self.order) {
             (_, 0) => "",
             (Action::Write { .. }, _) => "; the answer is delayed",
-            (Action::Call { .. }, _) => "; the new _id is lower than earlier ones",
+            (Action::Call { .. }, _) => "; ids or members in descending order",
             (_, 1) => "; the last node first",
             (_, 2) => "; the second node first",
             _ => "; the third node first",

@@ -46,7 +46,9 @@ impl fmt::Display for Named {
             Self::Key(_) => "key",
             Self::Queue(_) => "queue",
             Self::Writes => {
-                return f.write_str("write of a holder (say `.resource()`, and write with the path of the lock node)");
+                return f.write_str(
+                    "write of a holder (say `.resource()`, and give every write the path of its lock node)",
+                );
             }
         };
         write!(f, "{what} {:?}", self.name())

@@ -106,6 +106,8 @@ pub struct Resource {
     overtaken: Option<(Text, Text)>,
     /// A holder of the latest grant that has written was refused.
     refused: Option<Text>,
+    /// A write has come by a node that no sequential create has made.
+    pub(super) has_unjudged: bool,
 }
 
 impl Resource {
@@ -122,6 +124,7 @@ impl Resource {
         let own = self.grants.iter().rev().filter(named).find(|g| g.session == effect.session);
         // A holder by a node that somebody else made for it.
         let grant = own.or_else(|| self.grants.iter().rev().find(named)).copied();
+        self.has_unjudged |= grant.is_none();
         let is_latest = |g: Grant| self.writer.is_none_or(|w| w.czxid <= g.czxid);
         match latest {
             Some(latest) if *latest > effect.token => {

@@ -91,6 +91,9 @@ pub(super) const OF_WORK: u16 = 12;
 /// The same of calls to stores, and of their answers, with the number of the call.
 const OF_CALLS: u16 = 32;
 const OF_ANSWERS: u16 = 64;
+/// The same for the resource, with the position of the write.
+const OF_WRITES: u16 = 96;
+const OF_RECEIPTS: u16 = 128;
 
 impl Step {
     /// The work at the position is done.
@@ -104,7 +107,7 @@ impl Step {
 
     /// The same in another way: a list of children, or the nodes of a session that ends, come in the order of that number; or the client
     /// reaches a server only at its second attempt, and what it has called while it was disconnected fails with the first; or the
-    /// resource's answer is delayed; or a new document gets a low id.
+    /// resource's answer is delayed; or a new document gets a low id; or Redis lists a set in reverse.
     pub(super) fn in_way(self, way: u8) -> Self {
         Self { arg: self.arg | u16::from(way) << FIRST_OF_WAY, ..self }
     }
@@ -212,8 +215,8 @@ impl Step {
             StepKind::Local => 2,
             StepKind::Reconnect | StepKind::Notice => 3,
             StepKind::Apply | StepKind::Lapse => 4,
-            StepKind::Write => 5,
-            StepKind::Receipt => 8,
+            StepKind::Write => OF_WRITES | (self.arg & !WAY).min(31),
+            StepKind::Receipt => OF_RECEIPTS | self.arg.min(31),
             // What a standalone server takes of gone connections it may as well never read.
             StepKind::Accept if self.slot != LEADER => 6,
             StepKind::Commit => 7,

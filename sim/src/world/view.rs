@@ -38,7 +38,10 @@ impl World {
                 stores.dht.iter().flat_map(|table| table.items()).any(|(_, item)| item.key == *key)
                     || stores.redis.iter().any(|redis| redis.items().any(|(_, name, _)| **name == *key.to_bytes()))
             }),
-            Named::Writes => met(&|services| services.resource.as_ref().is_some_and(|resource| resource.was_written())),
+            Named::Writes => {
+                met(&|services| services.resource.as_ref().is_some_and(|resource| resource.was_written()))
+                    && !met(&|services| services.resource.as_ref().is_some_and(|resource| resource.has_unjudged))
+            }
             Named::Queue(name) => met(&|services| {
                 services.stores.messages.iter().flat_map(|queues| queues.queues()).any(|(other, _)| other == name)
             }),
@@ -186,6 +189,8 @@ impl<'a> View<'a> {
 
     /// The client at the slot.
     pub fn client(&self, slot: usize) -> ClientView<'a> {
+        let (wanted, clients) = (slot + 1, self.words.len() - 2);
+        assert!(wanted <= clients, "a property asks for client {wanted} of {clients}: add clients");
         ClientView { world: self.world, client: self.world.clients.get(self.words[2 + slot]), slot }
     }
 
@@ -309,7 +314,7 @@ impl<'a> ClientView<'a> {
                 OpView::Work(label) => format!("its own work ({label})"),
                 OpView::Choice(_) => "a choice".into(),
                 OpView::Call(call, _) => format!("the answer to {call}"),
-                OpView::Effect(effect) => format!("the resource to take its write ({})", effect.token),
+                OpView::Effect(effect) => format!("the resource to answer its write ({})", effect.token),
             })
         });
         ops.collect()

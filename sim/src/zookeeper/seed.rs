@@ -85,6 +85,14 @@ mod tests {
     use super::*;
 
     #[test]
+    fn a_seeded_node_is_counted_like_a_created_one_but_takes_no_zxid() {
+        let (mut server, parent) = (ZooKeeper::new(Config { track_zxids: true }), Text::new("/q"));
+        server.seed_node(parent, None, CreateMode::Persistent);
+        server.seed_node(Text::new("/q/a"), None, CreateMode::Persistent);
+        assert_eq!((server.counter(parent), server.node(parent).unwrap().children, server.last_zxid()), (1, 1, 0));
+    }
+
+    #[test]
     #[should_panic(expected = "seed its parents first")]
     fn parents_are_seeded_first() {
         let mut server = ZooKeeper::new(Config::default());

@@ -6,7 +6,7 @@ use super::conformance::store::{Dialect, caller, run};
 use overtake_recipes::client::stores::messages::{Sending, Session, Settle};
 use overtake_sim::names::Text;
 use overtake_sim::stores::messages::{Request, Response};
-use overtake_sim::stores::{Queues, StoredValue, outside};
+use overtake_sim::stores::{Queues, Served, Service, StoredValue, outside};
 
 fn queue(name: &str) -> &'static str {
     ["q", "r", "no"].into_iter().find(|queue| *queue == name).unwrap_or_else(|| panic!("no queue is called {name}"))
@@ -77,4 +77,14 @@ impl Dialect for Queues {
 #[test]
 fn every_case_is_observed_as_written() {
     check("messages", |case| run(Queues::default(), case));
+}
+
+#[test]
+fn initial_messages_are_as_if_sent() {
+    let mut sent = Queues::default();
+    for (body, priority) in [("x", 3), ("y", 4)] {
+        let served = sent.serve(0, &Request::Send("q", StoredValue::Text(Text::new(body)), priority.into()), None);
+        assert_eq!(served, Served::Done(Ok(Response::Done)));
+    }
+    assert_eq!(Queues::default().with("q", "x", 3).with("q", "y", 4), sent);
 }

@@ -234,6 +234,7 @@ fn what_shows_in_one_way_of_many_is_caught() {
         let now = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap().as_secs();
         asks_again_if(ctx, now / 60 % 60 == 30)
     };
+    let when_set_back = |ctx: Context| asks_again_if(ctx, SystemTime::now().elapsed().is_err());
     let with_a_certain_id = |ctx: Context| {
         let is_wrong = ctx.unique_id().ends_with('7');
         asks_again_if(ctx, is_wrong)
@@ -255,6 +256,7 @@ fn what_shows_in_one_way_of_many_is_caught() {
         asks_again_if(ctx, is_first)
     };
     let worlds = [
+        world(2, Budget::default(), Naming::default(), when_set_back),
         world(2, Budget::default(), Naming::default(), at_half_past),
         world(2, Budget::default(), Naming::default(), with_a_certain_id),
         world(2, Budget::default(), Naming::default(), in_the_first_run),
@@ -265,7 +267,7 @@ fn what_shows_in_one_way_of_many_is_caught() {
         world.automaton().run_again();
         world.error().is_some()
     });
-    assert_eq!(is_caught, [true; 4]);
+    assert_eq!(is_caught, [true; 5]);
 }
 
 /// Each round leaves the memory as it was, so one state stands for all of them.

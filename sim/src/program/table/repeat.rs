@@ -28,7 +28,7 @@ impl Table {
             // One that draws numbers may make something of them now and then.
             Some(_) if program.learnt.has_drawn() && !program.learnt.draws() => 4,
             Some(_) => 1,
-            None if looked_at_the_clock() => 68,
+            None if looked_at_the_clock() => 69,
             None if made_maps() || made_selects() => 40,
             None if time && drew_ids() => 16,
             None if time => 14,

@@ -324,10 +324,10 @@ impl Documents {
         self.settings.low_ids = low;
     }
 
-    /// Whether an id was drawn since then that could as well lie below an earlier one. Production code draws its ids by itself.
+    /// Whether an id was drawn since then that could as well be a low one. Production code draws its ids by itself.
     pub(crate) fn drew_id_since(&self, before: &Self) -> bool {
         let drawn = |name| before.data.collections.get(name).map_or(0, |collection| collection.next);
-        !self.settings.for_machines && self.data.collections.iter().any(|(name, now)| now.next > drawn(name).max(1))
+        !self.settings.for_machines && self.data.collections.iter().any(|(name, now)| now.next > drawn(name))
     }
 
     /// The document with an `_id` in front, drawn if it has none.
@@ -341,7 +341,7 @@ impl Documents {
             let next = self.data.collections.get(collection).map_or(0, |collection| collection.next);
             let name = |number: i64| match self.settings.for_machines {
                 true => object_id(number),
-                false => Value::Int(if self.settings.low_ids && number > 1 { -number } else { number }),
+                false => Value::Int(if self.settings.low_ids { -number } else { number }),
             };
             let number = (next + 1..).find(|number| !taken(&name(*number))).expect("a number is free");
             doc.insert_first("_id", name(number));

@@ -21,6 +21,26 @@ pub struct Request {
     pub ask: Ask,
 }
 
+impl Request {
+    /// Visits the lists among its replies that a real server has in the order of a hash table.
+    pub(crate) fn each_unordered(&self, replies: &mut [Reply], visit: &mut impl FnMut(&mut [Reply])) {
+        let Ask::Commands(commands) = &self.ask else { return };
+        for (command, reply) in commands.iter().zip(replies) {
+            let is = |name: &[u8]| command.first().is_some_and(|first| first.eq_ignore_ascii_case(name));
+            match reply {
+                Reply::Set(members) => visit(members),
+                Reply::Array(keys) if is(b"KEYS") => visit(keys),
+                Reply::Array(parts) => parts.iter_mut().for_each(|part| match part {
+                    Reply::Set(members) => visit(members),
+                    Reply::Array(found) if is(b"SCAN") || is(b"SSCAN") => visit(found),
+                    _ => {}
+                }),
+                _ => {}
+            }
+        }
+    }
+}
+
 /// What is asked.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Ask {

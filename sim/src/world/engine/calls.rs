@@ -14,8 +14,8 @@ use crate::world::step::{Step, StepKind};
 pub(super) struct Called {
     pub service: u32,
     pub client: u32,
-    /// A document was given an id that could have been lower.
-    drew_id: bool,
+    /// The call has another way to go.
+    varies: bool,
 }
 
 /// In a step that a caller is not answered: what becomes of the call.
@@ -37,11 +37,8 @@ impl Engine<'_> {
             self.stats.computed += 1;
             let world = self.world;
             let called = world.call(world.services.get(zid), world.clients.get(cid), slot, at);
-            let before = world.services.get(zid).stores.documents.as_ref();
-            let called = called.map_or(Called { service: UNKNOWN, client: UNKNOWN, drew_id: false }, |called| Called {
-                drew_id: before
-                    .zip(called.services.stores.documents.as_ref())
-                    .is_some_and(|(before, now)| now.drew_id_since(before)),
+            let called = called.map_or(Called { service: UNKNOWN, client: UNKNOWN, varies: false }, |called| Called {
+                varies: called.varies,
                 service: world.services.intern(called.services),
                 client: world.clients.intern(called.client),
             });
@@ -146,7 +143,7 @@ impl Engine<'_> {
         let Some(called) = self.called(words[1], words[2 + slot], slot, at) else { return false };
         let step = Step::new(StepKind::Call, slot, at.into());
         visit(self, step);
-        if called.drew_id {
+        if called.varies {
             visit(self, step.in_way(1));
         }
         true
@@ -213,7 +210,7 @@ impl Engine<'_> {
             StepKind::Call if step.way() > 0 => {
                 let world = self.world;
                 let called =
-                    world.call_with_low_ids(world.services.get(next[1]), world.clients.get(next[place]), slot, at);
+                    world.call_in_way(world.services.get(next[1]), world.clients.get(next[place]), slot, at, true);
                 let called = called.expect("the step is enabled");
                 (next[1], next[place]) = (world.services.intern(called.services), world.clients.intern(called.client));
             }

@@ -214,11 +214,7 @@ impl Engine<'_> {
                 OpView::Effect(_) if client.receipt(&world.automaton, pos).is_some() => {
                     effects.push(Step::new(StepKind::Receipt, 0, pos.into()));
                 }
-                OpView::Effect(_) => {
-                    effects.push(write(pos));
-                    // Only a program that waits for something else can tell that the answer takes time.
-                    effects.extend(key.filter(|key| key.ops.len() > 1).map(|_| write(pos).in_way(1)));
-                }
+                OpView::Effect(_) => effects.extend([write(pos), write(pos).in_way(1)]),
                 OpView::Work(_) => local.push((pos, WORK)),
                 _ => local.push((pos, 1)),
             }
