@@ -81,13 +81,13 @@ impl World {
     }
 
     /// The writes that the server may still take after the connection of the client at the slot is gone, if it does so at all. (The end of a
-    /// session comes by itself.)
+    /// session comes by itself, and nothing behind it is taken.)
     pub(super) fn adrift(&self, client: &Client, slot: usize) -> Vec<Request> {
         if !self.setup.takes_adrift() {
             return Vec::new();
         }
-        let mut requests = client.out.to_vec();
-        requests.retain(|r| r.is_write() && !matches!(r, Request::Sync | Request::OpenSession | Request::CloseSession));
+        let mut requests: Vec<_> = client.out.iter().take_while(|r| **r != Request::CloseSession).cloned().collect();
+        requests.retain(|r| r.is_write() && !matches!(r, Request::Sync | Request::OpenSession));
         requests.iter_mut().for_each(|request| self.own_names(request, slot, false));
         requests
     }

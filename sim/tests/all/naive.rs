@@ -289,6 +289,12 @@ fn what_was_seen_differently_is_seen_alike() {
     let elections = Budget { elections: 1, ..Budget::NONE };
     for (what, budget, data, acts) in [
         ("a request behind the close of a session", Budget::NONE, false, vec![both(Act::Renew, make())]),
+        (
+            "the same on a connection that is gone",
+            Budget { disconnects: 1, restarts: 1, ..Budget::NONE },
+            false,
+            vec![both(Act::Renew, make())],
+        ),
         ("a close that nobody waits for", Budget::NONE, false, vec![either(Act::Renew, Act::Sleep), make(), Act::Note]),
         ("a call given up that waits for ever", Budget::NONE, true, vec![either(Act::Get, Act::Receive)]),
         (
