@@ -61,6 +61,7 @@ pub(crate) fn never_was(properties: &[Property], world: &World, seen: &Seen, spa
                 .or_else(|| untested(property, space.was_guard_met(id)))
                 .or_else(|| too_few_carry(property, world))
                 .or_else(|| missing(property, &asked, world))
+                .or_else(|| property.unused_requirement(world))
                 .or_else(|| unchanged(property, &asked, world))
                 .or_else(|| unbreakable(property, world, &imagined)),
         );

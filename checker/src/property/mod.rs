@@ -1,11 +1,13 @@
 //! Properties: what must hold of a world.
 
 mod outcome;
+mod requirement;
 
 use std::fmt;
 use std::sync::Arc;
 
 pub use outcome::{everybody_is_done, no_program_fails, no_program_panics};
+pub use requirement::Requirement;
 
 use overtake_sim::world::View;
 

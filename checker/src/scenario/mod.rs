@@ -1,6 +1,7 @@
 //! Scenarios: a named world with bounds, properties and the expected verdict.
 
 mod faults;
+mod requirements;
 mod stores;
 mod world;
 

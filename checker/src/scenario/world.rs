@@ -82,7 +82,7 @@ impl Scenario {
         if self.tree.is_empty() {
             zookeeper.set_counter(Text::new("/"), 0);
         }
-        let mut stores = self.stores.clone();
+        let mut stores = self.stores_for_properties()?;
         if self.budget.node_losses > 0 {
             stores.redis = stores.redis.into_iter().map(Redis::with_replica).collect();
         }

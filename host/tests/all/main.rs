@@ -6,6 +6,7 @@ mod memcached_world;
 #[cfg(feature = "mongodb")]
 mod mongodb_reference;
 mod ports;
+mod properties;
 mod real;
 mod redis_reference;
 mod redis_world;

@@ -1,11 +1,14 @@
 //! Locks: which one is worth what under which faults, and what a lock does not do for you.
 pub mod fencing;
 pub mod herd;
+pub mod leader_election;
+pub mod leader_latch;
 pub mod lease_by_clock;
 pub mod matrix;
 pub mod native_code;
 pub mod peers;
 pub mod programs;
+pub mod read_write;
 pub mod semaphore;
 pub mod shipped;
 
@@ -20,6 +23,9 @@ pub fn scenarios() -> Vec<Scenario> {
         fencing::scenarios(),
         semaphore::scenarios(),
         lease_by_clock::scenarios(),
+        read_write::scenarios(),
+        leader_latch::scenarios(),
+        leader_election::scenarios(),
     ]
     .concat()
 }

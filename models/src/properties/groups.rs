@@ -2,10 +2,12 @@
 
 use std::collections::BTreeSet;
 
-use overtake_sim::stores::HashTable;
+use overtake_recipes::Value;
+use overtake_sim::names::{Data, LIMIT, Text};
+use overtake_sim::stores::{HashTable, outside, redis};
 use overtake_sim::world::View;
 
-use super::Property;
+use super::{Property, Requirement};
 
 const SOURCE: &str = "Distributed hash tables: groups of items";
 
@@ -17,9 +19,44 @@ pub fn hash_table<'a>(view: &View<'a>) -> &'a HashTable {
     view.stores().dht.as_ref().expect("the world has a hash table")
 }
 
-/// The keys of a group, whatever node holds it; nothing when there is no group.
+/// The members of a group; empty if the group does not exist.
+///
+/// A group is a list in the hash table, a list, set, sorted set or hash in Redis, or a string of keys separated by
+/// commas or whitespace in either.
 pub fn keys_of(view: &View<'_>, group: &str) -> Vec<String> {
-    hash_table(view).value(group).map_or(Vec::new(), |list| list.strings())
+    let split = |text: &str| text.replace(',', " ").split_whitespace().map(String::from).collect();
+    if let Some(value) = in_table(view, group) {
+        return match value {
+            Value::List(_) => value.strings(),
+            Value::Text(text) => split(&text),
+            other => vec![other.to_string()],
+        };
+    }
+    let text = |member: &Data| member.text().into_owned();
+    match in_redis(view, group) {
+        Some(redis::Value::String(members)) => split(&members.text()),
+        Some(redis::Value::List(members)) => members.iter().map(text).collect(),
+        Some(redis::Value::Set(members)) => members.iter().map(text).collect(),
+        Some(redis::Value::Sorted(members)) => members.iter().map(|(_, member)| text(member)).collect(),
+        Some(redis::Value::Hash(fields)) => fields.keys().map(text).collect(),
+        Some(redis::Value::Stream(_)) => panic!("{LIMIT}the group {group} is a Redis stream: use a list or a set"),
+        None => Vec::new(),
+    }
+}
+
+fn in_table(view: &View<'_>, key: &str) -> Option<Value> {
+    let table = view.stores().dht.as_ref()?;
+    let at_owner = table.value(key);
+    if at_owner.is_some() || !view.world().automaton().has_machines() {
+        return at_owner;
+    }
+    // A memcached client library chooses the node with its own hash function.
+    let key = Text::new(key);
+    table.items().find(|(_, item)| item.key == key).map(|(_, item)| outside(item.data.clone()))
+}
+
+fn in_redis<'a>(view: &View<'a>, key: &str) -> Option<&'a redis::Value> {
+    view.redis_item(key).map(|item| &item.value)
 }
 
 /// Every key that a client says it has added (mark `added`) is in the group exactly once.
@@ -39,6 +76,7 @@ pub fn what_was_added_is_there_once(group: &'static str) -> Property {
         Ok(())
     })
     .seen_to_fail()
+    .requires(Requirement::Keys)
 }
 
 /// Every key that is in the group at the start stays there.
@@ -51,18 +89,20 @@ pub fn nothing_leaves(group: &'static str, at_the_start: &'static [&'static str]
         }
     })
     .seen_to_fail()
+    .requires(Requirement::Keys)
 }
 
 /// No key of a group leads nowhere, at any moment.
 pub fn no_key_without_item(group: &'static str) -> Property {
     Property::always("no key of a group without an item", SOURCE, move |view| {
-        let table = hash_table(view);
-        match keys_of(view, group).into_iter().find(|key| table.item(key).is_none()) {
+        let is_missing = |key: &String| in_table(view, key).is_none() && in_redis(view, key).is_none();
+        match keys_of(view, group).into_iter().find(is_missing) {
             None => Ok(()),
             Some(key) => Err(format!("{group} holds {}, and there is no such item", shown(&key))),
         }
     })
     .seen_to_fail()
+    .requires(Requirement::Keys)
 }
 
 /// No client has read two groups that differ (marks `first` and `second`, each with the keys joined).
@@ -72,7 +112,7 @@ pub fn readers_see_groups_agree() -> Property {
             if let (Some(first), Some(second)) = (client.mark("first"), client.mark("second"))
                 && first != second
             {
-                let text = |mark: Option<overtake_sim::names::Text>| mark.map_or(String::new(), |text| text.short());
+                let text = |mark: Option<Text>| mark.map_or(String::new(), |text| text.short());
                 return Err(format!("{} has read [{}] and [{}]", client.name(), text(first), text(second)));
             }
         }
@@ -112,11 +152,12 @@ pub fn one_call_a_node(group: &'static str) -> Property {
         }
     })
     .seen_to_fail()
+    .requires(Requirement::CallCounts)
 }
 
 /// With short names.
 pub fn shown(key: &str) -> String {
-    overtake_sim::names::Text::new(key).short()
+    Text::new(key).short()
 }
 
 /// A list with short names.

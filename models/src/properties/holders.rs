@@ -3,7 +3,7 @@
 use overtake_sim::names::{Text, slot_of};
 use overtake_sim::world::{ClientView, View};
 
-use super::Property;
+use super::{Property, Requirement};
 
 /// Names the client and the node it believes to hold by.
 fn told(client: &ClientView<'_>, mark: &str) -> String {
@@ -18,11 +18,7 @@ fn told(client: &ClientView<'_>, mark: &str) -> String {
 /// Source: the lock recipe, “Distributed Locks with ZooKeeper”, section 2: whoever has the smallest number holds; safety of a mutex.
 pub fn at_most_one_live_holder() -> Property {
     Property::always("at most one live holder", "ZooKeeper recipes: Locks", |view| {
-        let holders = view.clients().filter(|c| match c.mark("holds") {
-            Some(Some(path)) => is_live(view, c, path),
-            Some(None) => true,
-            None => false,
-        });
+        let holders = view.clients().filter(|c| has_live_mark(view, c, "holds"));
         let holders: Vec<String> = holders.map(|c| told(&c, "holds")).collect();
         match holders.len() {
             0 | 1 => Ok(()),
@@ -86,6 +82,7 @@ pub fn holder_owns_a_live_node() -> Property {
     .seen_to_fail()
     .where_marked(&["holds"], 1)
     .symmetric()
+    .requires(Requirement::MarkedNodes)
 }
 
 /// While a client holds by a live node, no node with a smaller number is under the same parent.
@@ -116,23 +113,27 @@ pub fn grants_in_order_of_creation() -> Property {
     .seen_to_fail()
     .where_marked(&["holds"], 1)
     .symmetric()
+    .requires(Requirement::MarkedNodes)
 }
 
-/// In Redis, a key that expires is deleted, overwritten or renewed by nobody but the process that has set when. A lock whose key has expired
-/// may be another's by then; its former holder must not release that one.
+/// In Redis, memcached and hash tables, only the process that set a key's expiration deletes, overwrites or renews the
+/// key. Once a lock's key has expired, another client may hold the lock, and the former holder must not release it.
 ///
 /// Source: <https://redis.io/docs/latest/develop/clients/patterns/distributed-locks/>, which compares a random value in a script for this
 /// reason.
 pub fn nobody_takes_anothers_key() -> Property {
     let source = "Redis: Distributed Locks, “Correct Implementation with a Single Instance”";
     Property::always("nobody takes another's key", source, |view| {
-        let Some(seized) = view.stores().redis.iter().find_map(|redis| redis.seized()) else { return Ok(()) };
+        let stores = view.stores();
+        let in_redis = stores.redis.iter().find_map(|redis| redis.seized());
+        let Some(seized) = in_redis.or_else(|| stores.dht.as_ref()?.seized()) else { return Ok(()) };
         let name = |process| view.client(slot_of(process)).name().to_owned();
         let (by, from) = (name(seized.by), name(seized.from));
         Err(format!("{by} has {} `{}`, a key of {from}", seized.how, seized.key.short()))
     })
     .seen_to_fail()
     .symmetric()
+    .requires(Requirement::ExpiringKeys)
 }
 
 /// No more clients hold (mark `holds`) by live nodes than there are permits.
@@ -140,8 +141,7 @@ pub fn nobody_takes_anothers_key() -> Property {
 /// Source: Curator `InterProcessSemaphoreV2`; semantics of a semaphore.
 pub fn no_more_live_leases_than(permits: usize) -> Property {
     Property::always("no more leases than permits", "Curator InterProcessSemaphoreV2", move |view| {
-        let holders: Vec<&str> =
-            view.clients().filter(|c| live(view, c, "holds").is_some()).map(|c| c.name()).collect();
+        let holders: Vec<&str> = view.clients().filter(|c| has_live_mark(view, c, "holds")).map(|c| c.name()).collect();
         match holders.len() <= permits {
             true => Ok(()),
             false => Err(format!("{} hold a lease at the same time, {permits} may", holders.join(" and "))),
@@ -157,7 +157,7 @@ pub fn no_more_live_leases_than(permits: usize) -> Property {
 /// Source: semantics of a semaphore: a release lets a waiter in, whichever lease is released.
 pub fn no_waiter_beside_a_free_permit(permits: usize) -> Property {
     Property::at_rest("nobody waits while a permit is free", "Curator InterProcessSemaphoreV2", move |view| {
-        let held = view.clients().filter(|c| live(view, c, "holds").is_some()).count();
+        let held = view.clients().filter(|c| has_live_mark(view, c, "holds")).count();
         match view.clients().find(|c| c.is_marked("wants")) {
             Some(waiter) if held < permits => {
                 Err(format!("{} waits forever, and only {held} of {permits} permits are held", waiter.name()))
@@ -170,16 +170,16 @@ pub fn no_waiter_beside_a_free_permit(permits: usize) -> Property {
     .symmetric()
 }
 
-/// The node that the client shows under the mark, if the client may rely on it: see [`is_live`].
-fn live(view: &View<'_>, client: &ClientView<'_>, mark: &str) -> Option<Text> {
-    client.mark(mark).flatten().filter(|path| is_live(view, client, *path))
+/// Whether the client carries the mark and, if the mark names a ZooKeeper node, may still rely on that node.
+pub(super) fn has_live_mark(view: &View<'_>, client: &ClientView<'_>, mark: &str) -> bool {
+    client.mark(mark).is_some_and(|path| path.is_none_or(|path| is_live(view, client, path)))
 }
 
 /// Whether what the client shows is no path of a node, or the node is in the tree, and a session of the client owns it, or nobody. A client whose session is over may not know it
 /// yet; that somebody else has made such a node since is not held against the recipe. One whose session lives has taken the node of
 /// another for its own: both rely on it.
 fn is_live(view: &View<'_>, client: &ClientView<'_>, path: Text) -> bool {
-    if path.parent().is_none() {
+    if path.parent().is_none() || !view.has_zookeeper() {
         return true;
     }
     let zk = view.zookeeper();

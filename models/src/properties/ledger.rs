@@ -7,7 +7,7 @@
 use overtake_recipes::Value;
 use overtake_sim::world::{ClientView, View};
 
-use super::Property;
+use super::{Property, Requirement};
 
 /// The number that a mark holds, 0 when it is not set.
 pub fn number(client: &ClientView<'_>, mark: &'static str) -> i64 {
@@ -74,6 +74,7 @@ pub fn no_duplicates(
         }
     })
     .seen_to_fail()
+    .requires(Requirement::Documents)
 }
 
 /// Nobody waits for somebody who waits for him: the rows and who holds them, as a cycle.
@@ -110,6 +111,7 @@ pub fn no_cycle_of_waits() -> Property {
         Ok(())
     })
     .seen_to_fail()
+    .requires(Requirement::Documents)
 }
 
 #[cfg(test)]

@@ -2,7 +2,7 @@
 
 use overtake_sim::names::{Text, slot_of};
 
-use super::Property;
+use super::{Property, Requirement};
 
 /// When everybody is done, no node is left under the parent.
 ///
@@ -24,6 +24,7 @@ pub fn no_orphan_node(parent: &'static str) -> Property {
     })
     .seen_to_fail()
     .symmetric()
+    .requires(Requirement::ZooKeeper)
 }
 
 /// When everybody is done, the server keeps no watch for any of them.
@@ -46,6 +47,7 @@ pub fn no_orphan_watch() -> Property {
     })
     .seen_to_fail()
     .symmetric()
+    .requires(Requirement::ZooKeeper)
 }
 
 /// A client that gave up (mark `gave up`) has, at rest, no node under the parent, and is never granted.
@@ -69,6 +71,7 @@ pub fn failed_calls_leave_nothing(parent: &'static str) -> Property {
     .seen_to_fail()
     .where_marked(&["gave up"], 1)
     .symmetric()
+    .requires(Requirement::ZooKeeper)
 }
 
 /// A client that gave up holds nothing.

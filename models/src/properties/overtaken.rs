@@ -3,7 +3,7 @@
 use overtake_sim::names::{Id, Text, VisitIds, slot_of};
 use overtake_sim::world::View;
 
-use super::Property;
+use super::{Property, Requirement};
 
 /// The resource takes no write of a holder after one of a later holder: the oracle that counts, since what a client
 /// believes and what the tree says are only means to this. Who is later is judged by the transactions that created the lock
@@ -27,6 +27,7 @@ pub fn no_overtaken_write() -> Property {
     )
     .seen_to_fail()
     .symmetric()
+    .requires(Requirement::ZooKeeper)
 }
 
 /// The client whose unique id is in the name of a lock node.
@@ -55,6 +56,7 @@ pub fn no_rightful_write_refused() -> Property {
     })
     .seen_to_fail()
     .symmetric()
+    .requires(Requirement::ZooKeeper)
 }
 
 /// The children of `log` are in the order of the lock nodes that their data names: no entry of an earlier holder behind one
@@ -82,4 +84,5 @@ pub fn log_in_order_of_grants(log: &'static str) -> Property {
     })
     .seen_to_fail()
     .symmetric()
+    .requires(Requirement::ZooKeeper)
 }

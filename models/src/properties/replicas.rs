@@ -2,7 +2,7 @@
 
 use overtake_sim::zookeeper::ZooKeeper;
 
-use super::Property;
+use super::{Property, Requirement};
 
 /// Any two servers that say that they have applied the same transactions have the same tree.
 ///
@@ -23,6 +23,7 @@ pub fn equal_zxids_equal_trees() -> Property {
         Ok(())
     })
     .seen_to_fail()
+    .requires(Requirement::Ensemble)
 }
 
 /// A path at which two trees differ: one that is missing in one of them, if there is any.

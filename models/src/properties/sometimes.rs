@@ -3,7 +3,7 @@
 use overtake_sim::names::{Text, slot_of};
 use overtake_sim::world::{ClientView, View};
 
-use super::Property;
+use super::{Property, Requirement};
 
 /// Somebody holds the lock.
 pub fn somebody_holds() -> Property {
@@ -36,6 +36,7 @@ pub fn session_ends_while(mark: &'static [&'static str; 1], name: &'static str) 
     Property::sometimes(name, move |view| view.clients().any(|c| c.is_marked(mark[0]) && is_ending(view, &c)))
         .where_marked(mark, 1)
         .symmetric()
+        .requires(Requirement::ZooKeeper)
 }
 
 /// The session of a waiter ends (mark `wants`) that has somebody before it and somebody behind it under the parent.
@@ -53,6 +54,7 @@ pub fn session_of_a_middle_waiter_ends(parent: &'static str) -> Property {
     })
     .where_marked(&["wants"], 1)
     .symmetric()
+    .requires(Requirement::ZooKeeper)
 }
 
 /// Somebody holds the lock in another session than its first.
@@ -63,4 +65,5 @@ pub fn somebody_holds_in_a_later_session() -> Property {
     })
     .where_marked(&["holds"], 1)
     .symmetric()
+    .requires(Requirement::ZooKeeper)
 }

@@ -2,7 +2,7 @@
 
 use overtake_sim::names::slot_of;
 
-use super::Property;
+use super::{Property, Requirement};
 
 /// When nothing but faults can happen any more, every program that has not died is over.
 ///
@@ -64,6 +64,7 @@ pub fn requests_while_blocked_at_most(most: u8) -> Property {
     .seen_to_fail()
     .where_marked(&["wants"], 1)
     .symmetric()
+    .requires(Requirement::RequestCounts)
 }
 
 /// A client (mark `order` says which) waits for no node of a client with another order.
@@ -85,4 +86,5 @@ pub fn orders_are_independent() -> Property {
     })
     .seen_to_fail()
     .symmetric()
+    .requires(Requirement::ZooKeeper)
 }

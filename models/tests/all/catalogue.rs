@@ -51,9 +51,10 @@ fn a_scenario_that_must_break_names_a_repair_that_must_hold() {
 }
 
 /// Clients that carry these marks one after another, each with a value, and break what no scenario is there to break.
-fn rarely_broken() -> [(Property, &'static [(&'static str, &'static str)]); 3] {
+fn rarely_broken() -> [(Property, &'static [(&'static str, &'static str)]); 4] {
     [
         (failed_calls_are_never_granted(), &[("gave up", ""), ("holds", "")]),
+        (at_most_one_leader(), &[("leads", "own node")]),
         (no_orphan_node("/lock"), &[("left", "own node")]),
         (display_belongs_to_the_last_input(), &[("typed", "cars"), ("shown", "car")]),
     ]

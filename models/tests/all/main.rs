@@ -13,6 +13,7 @@ mod identity;
 mod liveness;
 mod odds;
 mod peers;
+mod properties;
 mod reductions;
 mod searches;
 mod shrinking;

@@ -31,9 +31,12 @@
 mod curator;
 mod error;
 pub mod fencing;
+pub mod leader_election;
+pub mod leader_latch;
 mod parent;
 mod predecessor;
 mod queue;
+pub mod read_write;
 pub mod semaphore;
 
 use std::time::Duration;

@@ -111,6 +111,10 @@ impl Program {
         self.without(Service::ZooKeeper, true).unconnected()
     }
 
+    pub(crate) fn has_zookeeper(&self) -> bool {
+        self.absent & 1 << Service::ZooKeeper as u8 == 0
+    }
+
     /// Knows which stores there are, and whether calls to them may be sent again.
     pub(crate) fn with_stores(mut self, stores: &Stores, repeats: bool) -> Self {
         self.redis = stores.redis.len();

@@ -6,7 +6,7 @@ use super::services::Services;
 use super::{Budget, CRASHED, Client, Fault, Flight, Frame, LateCall, Link, World};
 use crate::names::{OwnerId, Text};
 use crate::program::{NodeKey, OpView, Outcome};
-use crate::stores::{Call, Progress, Stores, inside, outside};
+use crate::stores::{Call, Progress, Stores, inside, outside, redis};
 use crate::world::looks::{self, Named};
 use crate::world::resource::Resource;
 use crate::zookeeper::ensemble::Ensemble;
@@ -70,6 +70,15 @@ impl World {
         !is_data || (1..self.services.len() as u32).any(|at| is_other(data(at)) || !may_lose && data(at) != first)
     }
 
+    /// Whether a client had set the expiration of a key in any state so far. A hash table knows this only if it
+    /// [tracks holders](crate::stores::HashTable::tracking_holders).
+    pub fn ever_had_a_held_key(&self) -> bool {
+        (0..self.services.len() as u32).map(|number| &self.services.get(number).stores).any(|stores| {
+            let mut in_redis = stores.redis.iter().flat_map(|redis| redis.items());
+            in_redis.any(|(_, _, item)| item.holder.is_some()) || stores.dht.iter().any(|table| table.has_held_key())
+        })
+    }
+
     /// The fault that a step has drawn on, by the states before and after it.
     pub fn struck(&self, before: &[u32], after: &[u32]) -> Option<Fault> {
         let left = |state: &[u32]| (state[0], self.services.get(state[1]).faults);
@@ -98,6 +107,11 @@ impl<'a> View<'a> {
     /// The server; with several, the tree with all that is committed.
     pub fn zookeeper(&self) -> &'a ZooKeeper {
         self.services().zookeeper()
+    }
+
+    /// Whether the programs can use ZooKeeper.
+    pub fn has_zookeeper(&self) -> bool {
+        self.world.setup.programs.iter().any(|program| program.has_zookeeper())
     }
 
     /// All servers.
@@ -152,6 +166,13 @@ impl<'a> View<'a> {
     /// When the world has no Redis server.
     pub fn redis(&self, key: &str) -> Option<String> {
         self.stores().redis.first().expect("the world has a Redis server").get(key)
+    }
+
+    /// The item under a key in the first Redis server and database that has one.
+    pub fn redis_item(&self, key: &str) -> Option<&'a redis::Item> {
+        looks::key(Text::new(key));
+        let mut items = self.stores().redis.iter().flat_map(|redis| redis.items());
+        items.find(|(_, name, _)| ***name == *key.as_bytes()).map(|(_, _, item)| item)
     }
 
     /// The keys of the (first) Redis server that begin so.

@@ -4,6 +4,7 @@
 //! be told from that. A node that is lost answers no call and keeps what it has; one that starts again has nothing, and its versions
 //! start again.
 
+mod holders;
 mod node;
 pub mod ring;
 mod rules;
@@ -16,6 +17,7 @@ use overtake_recipes::StoreError;
 use overtake_recipes::client::stores::dht::{self as wire, Expiration, Node};
 use overtake_recipes::client::stores::{self as plain, Texts};
 
+use self::holders::Holders;
 pub use self::node::{Item, NodeState};
 pub use self::ring::{Ring, RingVersion};
 use self::rules::Rules;
@@ -64,12 +66,15 @@ pub struct HashTable {
     nodes: Vec<NodeState>,
     /// By client, sorted; only where they are counted.
     calls: Vec<(OwnerId, u8)>,
+    /// Tracked only on request, because holders distinguish otherwise equal states.
+    holders: Option<Box<Holders>>,
 }
 
 /// Rules and ring are the same all over a world.
 impl Hash for HashTable {
     fn hash<H: Hasher>(&self, state: &mut H) {
         (&self.nodes, &self.calls).hash(state);
+        self.holders.iter().for_each(|holders| holders.hash(state));
     }
 }
 
@@ -104,6 +109,7 @@ impl HashTable {
             ring: Ring::default(),
             nodes: vec![NodeState::default(); nodes.into()],
             calls: Vec::new(),
+            holders: None,
         }
     }
 
@@ -125,6 +131,11 @@ impl HashTable {
     /// Counts the calls of each client.
     pub fn counting_calls(self) -> Self {
         self.ruled(|rules| rules.counts = true)
+    }
+
+    /// Whether the table [counts calls](Self::counting_calls).
+    pub fn counts_calls(&self) -> bool {
+        self.rules.counts
     }
 
     /// Keys that begin with `prefix` belong to that node, without hashing. To be said before the contents.
@@ -249,13 +260,20 @@ impl Service for HashTable {
                     false => Served::Going(Progress(read)),
                 }
             }
-            _ => Served::Done(node.apply(&rules, request)),
+            _ => {
+                let reply = node.apply(&rules, request);
+                if let (Some(holders), Ok(reply)) = (&mut self.holders, &reply) {
+                    holders.record(caller, request, reply, node);
+                }
+                Served::Done(reply)
+            }
         }
     }
 
     fn normalise(&mut self) {
         self.nodes.iter_mut().for_each(NodeState::normalise);
         self.calls.sort_unstable();
+        self.holders.iter_mut().for_each(|holders| holders.normalise());
     }
 
     fn inner(&self) -> Vec<Inner> {
@@ -304,6 +322,7 @@ impl Service for HashTable {
             Inner::ComesBack(_) => node.lost = false,
             Inner::StartsAgain(_) => *node = NodeState::default(),
         }
+        self.holders.iter_mut().for_each(|holders| holders.forget_missing(&self.nodes));
     }
 
     fn describe(&self, inner: &Inner) -> String {
@@ -321,6 +340,7 @@ impl Service for HashTable {
 impl VisitIds for HashTable {
     fn names(&mut self, visit: &mut dyn FnMut(Id<'_>)) {
         self.nodes.names(visit);
+        self.holders.iter_mut().for_each(|holders| holders.names(visit));
         for (who, _) in &mut self.calls {
             visit(Id::Owner(who));
         }

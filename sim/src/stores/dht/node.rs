@@ -36,7 +36,7 @@ pub struct NodeState {
 }
 
 /// By what a key is without its names, then by these: kept by a renaming that keeps their order.
-fn order(a: Text, b: Text) -> Ordering {
+pub(super) fn order(a: Text, b: Text) -> Ordering {
     if a == b {
         return Ordering::Equal;
     }

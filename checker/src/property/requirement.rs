@@ -1,0 +1,89 @@
+//! What a scenario must provide for a property to mean anything.
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, PoisonError};
+
+use overtake_sim::program::NodeId;
+use overtake_sim::world::World;
+
+use super::{Kind, Property};
+
+/// A part of a scenario that a property reads. See [`Property::requires`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Requirement {
+    /// ZooKeeper's nodes, watches or sessions.
+    ZooKeeper,
+    /// ZooKeeper nodes whose paths are the values of the marks given to [`Property::where_marked`].
+    MarkedNodes,
+    /// At least two ZooKeeper servers.
+    Ensemble,
+    /// Keys in Redis, memcached or a hash table.
+    Keys,
+    /// The holders of expiring keys in Redis, memcached or a hash table.
+    ExpiringKeys,
+    /// MongoDB or a document store.
+    Documents,
+    /// The number of calls that each client has made to the hash table.
+    CallCounts,
+    /// The number of requests that each client has made since its last event.
+    RequestCounts,
+}
+
+/// Requirements by the address of a property's closure.
+///
+/// Users can build a `Property` with a struct literal, so it cannot gain a field. Each entry keeps its closure alive,
+/// which prevents the address from being reused.
+static DECLARED: Mutex<BTreeMap<usize, (Kind, Requirement)>> = Mutex::new(BTreeMap::new());
+
+impl Kind {
+    /// The address and the reference count of the closure.
+    fn closure(&self) -> Option<(usize, usize)> {
+        match self {
+            Self::Always(check) | Self::AtRest(check) => Some((Arc::as_ptr(check).addr(), Arc::strong_count(check))),
+            Self::Sometimes(goal) | Self::Eventually(goal) => Some((Arc::as_ptr(goal).addr(), Arc::strong_count(goal))),
+            Self::AtMostNotified(_) => None,
+        }
+    }
+}
+
+impl Property {
+    /// Declares what the property and its clones read, replacing any earlier declaration.
+    ///
+    /// A scenario that lacks it is refused with an error. [`at_most_notified`](Self::at_most_notified) always requires
+    /// ZooKeeper.
+    pub fn requires(self, requirement: Requirement) -> Self {
+        if let Some((address, _)) = self.kind.closure() {
+            let mut declared = DECLARED.lock().unwrap_or_else(PoisonError::into_inner);
+            if declared.len().is_power_of_two() {
+                declared.retain(|_, (kind, _)| kind.closure().is_some_and(|(_, references)| references > 1));
+            }
+            declared.insert(address, (self.kind.clone(), requirement));
+        }
+        self
+    }
+
+    pub(crate) fn requirement(&self) -> Option<Requirement> {
+        let Some((address, _)) = self.kind.closure() else { return Some(Requirement::ZooKeeper) };
+        DECLARED.lock().unwrap_or_else(PoisonError::into_inner).get(&address).map(|(_, requirement)| *requirement)
+    }
+
+    /// Explains why the property held vacuously, if no program in the searched world used what it requires.
+    pub(crate) fn unused_requirement(&self, world: &World) -> Option<String> {
+        use Requirement::*;
+        let cause = match self.requirement()? {
+            ZooKeeper | MarkedNodes | Ensemble if !world.automaton().uses_zookeeper() => "no client uses ZooKeeper",
+            MarkedNodes if !self.had_marked_node(world) => "no mark names a node (pass its path to mark_with)",
+            ExpiringKeys if !world.ever_had_a_held_key() => "no client sets a key with an expiration",
+            _ => return None,
+        };
+        Some(format!("{:?} was never put to the test: {cause}", self.name))
+    }
+
+    fn had_marked_node(&self, world: &World) -> bool {
+        let Some(guard) = &self.guard else { return true };
+        let states = (0..world.automaton().len() as NodeId).map(|id| world.automaton().node(id));
+        let mut values = states.flat_map(|state| guard.marks.iter().filter_map(|mark| state.mark(mark).flatten()));
+        values.any(|value| value.parent().is_some())
+    }
+}
