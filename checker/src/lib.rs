@@ -7,6 +7,7 @@ pub mod explorer;
 pub mod finding;
 pub mod frontier;
 pub mod hunt;
+pub mod linearizability;
 pub mod odds;
 pub mod property;
 pub mod prove;

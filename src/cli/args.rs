@@ -120,6 +120,8 @@ pub(super) enum Command {
         #[arg(long, value_name = "DIR")]
         out: PathBuf,
     },
+    /// Check a recorded history for linearizability
+    Linearizable(super::linearizable::Args),
     /// Shrink traces: the same violation with fewer clients, faults and steps
     Shrink {
         /// Trace files

@@ -8,6 +8,7 @@ mod files;
 mod frontier;
 mod hunt;
 mod junit;
+mod linearizable;
 mod list;
 mod names;
 mod odds;
@@ -132,6 +133,7 @@ impl CommandLine {
         self.refuse_twins()?;
         match &cli.command {
             None => run_all::everything(self, cli),
+            Some(Command::Linearizable(args)) => linearizable::run(args),
             Some(Command::List { name, json }) => list::list(self, name.as_deref(), *json),
             Some(Command::Check { names, show: Some(what), bounds, search, output }) => {
                 names.iter().try_for_each(|name| check::show(self, name, what, (bounds, search), output.verbose))?;

@@ -9,4 +9,5 @@ mod command_line_odds;
 mod command_line_own;
 mod command_line_threads;
 mod documents;
+mod linearizable;
 mod malformed_traces;

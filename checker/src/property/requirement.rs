@@ -3,7 +3,8 @@
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
 
-use overtake_sim::program::NodeId;
+use overtake_sim::program::{NodeId, NodeKey};
+use overtake_sim::stores::Call;
 use overtake_sim::world::World;
 
 use super::{Kind, Property};
@@ -28,6 +29,8 @@ pub enum Requirement {
     CallCounts,
     /// The number of requests that each client has made since its last event.
     RequestCounts,
+    /// The history of calls to memcached, a hash table or a document store.
+    RecordedCalls,
 }
 
 /// Requirements by the address of a property's closure.
@@ -75,6 +78,7 @@ impl Property {
             ZooKeeper | MarkedNodes | Ensemble if !world.automaton().uses_zookeeper() => "no client uses ZooKeeper",
             MarkedNodes if !self.had_marked_node(world) => "no mark names a node (pass its path to mark_with)",
             ExpiringKeys if !world.ever_had_a_held_key() => "no client sets a key with an expiration",
+            RecordedCalls if !calls_a_recorded_store(world) => "no client calls a hash table or a document store",
             _ => return None,
         };
         Some(format!("{:?} was never put to the test: {cause}", self.name))
@@ -82,8 +86,17 @@ impl Property {
 
     fn had_marked_node(&self, world: &World) -> bool {
         let Some(guard) = &self.guard else { return true };
-        let states = (0..world.automaton().len() as NodeId).map(|id| world.automaton().node(id));
-        let mut values = states.flat_map(|state| guard.marks.iter().filter_map(|mark| state.mark(mark).flatten()));
+        let mut values =
+            program_states(world).flat_map(|state| guard.marks.iter().filter_map(|mark| state.mark(mark).flatten()));
         values.any(|value| value.parent().is_some())
     }
+}
+
+fn program_states(world: &World) -> impl Iterator<Item = &NodeKey> {
+    (0..world.automaton().len() as NodeId).map(|id| world.automaton().node(id))
+}
+
+fn calls_a_recorded_store(world: &World) -> bool {
+    let mut calls = program_states(world).flat_map(NodeKey::calls);
+    calls.any(|(_, call, _)| matches!(call, Call::HashTable(_) | Call::Documents(_)))
 }

@@ -21,8 +21,10 @@ impl Scenario {
                     property.name, self.name
                 ));
             }
-            if requirement == Requirement::ExpiringKeys {
-                stores.dht = stores.dht.map(HashTable::tracking_holders);
+            match requirement {
+                Requirement::ExpiringKeys => stores.dht = stores.dht.map(HashTable::tracking_holders),
+                Requirement::RecordedCalls => stores.record_calls(),
+                _ => {}
             }
         }
         Ok(stores)
@@ -38,6 +40,9 @@ impl Scenario {
             Requirement::Documents => stores.documents.is_some(),
             Requirement::CallCounts => stores.dht.as_ref().is_some_and(HashTable::counts_calls),
             Requirement::RequestCounts => self.naming.count_requests,
+            Requirement::RecordedCalls => {
+                (stores.dht.is_some() || stores.documents.is_some()) && stores.redis.is_empty() && !self.calls_are_steps
+            }
         }
     }
 }
@@ -60,5 +65,9 @@ fn explain(requirement: Requirement) -> (&'static str, &'static str) {
         Requirement::Documents => ("MongoDB or a document store", OWN_INVARIANT),
         Requirement::CallCounts => ("a hash table that counts calls", "build the table with .counting_calls()"),
         Requirement::RequestCounts => ("request counts", "add .count_requests()"),
+        Requirement::RecordedCalls => (
+            "memcached, a hash table or a document store, without Redis and without .calls_are_steps()",
+            "record a history and check it with `overtake linearizable`",
+        ),
     }
 }

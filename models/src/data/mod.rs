@@ -3,6 +3,7 @@
 pub mod carts;
 pub mod groups;
 pub mod leases;
+mod linearizability;
 pub mod optimistic;
 pub mod orders;
 pub mod search;
@@ -21,6 +22,7 @@ pub fn all() -> Vec<Scenario> {
         carts::scenarios(),
         groups::scenarios(),
         leases::scenarios(),
+        linearizability::scenarios(),
         optimistic::scenarios(),
         orders::scenarios(),
         search::scenarios(),

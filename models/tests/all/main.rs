@@ -10,6 +10,7 @@ mod frontier;
 mod graph;
 mod hunting;
 mod identity;
+mod linearizability;
 mod liveness;
 mod odds;
 mod peers;

@@ -4,6 +4,7 @@
 //! anything may happen, so the service says what it has done so far and is asked again. What a store does by itself
 //! (an item expires, a replica catches up) is an *inner step*; some of them are faults, with a budget.
 
+mod call_log;
 mod contents;
 pub mod dht;
 pub mod documents;
@@ -15,6 +16,8 @@ use std::fmt;
 
 use overtake_recipes::StoreError;
 
+use self::call_log::CallLog;
+pub use self::call_log::RecordedCall;
 pub use self::dht::HashTable;
 pub use self::documents::Documents;
 pub use self::messages::Queues;
@@ -346,6 +349,9 @@ impl VisitIds for Stores {
         self.documents.names(visit);
         self.messages.names(visit);
         self.redis.names(visit);
+        if let Some(log) = self.call_log_mut() {
+            log.names(visit);
+        }
     }
 }
 

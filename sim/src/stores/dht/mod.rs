@@ -68,6 +68,7 @@ pub struct HashTable {
     calls: Vec<(OwnerId, u8)>,
     /// Tracked only on request, because holders distinguish otherwise equal states.
     holders: Option<Box<Holders>>,
+    pub(super) call_log: Option<super::CallLog>,
 }
 
 /// Rules and ring are the same all over a world.
@@ -75,6 +76,7 @@ impl Hash for HashTable {
     fn hash<H: Hasher>(&self, state: &mut H) {
         (&self.nodes, &self.calls).hash(state);
         self.holders.iter().for_each(|holders| holders.hash(state));
+        self.call_log.iter().for_each(|log| log.hash(state));
     }
 }
 
@@ -110,6 +112,7 @@ impl HashTable {
             nodes: vec![NodeState::default(); nodes.into()],
             calls: Vec::new(),
             holders: None,
+            call_log: None,
         }
     }
 
@@ -131,6 +134,11 @@ impl HashTable {
     /// Counts the calls of each client.
     pub fn counting_calls(self) -> Self {
         self.ruled(|rules| rules.counts = true)
+    }
+
+    /// Whether a decrement stops at 0, as in memcached.
+    pub fn stops_at_zero(&self) -> bool {
+        self.rules.floor
     }
 
     /// Whether the table [counts calls](Self::counting_calls).

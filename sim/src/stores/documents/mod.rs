@@ -177,6 +177,7 @@ enum Step {
 /// The store.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Documents {
+    pub(super) call_log: Option<super::CallLog>,
     settings: Settings,
     data: Data,
     /// Those that are open, in the order of their beginning.

@@ -261,6 +261,9 @@ impl Engine<'_> {
     /// Takes an enabled step; answers how many watch events it sent if it took nodes away.
     #[inline]
     pub(super) fn take_step(&mut self, next: &mut Words, step: Step) -> u8 {
+        if self.records {
+            self.record_calls(next, step);
+        }
         let before = (self.stores && !step.kind.is_of_servers()).then(|| next[2 + usize::from(step.slot)]);
         let notified = self.take_now(next, step);
         if let Some(before) = before {

@@ -6,6 +6,7 @@
 mod calls;
 mod info;
 mod outcomes;
+mod record;
 mod settle;
 mod steps;
 mod unpolled;
@@ -88,6 +89,8 @@ pub struct Engine<'w> {
     shares: bool,
     /// There are stores.
     stores: bool,
+    /// The stores record calls.
+    records: bool,
     /// Some program goes on differently when it is polled only once for two things that have come.
     coalesces: bool,
     width: usize,
@@ -113,6 +116,10 @@ impl<'w> Engine<'w> {
         let naming = world.automaton.naming();
         reductions.renumber &= !naming.literal_numbers;
         reductions.symmetry &= !naming.literal_owners;
+        // A history names clients by slot and depends on when replies are delivered.
+        let records = world.setup.stores.recorded_calls().is_some();
+        reductions.symmetry &= !records;
+        reductions.deliver_first &= !records;
         let literal = world.automaton.names_return();
         reductions.forget_gone &= reductions.renumber && world.setup.calls_are_steps && !literal;
         let mut kinds = Vec::new();
@@ -146,6 +153,7 @@ impl<'w> Engine<'w> {
             literal,
             shares: false,
             stores: world.setup.stores.any(),
+            records,
             coalesces: world.automaton.coalesces_somewhere(),
             width: world.initial.len(),
             push: Memo::default(),
