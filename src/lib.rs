@@ -31,6 +31,7 @@
 
 #[cfg(feature = "command")]
 mod cli;
+pub mod compat;
 pub mod data;
 #[cfg(feature = "command")]
 mod report;
@@ -64,3 +65,7 @@ pub use overtake_sim as sim;
 /// Blocking recipes for threads, and the searches over their schedules.
 #[cfg(feature = "threads")]
 pub use overtake_threads as threads;
+
+#[doc(hidden)]
+#[allow(deprecated, reason = "the old names keep their old paths")]
+pub use compat::{Order, data_models, data_recipes};

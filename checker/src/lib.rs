@@ -1,5 +1,6 @@
 //! Does it ever go wrong: scenarios, the searches over them, verdicts and findings.
 pub mod check;
+mod compat;
 mod decide;
 pub mod expected;
 #[cfg(feature = "explorer")]

@@ -1,6 +1,7 @@
 //! Everything that is checked: scenarios on locks and data, public bugs, mutants, and the properties.
 #[cfg(feature = "catalogue")]
 pub mod bugs;
+mod compat;
 #[cfg(feature = "catalogue")]
 pub mod data;
 #[cfg(feature = "catalogue")]
@@ -20,3 +21,6 @@ pub fn all() -> Vec<Scenario> {
     };
     subjects.into_iter().flat_map(about).collect()
 }
+
+#[doc(hidden)]
+pub use compat::*;

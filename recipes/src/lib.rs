@@ -7,6 +7,7 @@
     reason = "a recipe runs in the task that polls it, as `Environment::spawn` has it: nobody asks for Send"
 )]
 pub mod client;
+mod compat;
 pub mod data;
 pub mod locks;
 
@@ -18,3 +19,6 @@ pub use client::zookeeper::{
 };
 pub use locks::fencing::fencing_token;
 pub use locks::{Acquired, Lock, LockError, ParentLock, PredecessorLock};
+
+#[doc(hidden)]
+pub use compat::*;

@@ -7,3 +7,7 @@ mod text;
 pub mod time;
 pub mod world;
 pub mod zookeeper;
+
+mod compat;
+#[doc(hidden)]
+pub use compat::*;

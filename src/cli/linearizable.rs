@@ -6,8 +6,7 @@ use overtake_checker::linearizability::{Argument, MAX_CONFIGURATIONS, Model, Out
 use serde_json::json;
 
 use super::exit::{Exit, Failure, Outcome};
-use super::screen::{BAD, BUG, GOOD, say, styled};
-use super::units::grouped;
+use super::screen::{BAD, BUG, GOOD, grouped, say, styled};
 
 #[derive(clap::Args, Debug)]
 pub(super) struct Args {

@@ -20,6 +20,7 @@
 //! ```
 pub mod checker;
 pub mod client;
+mod compat;
 mod error;
 mod executor;
 pub mod models;
@@ -33,3 +34,6 @@ pub use executor::Interrupt;
 pub use recipes::mutex::{InterProcessLock, InterProcessMutex};
 pub use recipes::semaphore::InterProcessSemaphoreMutex;
 pub use sync::Threads;
+
+#[doc(hidden)]
+pub use compat::*;

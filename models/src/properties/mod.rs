@@ -1,5 +1,6 @@
 //! The properties that scenarios are checked for, by subject, each with its source.
 
+mod compat;
 mod display;
 mod general;
 mod groups;
@@ -18,6 +19,7 @@ pub use overtake_checker::property::{
     Guard, Kind, Property, Requirement, everybody_is_done, no_program_fails, no_program_panics,
 };
 
+pub use compat::*;
 pub use display::*;
 pub use general::*;
 pub use groups::*;

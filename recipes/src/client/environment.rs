@@ -40,4 +40,12 @@ pub trait Environment: Clone + 'static {
     fn hand_over<F: Future<Output = ()> + 'static>(&self, make: impl FnOnce(Self) -> F + Send + 'static) {
         self.spawn(make(self.clone()));
     }
+    /// Does nothing.
+    #[deprecated(note = "remove the call: the checker now finds equivalent states by itself")]
+    fn checkpoint(&self, _place: &'static str, _key: &[&str]) {}
+    /// Returns `call` unchanged.
+    #[deprecated(note = "await the future directly")]
+    fn keeping<F: Future>(&self, _key: &[&str], call: F) -> impl Future<Output = F::Output> {
+        call
+    }
 }

@@ -8,3 +8,7 @@ pub mod resource;
 pub mod retry;
 pub mod stores;
 pub mod zookeeper;
+
+// The paths of these items in commit c26280ee.
+#[doc(hidden)]
+pub use library::{CleanUp, Client, ConnectionState, Options, Remains, RetryPolicy, States, Tries};

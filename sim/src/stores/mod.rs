@@ -31,6 +31,13 @@ use crate::world::Fault;
 pub type StoredValue = overtake_recipes::client::stores::Value<Text>;
 pub(crate) use self::StoredValue as Value;
 
+#[doc(hidden)]
+#[deprecated(note = "use `HashTable`")]
+pub type Dht = HashTable;
+#[doc(hidden)]
+#[deprecated(note = "use `Queues`")]
+pub type Messages = Queues;
+
 /// What a service makes of a call in one step.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Served<R, P> {

@@ -33,8 +33,7 @@ pub fn fault(name: &str, happens: impl FnOnce() + Send + 'static) {
 /// Waits until nothing is left to happen; on the main thread only. A thread of the program that has not ended violates
 /// [`NO_HANG`].
 pub fn rest() {
-    wait(Main::Rest);
-    let waiting = with(|execution| execution.waiting());
+    let waiting = wait(Main::Rest);
     if !waiting.is_empty() {
         let explained = with(|execution| execution.explain.take()).and_then(|explain| explain());
         let waits = || format!("nothing more can happen, and {} has not ended", waiting.join(", "));
@@ -47,12 +46,14 @@ pub fn settle() {
     wait(Main::Settles);
 }
 
-fn wait(how: Main) {
+/// Returns the threads of the program that have not ended.
+pub(crate) fn wait(how: Main) -> Vec<String> {
     with(|execution| {
         execution.announce(Op::new(What::Yield));
         execution.main.set(how);
     });
     shuttle::thread::yield_now();
+    with(|execution| execution.waiting())
 }
 
 /// The property is violated unless the condition holds: the execution ends, and the search with it.

@@ -26,7 +26,7 @@
 //! let trace = lost.falsify("no addition is lost");
 //! assert!(trace.steps[0].ends_with("reads the sum"));
 //! ```
-mod body;
+pub(crate) mod body;
 pub(crate) mod execution;
 mod loom;
 pub(crate) mod op;

@@ -76,4 +76,14 @@ pub trait DataEnvironment: Environment {
     fn queues(&self) -> Self::Queues;
     /// The search endpoint.
     fn search(&self) -> Self::Search;
+    /// The distributed hash table.
+    #[deprecated(note = "use `hash_table`")]
+    fn dht(&self) -> Self::HashTable {
+        self.hash_table()
+    }
+    /// The queues.
+    #[deprecated(note = "use `queues`")]
+    fn messages(&self) -> Self::Queues {
+        self.queues()
+    }
 }

@@ -1,0 +1,51 @@
+//! Deprecated names from commit c26280ee. See the upgrading guide in the book.
+#![allow(deprecated, missing_docs, reason = "each deprecation note names the replacement")]
+
+use crate::{Property, Scenario, Verdict};
+
+impl Scenario {
+    #[deprecated(note = "use `expect_violation`")]
+    pub fn breaks(self, property: &'static str) -> Self {
+        self.expect_violation(property)
+    }
+
+    #[deprecated(note = "use `description`")]
+    pub fn paragraph(&self) -> &str {
+        self.description()
+    }
+
+    #[deprecated(note = "use `link`")]
+    pub fn origin(&self) -> &str {
+        self.link()
+    }
+
+    #[deprecated(note = "use `all_properties`")]
+    pub fn judged_by(&self) -> &[Property] {
+        self.all_properties()
+    }
+
+    #[deprecated(note = "remove the call: `property::linearizable()` turns recording on")]
+    pub fn records_calls(self) -> Self {
+        self
+    }
+}
+
+impl Property {
+    #[deprecated(note = "remove the call: this is the default unless the property is `symmetric()`")]
+    pub fn telling_clients_apart(self) -> Self {
+        Self { symmetric: false, ..self }
+    }
+}
+
+#[allow(non_snake_case, reason = "these functions stand in for variants")]
+impl<F> Verdict<F> {
+    #[deprecated(note = "use `Verdict::Inconclusive`")]
+    pub fn Held(why: String) -> Self {
+        Self::Inconclusive(why)
+    }
+
+    #[deprecated(note = "use `Verdict::NotCheckable`")]
+    pub fn Broken(why: String) -> Self {
+        Self::NotCheckable(why)
+    }
+}

@@ -1,0 +1,30 @@
+//! Deprecated names from commit c26280ee. See the upgrading guide in the book.
+#![allow(deprecated, missing_docs, reason = "each deprecation note names the replacement")]
+
+use crate::program::Context;
+use crate::stores::{HashTable, Stores};
+
+#[deprecated(note = "use `zookeeper::ensemble`")]
+#[doc(hidden)]
+pub mod ensemble {
+    pub use crate::zookeeper::ensemble::*;
+}
+
+#[deprecated(note = "use `world::resource`")]
+#[doc(hidden)]
+pub mod resource {
+    pub use crate::world::resource::*;
+}
+
+impl Context {
+    #[deprecated(note = "await the future directly")]
+    pub fn keeping<F: Future>(&self, _key: &[&str], call: F) -> F {
+        call
+    }
+}
+
+impl From<HashTable> for Stores {
+    fn from(table: HashTable) -> Self {
+        Self { dht: Some(table), ..Self::default() }
+    }
+}
