@@ -1,32 +1,11 @@
 //! A cart, kept as a document: it takes two items at most.
 
-use overtake::data::{DataEnvironment, DocumentsClient, StoreError, and, doc, eq, exists, inc, not, push};
-use overtake::{Context, Property, Scenario, property};
+use overtake_recipes::client::stores::documents::{and, eq, exists, inc, not, push};
+use overtake_recipes::client::stores::{DocumentsClient, StoreError};
 
 /// Puts an item into the cart if there is room: the store looks and writes in one step.
 pub async fn put_in(documents: &impl DocumentsClient, item: &str) -> Result<bool, StoreError> {
     let has_room = and([eq("_id", "cart"), not(exists("items.1"))]);
     let put = documents.update_one("carts", has_room, vec![push("items", item), inc("count", 1)]).await?;
     Ok(put.matched == 1)
-}
-
-async fn shops(ctx: Context) -> Result<(), StoreError> {
-    match put_in(&ctx.documents(), "apple").await? {
-        true => ctx.mark("served"),
-        false => ctx.mark("refused"),
-    }
-    Ok(())
-}
-
-/// Three clients want one item each.
-pub fn scenario() -> Scenario {
-    let fits = Property::always("the cart holds two at most, and counts them", "", |view| {
-        let cart = view.document("carts", "cart").unwrap_or_default();
-        let items = cart.at("items").map_or(0, |items| items.strings().len());
-        if items <= 2 && cart.int("count") == items as i64 { Ok(()) } else { Err(format!("the cart is {cart}")) }
-    });
-    overtake::scenario("cart")
-        .documents([("carts", doc([("_id", "cart".into()), ("count", 0.into())]))])
-        .clients(3, shops)
-        .properties([fits, property::somebody_is(&["refused"], "somebody is refused"), property::everybody_is_done()])
 }

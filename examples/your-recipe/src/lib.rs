@@ -1,7 +1,5 @@
-//! A lock, a counter and a cart of one's own, each with the scenario that checks it; and two programs of threads.
+//! The production code: a lock, a counter and a cart. The scenarios that check it are in `tests/scenarios`.
 
 pub mod cart;
 pub mod counter;
 pub mod lock;
-#[cfg(feature = "threads")]
-pub mod threads;

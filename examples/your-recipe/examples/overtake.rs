@@ -1,6 +1,9 @@
-//! The command line over the scenarios of this crate: `cargo run -- check counter`, `replay`, `explore` …
+//! The command line over these scenarios: `cargo run --features command --example overtake -- check counter`.
 
-use your_recipe::{cart, counter, lock, threads};
+#[path = "../tests/scenarios/mod.rs"]
+mod scenarios;
+
+use scenarios::{cart, counter, lock, threads};
 
 fn main() -> std::process::ExitCode {
     overtake::CommandLine::new(vec![
