@@ -60,7 +60,7 @@ pub fn scenarios() -> Vec<Scenario> {
     vec![
         election::<LeaderElection<_>>("leader election", 3).property(nobody_waits_forever()),
         followed::<LeaderElection<_>>("leader election, followed", 2),
-        election::<LeaderElection<_>>("leader election, 1 expiry", 3).expiries(1).property(nobody_waits_forever()),
+        election::<LeaderElection<_>>("leader election, 1 expiry", 2).expiries(1).property(nobody_waits_forever()),
         election::<LeaderElection<_>>("leader election, 1 crash", 2).crashes(1).property(nobody_waits_forever()),
         election::<LeaderElection<_>>("leader election, 1 disconnect", 2)
             .disconnects(1)

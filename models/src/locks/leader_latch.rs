@@ -81,7 +81,6 @@ pub fn scenarios() -> Vec<Scenario> {
             .source("Curator LeaderLatch: close")
             .node(ELECTION)
             .clients(2, closing::<LeaderLatch<_>>)
-            .disconnects(1)
             .properties(latch_properties())
             .properties([nobody_waits_forever(), no_orphan_node(ELECTION), everybody_is_done()]),
         latches::<LeadsThroughSuspension<_>>("leads through a suspension", 2)

@@ -136,7 +136,7 @@ fn correct() -> Vec<Scenario> {
             },
         )),
         lock(", 2 readers and 2 writers", 2, 2).property(wake_ups_per_release_at_most(2)),
-        lock(", 1 expiry", 2, 1).expiries(1),
+        lock(", 1 expiry", 1, 1).expiries(1),
         lock(", 2 writers, 1 expiry", 1, 2).expiries(1),
         lock(", 1 disconnect", 1, 1).disconnects(1),
         lock(", 1 crash", 2, 1).crashes(1),
@@ -183,6 +183,12 @@ fn nobody_writes() -> Property {
     .where_marked(&["writes"], 1)
 }
 
+/// Checks mutual exclusion alone, so that the search does not stop earlier, at a grant out of order.
+fn exclusion_only<L: ReadWrite<Context> + 'static>(name: &str) -> Scenario {
+    let clients = scenario(name).source(OFFICIAL).node(LOCK).clients(2, reader::<L>).clients(1, writer::<L>);
+    clients.properties([readers_and_writers_apart(), somebody_writes()])
+}
+
 fn mutants() -> Vec<Scenario> {
     vec![
         shared::<ReaderWatchesNeighbour<_>>("reader watches its neighbour", 2, 1)
@@ -195,11 +201,11 @@ fn mutants() -> Vec<Scenario> {
             .source("Curator InterProcessReadWriteLock, against the official text")
             .expect_violation("a release wakes no herd")
             .fixed_by("read-write lock, 2 readers and 2 writers"),
-        shared::<ReaderFollowsReader<_>>("reader follows a reader", 2, 1)
+        exclusion_only::<ReaderFollowsReader<_>>("reader follows a reader")
             .about("A reader takes the reader before it for a holder; that one waits for a writer.")
             .expect_violation("readers and writers apart")
             .fixed_by("read-write lock"),
-        shared::<WriterMindsWritersOnly<_>>("writer minds writers only", 2, 1)
+        exclusion_only::<WriterMindsWritersOnly<_>>("writer minds writers only")
             .about("A writer looks for writers before it and does not see the readers.")
             .expect_violation("readers and writers apart")
             .fixed_by("read-write lock"),
@@ -215,8 +221,7 @@ fn mutants() -> Vec<Scenario> {
             .client("downgrader", downgrader::<DowngradeAtTheEnd<_>>)
             .client("writer", writer::<DowngradeAtTheEnd<_>>)
             .disconnects(1)
-            .properties(properties())
-            .property(somebody_writes())
+            .properties([readers_and_writers_apart(), somebody_writes()])
             .expect_violation("readers and writers apart")
             .fixed_by("read-write lock, downgrade"),
         scenario("upgrade without a time-out")

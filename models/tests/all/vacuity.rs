@@ -103,9 +103,11 @@ fn what_a_dead_consumer_had_is_handled_again() {
 
 #[test]
 fn what_a_property_asks_for_must_be_there_some_time() {
-    async fn nothing(_: Context) {}
+    async fn reads(ctx: Context) {
+        ctx.zookeeper().exists("/lock").await.unwrap();
+    }
     let orders = Documents::new().with("orders", doc([("_id", "1".into())]));
-    let scenario = scenario("names").node("/lock").clients(1, nothing).property(everybody_is_done());
+    let scenario = scenario("names").with_zookeeper().node("/lock").clients(1, reads).property(everybody_is_done());
     let scenario = scenario.stores(Stores { documents: Some(orders), ..Stores::default() });
     let few = |collection: &'static str| {
         Property::always("few orders", "a misspelt name", move |view| {
