@@ -17,6 +17,8 @@ use std::cell::RefCell;
 use std::fmt;
 use std::hash::{Hash, Hasher};
 
+#[doc(hidden)]
+pub use bytes::{decode_bytes, encode_bytes};
 pub use data::Data;
 use digits::{Form, is_seq, parse_seq, parse_session, push_decimal};
 pub(crate) use digits::{LOOKS as LOOKS_OF_IDS, parse_id};
@@ -247,7 +249,7 @@ impl Text {
 
     /// The parent of a path, `None` for `/` and for a text without a slash.
     pub fn parent(self) -> Option<Self> {
-        let parent = template(self.template).parent?;
+        let (parent, _) = template(self.template).parent_and_leaf()?;
         let t = template(parent);
         let mut text = self;
         text.template = parent;
@@ -263,10 +265,10 @@ impl Text {
     /// The last component of a path.
     pub fn leaf(self) -> Self {
         let t = template(self.template);
-        let Some(parent) = t.parent else { return self };
+        let Some((parent, leaf)) = t.parent_and_leaf() else { return self };
         let p = template(parent);
         let (seqs, whos) = (p.seqs, p.whos);
-        let mut text = Self { template: t.leaf, seq: [0; HOLES], who: [0; HOLES] };
+        let mut text = Self { template: leaf, seq: [0; HOLES], who: [0; HOLES] };
         text.seq[..HOLES - seqs].copy_from_slice(&self.seq[seqs..]);
         text.who[..HOLES - whos].copy_from_slice(&self.who[whos..]);
         text

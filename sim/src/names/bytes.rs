@@ -22,6 +22,33 @@ pub(super) fn holds_others(piece: &str) -> bool {
     piece.chars().any(|c| carried(c).is_some())
 }
 
+/// Encodes arbitrary bytes as a string, without loss. Ordinary UTF-8 stays as it is.
+pub fn encode_bytes(data: &[u8]) -> String {
+    let mut text = String::with_capacity(data.len());
+    for chunk in data.utf8_chunks() {
+        for c in chunk.valid().chars() {
+            match carried(c) {
+                None => text.push(c),
+                Some(_) => text.extend(c.encode_utf8(&mut [0; 4]).bytes().map(carrier)),
+            }
+        }
+        text.extend(chunk.invalid().iter().copied().map(carrier));
+    }
+    text
+}
+
+/// The inverse of [`encode_bytes`].
+pub fn decode_bytes(text: &str) -> Vec<u8> {
+    let mut data = Vec::with_capacity(text.len());
+    for c in text.chars() {
+        match carried(c) {
+            None => data.extend_from_slice(c.encode_utf8(&mut [0; 4]).as_bytes()),
+            Some(byte) => data.push(byte),
+        }
+    }
+    data
+}
+
 impl Text {
     /// As [`Text::new`], for data: any bytes at all.
     ///
@@ -41,17 +68,7 @@ impl Text {
             Ok(text) if !data.contains(&0xF4) => return Self::new(text),
             _ => {}
         }
-        let mut text = String::with_capacity(data.len());
-        for chunk in data.utf8_chunks() {
-            for c in chunk.valid().chars() {
-                match carried(c) {
-                    None => text.push(c),
-                    Some(_) => text.extend(c.encode_utf8(&mut [0; 4]).bytes().map(carrier)),
-                }
-            }
-            text.extend(chunk.invalid().iter().copied().map(carrier));
-        }
-        Self::new(&text)
+        Self::new(&encode_bytes(data))
     }
 
     /// The data that [`Text::from_bytes`] was given; of any other text the bytes of [`Text::full`].
@@ -60,14 +77,7 @@ impl Text {
         if !self.is_binary() {
             return text.into_bytes();
         }
-        let mut data = Vec::with_capacity(text.len());
-        for c in text.chars() {
-            match carried(c) {
-                None => data.extend_from_slice(c.encode_utf8(&mut [0; 4]).as_bytes()),
-                Some(byte) => data.push(byte),
-            }
-        }
-        data
+        decode_bytes(&text)
     }
 
     /// Whether it holds bytes that are no UTF-8.

@@ -103,10 +103,8 @@ pub(super) struct Template {
     /// How many sequence numbers the holes take, and how many places for owners.
     pub(super) seqs: usize,
     pub(super) whos: usize,
-    /// Template of the parent path, if the text is a path with a parent.
-    pub(super) parent: Option<u32>,
-    /// Template of the last component.
-    pub(super) leaf: u32,
+    /// Computed on demand: interning every prefix of a value with many slashes would take quadratic memory.
+    parent_and_leaf: OnceLock<Option<(u32, u32)>>,
     /// Template of the text with a sequence number behind it, once it was asked for.
     pub(super) with_seq: OnceLock<u32>,
     /// Whether ten digits behind the text are a sequence number and change nothing before them. They might where the text
@@ -119,6 +117,18 @@ pub(super) struct Template {
 }
 
 impl Template {
+    /// The templates of the parent path and of the last component, if the text is a path with a parent.
+    #[inline]
+    pub(super) fn parent_and_leaf(&self) -> Option<(u32, u32)> {
+        *self.parent_and_leaf.get_or_init(|| {
+            crate::heap::forever(|| {
+                let key = self.shape();
+                let (parent, leaf) = key.rsplit_once('/').filter(|_| key != "/")?;
+                Some((intern(if parent.is_empty() { "/" } else { parent }), intern(leaf)))
+            })
+        })
+    }
+
     pub(super) fn key(&self) -> Key {
         let mut key = Key::new();
         key.text(&self.pieces[0]);
@@ -156,14 +166,6 @@ pub(super) fn intern(key: &str) -> u32 {
     if let Some(&id) = templates().by_key.read().expect("template table").get(key) {
         return id;
     }
-    let (parent, leaf_key) = match key.rfind('/') {
-        Some(_) if key == "/" => (None, None),
-        Some(0) => (Some("/"), Some(&key[1..])),
-        Some(at) => (Some(&key[..at]), Some(&key[at + 1..])),
-        None => (None, None),
-    };
-    let parent = parent.map(intern);
-    let leaf = leaf_key.map(intern);
     let (pieces, holes) = split(key);
     let mut hasher = rustc_hash::FxHasher::default();
     key.hash(&mut hasher);
@@ -182,8 +184,7 @@ pub(super) fn intern(key: &str) -> u32 {
         binary: pieces.iter().any(|piece| bytes::holds_others(piece)),
         pieces,
         holes,
-        parent,
-        leaf: leaf.unwrap_or(next),
+        parent_and_leaf: OnceLock::new(),
         with_seq: OnceLock::new(),
         print,
     });
