@@ -14,6 +14,9 @@ mod machine;
 pub mod memcached;
 #[cfg(feature = "mongodb")]
 pub mod mongodb;
+mod port;
+#[cfg(test)]
+mod proptests;
 mod redis;
 mod serve;
 mod socket;

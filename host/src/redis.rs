@@ -5,6 +5,7 @@
 //! subscribed to something keeps a second request open, for what the server sends by itself.
 
 pub mod port;
+mod request;
 pub mod resp;
 
 use std::cell::RefCell;
@@ -17,8 +18,9 @@ use overtake_sim::names::{Data, LIMIT};
 use overtake_sim::program::Context;
 use overtake_sim::stores::Redis;
 use overtake_sim::stores::redis::{Ask, Command, ConnectionId, Reply, Request, Response};
-use redis_protocol::resp2::{decode::decode, types::OwnedFrame as Frame, types::Resp2Frame};
+use overtake_sim::stores::unsupported::Unsupported;
 
+use self::request::Parser;
 use crate::machine::look;
 use crate::socket::{Peer, Socket};
 
@@ -65,6 +67,7 @@ struct Connection {
     /// Something may come to the server after the connection is over, which must not be taken for the next one's.
     is_late: bool,
     socket: Socket,
+    parser: Parser,
     /// Commands that wait until those before them are answered.
     asked: VecDeque<Command>,
     /// Has no data, and knows what the connection has said of itself.
@@ -100,6 +103,7 @@ pub fn connect(ctx: &Context, port: u16, numbers: &Numbers, socket: Socket) -> B
         numbers: numbers.clone(),
         is_late: false,
         socket,
+        parser: Parser::default(),
         asked: VecDeque::new(),
         aside: Redis::default(),
         ahead: Vec::new(),
@@ -112,53 +116,8 @@ pub fn connect(ctx: &Context, port: u16, numbers: &Numbers, socket: Socket) -> B
     })
 }
 
-/// The commands that have come as a whole, taken off the bytes.
-pub(crate) fn commands(input: &mut Vec<u8>) -> Vec<Command> {
-    let (mut commands, mut at) = (Vec::new(), 0);
-    while let Ok(Some((Frame::Array(words), length))) = decode(&input[at..]) {
-        at += length;
-        commands.push(words.iter().map(|word| Data::from_program(word.as_bytes().unwrap_or_default())).collect());
-    }
-    input.drain(..at);
-    commands
-}
-
 fn name(command: &[Data]) -> String {
     command.first().map(|name| name.text().to_uppercase()).unwrap_or_default()
-}
-
-/// Commands that libraries try on servers that may be too old for them.
-const NEWER: [&str; 2] = ["SETINFO", "MAINT_NOTIFICATIONS"];
-
-/// A real server may know what the simulated one does not: an error would be no answer.
-fn refuse_unknown(command: &Command) {
-    let is_newer = || name(command) == "CLIENT" && NEWER.contains(&&*name(&command[1..]));
-    let refuse = |what: &str| {
-        panic!(
-            "{LIMIT}the simulated Redis does not know {what}: express it in another way, or keep it out of what is checked"
-        )
-    };
-    if !Redis::knows(command) && !is_newer() {
-        let words = command.iter().take(2).map(|word| word.text());
-        refuse(&words.collect::<Vec<_>>().join(" "));
-    }
-    if name(command).starts_with("EVAL") || name(command) == "SCRIPT" {
-        for called in command.iter().flat_map(|script| called(&script.text())) {
-            if !Redis::knows(&[called.as_str().into()]) {
-                refuse(&format!("{called}, which a script calls"));
-            }
-        }
-    }
-}
-
-/// The commands that a script calls by their names.
-fn called(script: &str) -> Vec<String> {
-    let calls = script.split("call(").skip(1).filter_map(|rest| {
-        let rest = rest.trim_start();
-        let quote = rest.chars().next().filter(|first| matches!(first, '\'' | '"'))?;
-        Some(rest[1..].split(quote).next()?.to_uppercase())
-    });
-    calls.collect()
 }
 
 impl Connection {
@@ -176,6 +135,9 @@ impl Connection {
             return false;
         }
         let reply = self.aside.command(ME, command).unwrap_or(Reply::Nil);
+        if let Some(unsupported) = self.aside.unsupported() {
+            unsupported.end_check();
+        }
         if selects && reply == Reply::ok() {
             self.ahead.retain(|other| self::name(other) != "SELECT");
             self.ahead.push(command.clone());
@@ -197,7 +159,6 @@ impl Connection {
     fn ask(&mut self) -> bool {
         let mut commands = Vec::new();
         while let Some(command) = self.asked.pop_front() {
-            refuse_unknown(&command);
             if commands.is_empty() && self.answers_itself(&command) {
                 continue;
             }
@@ -312,7 +273,12 @@ impl Peer for Connection {
     fn work(&mut self) -> bool {
         let was_closed = self.socket.is_closed;
         let mut moved = self.socket.receive();
-        self.asked.extend(commands(&mut self.socket.input));
+        while let Some(parsed) = self.parser.next(&mut self.socket.input).transpose() {
+            match parsed {
+                Ok(command) => self.asked.push_back(command),
+                Err(error) => Unsupported::new("Redis", format!("how to read a request: {error}")).end_check(),
+            }
+        }
         if !was_closed && self.socket.is_closed {
             self.leave();
         }

@@ -6,6 +6,9 @@ use std::pin::Pin;
 
 use crate::machine::look;
 
+/// A client that leaves more than this many bytes unread is disconnected.
+const MAX_BACKLOG: usize = 256 << 20;
+
 /// What a server does for one connection.
 pub(crate) trait Peer {
     /// Carries over all that can be, in both directions; answers whether there was anything.
@@ -83,6 +86,10 @@ impl<S: Write> Socket<S> {
 
     /// Sends the bytes, as fast as the client takes them.
     pub fn send(&mut self, bytes: &[u8]) {
+        if self.output.len() > MAX_BACKLOG {
+            self.is_closed = true;
+            return;
+        }
         self.output.extend(bytes);
         self.flush();
     }

@@ -1,14 +1,12 @@
 //! The server on a port of this machine.
 
-use std::collections::VecDeque;
-
-use overtake_sim::names::{Data, OwnerId};
+use overtake_sim::names::OwnerId;
 use overtake_sim::stores::Redis;
-use overtake_sim::stores::redis::{About, Command, ConnectionId, Reply};
-use redis_protocol::resp2::decode::decode;
+use overtake_sim::stores::redis::{About, ConnectionId, Reply};
 
-use super::{commands, name, resp};
-use crate::serve::{self, Line};
+use super::request::Parser;
+use super::{name, resp};
+use crate::port::{self, Line};
 
 pub struct Server {
     redis: Redis,
@@ -16,9 +14,6 @@ pub struct Server {
     /// Connections that a client wants to be closed.
     killed: Vec<ConnectionId>,
 }
-
-/// Commands that wait until those before them are answered.
-type Asked = VecDeque<Command>;
 
 fn id(line: &Line) -> ConnectionId {
     ((line.number >> 8) as OwnerId, line.number as u8)
@@ -30,30 +25,18 @@ impl Server {
     }
 }
 
-/// As a person types them: words between spaces, a command in each line.
-fn typed(input: &mut Vec<u8>) -> Option<Command> {
-    let end = input.iter().position(|byte| *byte == b'\n').filter(|_| input[0] != b'*')?;
-    let line: Vec<u8> = input.drain(..=end).collect();
-    Some(line.split(u8::is_ascii_whitespace).filter(|word| !word.is_empty()).map(Data::from).collect())
-}
+impl port::Server for Server {
+    type Connection = Parser;
 
-impl serve::Server for Server {
-    type Connection = Asked;
-
-    fn open(&mut self, line: &Line) -> Asked {
+    fn open(&mut self, line: &Line) -> Parser {
         let (since, last) = (self.now, self.now);
         let (address, local, command) = (line.from.to_string(), line.to.to_string(), "NULL".into());
         self.redis.introduce(id(line), About { id: line.number.into(), address, local, since, last, command });
-        Asked::new()
+        Parser::default()
     }
 
-    fn work(&mut self, line: &mut Line, asked: &mut Asked) -> bool {
+    fn work(&mut self, line: &mut Line, parser: &mut Parser) -> bool {
         let (of, mut moved) = (id(line), false);
-        asked.extend(commands(&mut line.socket.input));
-        while let Some(command) = typed(&mut line.socket.input) {
-            asked.extend(Some(command).filter(|command| !command.is_empty()));
-            asked.extend(commands(&mut line.socket.input));
-        }
         loop {
             let send = |line: &mut Line, version: u8, reply: &Reply, is_aside: bool| {
                 let mut bytes = Vec::new();
@@ -72,7 +55,15 @@ impl serve::Server for Server {
             if line.socket.is_closed || self.redis.waits(of).is_some() {
                 break;
             }
-            let Some(command) = asked.pop_front() else { break };
+            let command = match parser.next(&mut line.socket.input) {
+                Ok(Some(command)) => command,
+                Ok(None) => break,
+                Err(error) => {
+                    line.socket.send(format!("-ERR Protocol error: {error}\r\n").as_bytes());
+                    line.socket.is_closed = true;
+                    break;
+                }
+            };
             let is_aside = self.redis.is_aside(of, &command);
             if !is_aside && !line.brings_request() {
                 break;
@@ -83,10 +74,6 @@ impl serve::Server for Server {
             line.socket.is_closed |= name(&command) == "QUIT";
             moved = true;
         }
-        if asked.is_empty() && line.socket.input.starts_with(b"*") && decode(&line.socket.input).is_err() {
-            line.socket.send(b"-ERR Protocol error\r\n");
-            line.socket.is_closed = true;
-        }
         self.killed.extend(self.redis.killed());
         if let Some(at) = self.killed.iter().position(|killed| *killed == of) {
             self.killed.remove(at);
@@ -95,7 +82,7 @@ impl serve::Server for Server {
         moved
     }
 
-    fn close(&mut self, line: &Line, _: &Asked) {
+    fn close(&mut self, line: &Line, _: &Parser) {
         self.redis.close(id(line));
     }
 

@@ -4,6 +4,7 @@
 //! client may.
 
 use std::collections::HashMap;
+use std::net::Ipv4Addr;
 
 use base64::{Engine, engine::general_purpose::STANDARD};
 use overtake_recipes::ZkError;
@@ -24,8 +25,34 @@ pub fn identify(scheme: &str, said: &[u8]) -> Option<Identity> {
 }
 
 /// The lists of nodes with which not everybody may do everything, and the versions of all that were changed.
-#[derive(Default)]
 pub struct Access(HashMap<Text, (Vec<Acl>, i32)>);
+
+impl Default for Access {
+    fn default() -> Self {
+        let read_only = Acl { permissions: permissions::READ, scheme: "world".into(), id: "anyone".into() };
+        Self(HashMap::from([(Text::new("/zookeeper/config"), (vec![read_only], -1))]))
+    }
+}
+
+/// Whether the list lets everybody use the node.
+pub fn is_open(acls: &[Acl]) -> bool {
+    resolve(acls, &[]).is_ok() && allowed(acls, &[]) | permissions::ADMIN == permissions::ALL
+}
+
+/// Parses `10.0.0.0/8` or a single address into an address and a mask.
+fn network(id: &str) -> Option<(u32, u32)> {
+    let (address, bits) = id.split_once('/').unwrap_or((id, "32"));
+    let mask = u32::MAX.unbounded_shl(32u32.checked_sub(bits.parse().ok()?)?);
+    Some((address.parse::<Ipv4Addr>().ok()?.into(), mask))
+}
+
+fn applies_to(acl: &Acl, (scheme, id): &Identity) -> bool {
+    acl.scheme == *scheme
+        && match (network(&acl.id), network(id)) {
+            (Some((network, mask)), Some((address, _))) => network & mask == address & mask,
+            _ => acl.id == *id,
+        }
+}
 
 fn open() -> Vec<Acl> {
     vec![Acl { permissions: permissions::ALL, scheme: "world".into(), id: "anyone".into() }]
@@ -33,7 +60,7 @@ fn open() -> Vec<Acl> {
 
 /// What they may do.
 fn allowed(acls: &[Acl], who: &[Identity]) -> u8 {
-    let is_meant = |acl: &&Acl| acl.scheme == "world" || who.contains(&(acl.scheme.clone(), acl.id.clone()));
+    let is_meant = |acl: &&Acl| acl.scheme == "world" || who.iter().any(|identity| applies_to(acl, identity));
     acls.iter().filter(is_meant).fold(0, |all, acl| all | acl.permissions)
 }
 
@@ -45,7 +72,7 @@ pub fn resolve(acls: &[Acl], who: &[Identity]) -> Result<Vec<Acl>, ZkError> {
         let entries: Vec<Acl> = match &*acl.scheme {
             "world" if acl.id == "anyone" => vec![acl.clone()],
             "digest" if acl.id.split(':').count() == 2 => vec![acl.clone()],
-            "ip" => vec![acl.clone()],
+            "ip" if network(&acl.id).is_some() => vec![acl.clone()],
             "auth" => me.map(|(scheme, id)| Acl { scheme: scheme.clone(), id: id.clone(), ..*acl }).collect(),
             _ => Vec::new(),
         };

@@ -16,11 +16,12 @@ use overtake_recipes::{Environment, EventKind, SessionState, Watch, WatchedEvent
 use overtake_sim::names::{LIMIT, Text};
 use overtake_sim::program::machine::{inside, outside};
 use overtake_sim::program::{Context, SimWatch, SimZooKeeper};
-use overtake_sim::zookeeper::{Request, Response, WatchTable};
+use overtake_sim::stores::unsupported::Unsupported;
+use overtake_sim::zookeeper::{Request, Response, WatchTable, WatcherType, Write};
 
 use crate::machine::look;
 use crate::socket::{Peer, Socket};
-use wire::{Ask, Connect, Frame};
+use wire::{Ask, Connect, Frame, Invalid, unsupported};
 
 /// Where the server listens.
 pub const PORT: u16 = 2181;
@@ -54,6 +55,26 @@ struct Watched {
 fn same_table(one: WatchTable, two: WatchTable) -> bool {
     let data = |table| matches!(table, WatchTable::Data | WatchTable::Exist);
     one == two || data(one) && data(two)
+}
+
+/// Whether a request depends on the server's own nodes, which the tree of a world leaves out.
+fn uses_system_nodes(request: &Request) -> bool {
+    let is_system = |path: &Text| path.full().split('/').nth(1) == Some("zookeeper");
+    let writes_system = |write: &Write| match write {
+        Write::Create { path, .. }
+        | Write::Delete { path, .. }
+        | Write::SetData { path, .. }
+        | Write::Check { path, .. } => is_system(path),
+    };
+    match request {
+        Request::Write(write) | Request::Create2(write) => writes_system(write),
+        Request::Multi(writes) => writes.iter().any(writes_system),
+        Request::Exists { path, .. }
+        | Request::GetData { path, .. }
+        | Request::GetChildren { path, .. }
+        | Request::GetChildren2 { path, .. } => is_system(path),
+        _ => false,
+    }
 }
 
 /// The next thing that a watch was told.
@@ -131,6 +152,7 @@ impl Client {
     fn greet(&mut self, connect: &Connect, opens: &mut Option<Answer>) -> Option<Result<i64, ZkError>> {
         if connect.session != 0 {
             return match self.state {
+                _ if connect.password != wire::password(0) => Some(Ok(0)),
                 SessionState::Disconnected => None,
                 SessionState::Connected if connect.session == self.session => Some(Ok(self.session)),
                 _ => Some(Ok(0)),
@@ -182,8 +204,54 @@ impl Connection {
         self.calls.clear();
     }
 
+    /// The request that the world has to serve for a frame, if any.
+    fn request(&self, client: &mut Client, frame: &Frame) -> Result<Option<Request>, Unsupported> {
+        let refuse = |what: &str| Err(unsupported(format!("{what} in a check")));
+        match &frame.ask {
+            _ if !frame.acls.iter().all(|acls| access::is_open(acls)) => refuse("restrictive ACLs"),
+            Ask::Request(request) if uses_system_nodes(request) => refuse("the nodes under /zookeeper"),
+            Ask::Request(request) => Ok(Some(request.clone())),
+            Ask::Auth(scheme, _) if scheme != "digest" => refuse(&format!("the authentication scheme {scheme}")),
+            // Every node is open, so credentials make no difference.
+            Ask::Ping | Ask::Auth(..) => Ok(None),
+            Ask::SetWatches(_, set) => {
+                client.set_watches(set);
+                Ok(None)
+            }
+            &(Ask::CheckWatches(path, kind) | Ask::RemoveWatches(path, kind)) => {
+                let others: Vec<_> = self.watches_on(client, path).filter(|table| !kind.covers(*table)).collect();
+                let is_one_table = matches!(kind, WatcherType::Data | WatcherType::Children);
+                if is_one_table && others.iter().any(|table| !table.is_one_shot()) {
+                    return refuse(&format!("removeWatches of type {kind:?} on a persistent watch"));
+                }
+                // The world can only remove all watches of a path. Otherwise a read orders the reply among the events,
+                // and the client's list of watches filters those that come later.
+                let removes_all = others.is_empty() && matches!(frame.ask, Ask::RemoveWatches(..));
+                Ok(Some(if removes_all {
+                    Request::RemoveWatches { path }
+                } else {
+                    Request::Exists { path, watch: false }
+                }))
+            }
+            Ask::GetAcl(_) => refuse("getACL"),
+            Ask::SetAcl(..) => refuse("setACL"),
+            Ask::MultiRead(_) => refuse("multiRead"),
+            Ask::GetEphemerals(_) => refuse("getEphemerals"),
+        }
+    }
+
+    /// The watches on a path, including those that requests in flight may set.
+    fn watches_on(&self, client: &Client, path: Text) -> impl Iterator<Item = WatchTable> {
+        let pending = self.calls.iter().filter_map(|(frame, _)| match &frame.ask {
+            Ask::Request(request) => request.leaves_watch(&Response::Done),
+            _ => None,
+        });
+        let held = client.watches.iter().map(|watched| (watched.table, watched.path));
+        held.chain(pending).filter_map(move |(table, watched)| (watched == path).then_some(table))
+    }
+
     /// Takes what has come; answers whether there was anything.
-    fn take(&mut self) -> Result<bool, wire::Malformed> {
+    fn take(&mut self) -> Result<bool, Invalid> {
         match &mut self.stage {
             Stage::New => {
                 let Some(frame) = wire::next_frame(&mut self.socket.input)? else { return Ok(false) };
@@ -192,12 +260,12 @@ impl Connection {
             Stage::Greeting(connect, opens) => {
                 let mut client = self.client.borrow_mut();
                 let Some(greeting) = client.greet(connect, opens) else { return Ok(false) };
-                let Ok(session) = greeting else { return Err(wire::Malformed) };
+                let Ok(session) = greeting else { return Err(Invalid::Malformed) };
                 if session != 0 {
                     client.session = session;
                 }
                 self.stage = Stage::Open(client.broken);
-                self.socket.send(&Connect::answer(TIMEOUT, session));
+                self.socket.send(&Connect::answer(TIMEOUT, session, &wire::password(0)));
                 drop(client);
                 if session == 0 {
                     self.close();
@@ -211,18 +279,8 @@ impl Connection {
                 if !matches!(frame.ask, Ask::Auth(..) | Ask::SetWatches(..)) {
                     client.watches.retain(|watched| watched.is_set);
                 }
-                let answer: Option<Answer> = match &frame.ask {
-                    Ask::Request(request) => Some(Box::pin(client.zk.request(request.clone()))),
-                    Ask::Ping | Ask::Auth(..) => None,
-                    Ask::SetWatches(_, set) => {
-                        client.set_watches(set);
-                        None
-                    }
-                    Ask::GetAcl(path) | Ask::SetAcl(path, ..) => {
-                        panic!("{LIMIT}who may do what with {path}: in a world everybody may do the same")
-                    }
-                    Ask::Unknown(op) => panic!("{LIMIT}{}", wire::refusal(*op)),
-                };
+                let request = self.request(&mut client, &frame).map_err(Invalid::Unsupported)?;
+                let answer = request.map(|request| Box::pin(client.zk.request(request)) as Answer);
                 self.calls.push_back((frame, answer));
             }
         }
@@ -239,7 +297,7 @@ impl Connection {
             },
         };
         let (frame, _) = self.calls.pop_front().expect("it was answered");
-        let (answer, watch) = match answer {
+        let (mut answer, watch) = match answer {
             Ok((answer, watch)) => (Ok(answer), watch),
             // The server closes the connection, and says why when the library comes back.
             Err(ZkError::ConnectionLoss | ZkError::SessionExpired | ZkError::SessionMoved) => {
@@ -254,20 +312,22 @@ impl Connection {
         {
             client.watch(table, path, events);
         }
+        if let Ask::CheckWatches(path, kind) | Ask::RemoveWatches(path, kind) = frame.ask {
+            // Events precede the reply, so the list holds exactly the watches that had not fired at the server.
+            let is_meant = |watched: &Watched| watched.path == path && kind.covers(watched.table);
+            answer = client.watches.iter().any(is_meant).then_some(Response::Done).ok_or(ZkError::NoWatcher);
+            if matches!(frame.ask, Ask::RemoveWatches(..)) {
+                client.watches.retain(|watched| !is_meant(watched));
+            }
+        }
         let zk = client.zk.clone();
         let mut bytes = frame.answer(0, &answer, |stat| (zk.stat(*stat), [0; 2]));
         outside(&mut bytes);
         self.socket.send(&bytes);
-        match &frame.ask {
-            Ask::Request(Request::RemoveWatches { path }) if answer.is_ok() => {
-                client.watches.retain(|watched| watched.path != *path);
-            }
-            Ask::Request(Request::CloseSession) => {
-                client.turns(SessionState::Expired);
-                drop(client);
-                self.close();
-            }
-            _ => {}
+        if matches!(frame.ask, Ask::Request(Request::CloseSession)) {
+            client.turns(SessionState::Expired);
+            drop(client);
+            self.close();
         }
         true
     }
@@ -294,7 +354,8 @@ impl Peer for Connection {
                 Ok(true) => moved = true,
                 Ok(false) if self.answer() => moved = true,
                 Ok(false) => break,
-                Err(wire::Malformed) => {
+                Err(Invalid::Unsupported(what)) => what.end_check(),
+                Err(Invalid::Malformed) => {
                     self.close();
                     moved = true;
                 }

@@ -8,8 +8,8 @@ use overtake_sim::time::Rng;
 use overtake_sim::zookeeper::{Config, Failure, MultiResult, Notification, Request, Response, ZooKeeper, permissions};
 
 use super::access::{Access, Identity, identify, resolve};
-use super::wire::{self, Ask, Connect, Frame, Malformed};
-use crate::serve::{self, Line};
+use super::wire::{self, Ask, Connect, Frame, Invalid};
+use crate::port::{self, Line, catch_limit};
 
 /// The shortest and the longest time-out of a session in milliseconds, as a server has them whose ticks are 2 s.
 const TIMEOUTS: (i32, i32) = (4_000, 40_000);
@@ -62,7 +62,8 @@ fn about(word: &[u8], zxid: u32, connections: usize) -> String {
 
 impl Server {
     pub fn new(seed: u64) -> Self {
-        let (zk, sessions) = (ZooKeeper::new(Config::default()), BTreeMap::new());
+        let (mut zk, sessions) = (ZooKeeper::new(Config::default()), BTreeMap::new());
+        zk.seed_system_nodes();
         Self {
             zk,
             sessions,
@@ -111,11 +112,14 @@ impl Server {
             Some(self.last)
         } else {
             let known = Some(connect.session as OwnerId).filter(|id| session_number(*id) == connect.session);
-            known.filter(|id| self.zk.reconnect(*id, &[], connect.zxid as u32, &mut events).is_ok())
+            known
+                .filter(|id| connect.password == wire::password(*id))
+                .filter(|id| self.zk.reconnect(*id, &[], connect.zxid as u32, &mut events).is_ok())
         };
         self.tell(events);
         let timeout = connect.timeout.clamp(TIMEOUTS.0, TIMEOUTS.1);
-        line.socket.send(&Connect::answer(timeout, session.map_or(0, session_number)));
+        let password = wire::password(session.unwrap_or(0));
+        line.socket.send(&Connect::answer(timeout, session.map_or(0, session_number), &password));
         match session {
             Some(id) => {
                 let (heard, line) = (self.now, line.number);
@@ -144,10 +148,6 @@ impl Server {
             Ask::SetAcl(path, list, version) => {
                 (node(path)?, None, self.access.set(*path, list, who, *version).map_err(wire::code)?)
             }
-            Ask::Unknown(op) => {
-                eprintln!("{}", wire::refusal(*op));
-                return Err(wire::UNIMPLEMENTED);
-            }
             other => unreachable!("{other:?} is served elsewhere"),
         };
         let (mut shown, times) = self.shown(&stat);
@@ -161,10 +161,57 @@ impl Server {
         (stat.outside(i64::from), [time(stat.czxid), time(stat.mzxid)])
     }
 
+    /// Serves the operations that the tree has no [`Request`] for.
+    fn query(&mut self, session: OwnerId, frame: &Frame, who: &[Identity]) -> Vec<u8> {
+        let zxid = self.zk.last_zxid().into();
+        let watched = |found: bool| found.then_some(Response::Done).ok_or(ZkError::NoWatcher);
+        let answer = match &frame.ask {
+            Ask::CheckWatches(path, kind) => watched(self.zk.has_watch(session, *path, *kind)),
+            Ask::RemoveWatches(path, kind) => watched(self.zk.remove_watches(session, *path, *kind)),
+            Ask::GetEphemerals(prefix) => {
+                let owned = self.zk.nodes().filter(|(_, stat)| stat.owner == Some(session)).map(|(path, _)| path);
+                Ok(Response::Children(owned.filter(|path| path.full().starts_with(prefix)).collect()))
+            }
+            Ask::MultiRead(reads) => {
+                self.access.enter(&mut self.zk, who);
+                let read = |request| self.zk.apply(session, request, &mut Vec::new()).result.map_err(|it| it.error);
+                let results: Vec<_> = reads.iter().map(read).collect();
+                return frame.multi_read_answer(zxid, &results, |stat| self.shown(stat));
+            }
+            other => unreachable!("{other:?} is served elsewhere"),
+        };
+        frame.answer(zxid, &answer, |stat| self.shown(stat))
+    }
+
+    /// Parses and serves a request. One that is not simulated gets `Unimplemented`, and the session continues.
+    fn receive(
+        &mut self,
+        line: &mut Line,
+        session: OwnerId,
+        bytes: &[u8],
+        who: &mut Vec<Identity>,
+    ) -> Result<(), Invalid> {
+        let why = match catch_limit(|| Frame::read(bytes).map(|frame| self.serve(line, session, &frame, who))) {
+            Ok(Err(Invalid::Unsupported(what))) => what.to_string(),
+            Ok(served) => return served,
+            Err(limit) => limit,
+        };
+        // The protocol has no room for a message.
+        eprintln!("{why}");
+        line.socket.send(&wire::unimplemented(bytes, self.zk.last_zxid().into()));
+        Ok(())
+    }
+
     fn serve(&mut self, line: &mut Line, session: OwnerId, frame: &Frame, who: &mut Vec<Identity>) {
         let mut events = Vec::new();
         let request = match &frame.ask {
             Ask::Request(request) => request,
+            Ask::CheckWatches(..) | Ask::RemoveWatches(..) | Ask::MultiRead(_) | Ask::GetEphemerals(_) => {
+                if line.brings_request() {
+                    line.reply(&self.query(session, frame, who));
+                }
+                return;
+            }
             other => {
                 let zxid = self.zk.last_zxid().into();
                 let answer = match other {
@@ -233,7 +280,7 @@ fn created(answer: &Result<Response, Failure>) -> Vec<Text> {
     }
 }
 
-impl serve::Server for Server {
+impl port::Server for Server {
     type Connection = Connection;
 
     fn open(&mut self, line: &Line) -> Connection {
@@ -260,7 +307,7 @@ impl serve::Server for Server {
             let frame = match wire::next_frame(&mut line.socket.input) {
                 Ok(Some(frame)) => frame,
                 Ok(None) => return moved,
-                Err(Malformed) => {
+                Err(_) => {
                     line.socket.is_closed = true;
                     return moved;
                 }
@@ -270,7 +317,7 @@ impl serve::Server for Server {
                 None => Connect::read(&frame).map(|connect| connection.session = self.greet(line, &connect)),
                 Some(session) => {
                     self.sessions.get_mut(&session).expect("it is there").heard = self.now;
-                    Frame::read(&frame).map(|frame| self.serve(line, session, &frame, &mut connection.who))
+                    self.receive(line, session, &frame, &mut connection.who)
                 }
             };
             line.socket.is_closed |= taken.is_err();

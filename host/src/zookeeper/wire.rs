@@ -1,10 +1,18 @@
 //! ZooKeeper's records: numbers are big-endian, buffers and lists have their length before them, and so has each frame.
 
-use bytes::{Buf, BufMut, TryGetError};
-use overtake_recipes::{AddWatchMode, CreateMode, EventKind, Stat, ZkError};
+mod reply;
+#[cfg(test)]
+mod tests;
+
+use bytes::{Buf, TryGetError};
+use overtake_recipes::{AddWatchMode, CreateMode};
 use overtake_sim::names::Text;
+use overtake_sim::stores::unsupported::Unsupported;
 pub use overtake_sim::zookeeper::Stat as Kept;
-use overtake_sim::zookeeper::{MultiResult, Request, Response, WatchTable, Write};
+use overtake_sim::zookeeper::{Request, WatchTable, WatcherType, Write};
+
+use self::Invalid::Malformed;
+pub use self::reply::{AUTH_FAILED, code, event, unimplemented};
 
 /// Numbers of operations.
 pub mod op {
@@ -22,27 +30,35 @@ pub mod op {
     pub const CHECK: i32 = 13;
     pub const MULTI: i32 = 14;
     pub const CREATE_2: i32 = 15;
+    pub const CHECK_WATCHES: i32 = 17;
     pub const REMOVE_WATCHES: i32 = 18;
     pub const CREATE_CONTAINER: i32 = 19;
+    pub const CREATE_TTL: i32 = 21;
+    pub const MULTI_READ: i32 = 22;
     pub const AUTH: i32 = 100;
     pub const SET_WATCHES: i32 = 101;
+    pub const GET_EPHEMERALS: i32 = 103;
     pub const SET_WATCHES_2: i32 = 105;
     pub const ADD_WATCH: i32 = 106;
     pub const ERROR: i32 = -1;
     pub const CLOSE_SESSION: i32 = -11;
 }
 
-/// The bytes are no record of ZooKeeper's. A server closes the connection.
-#[derive(Debug)]
-pub struct Malformed;
+/// Why a frame cannot be served.
+#[derive(Debug, PartialEq, Eq)]
+pub enum Invalid {
+    /// The bytes are not a ZooKeeper record. The server closes the connection.
+    Malformed,
+    Unsupported(Unsupported),
+}
 
-impl From<TryGetError> for Malformed {
+impl From<TryGetError> for Invalid {
     fn from(_: TryGetError) -> Self {
-        Self
+        Malformed
     }
 }
 
-type Read<T> = Result<T, Malformed>;
+type Read<T> = Result<T, Invalid>;
 
 /// The longest frame that a server takes (`jute.maxbuffer`).
 const LONGEST: u32 = 0xF_FFFF;
@@ -104,26 +120,23 @@ pub struct Connect {
     pub timeout: i32,
     /// 0 for a new session.
     pub session: i64,
+    /// Must match for a session to be resumed.
+    pub password: Vec<u8>,
+}
+
+/// The password of a server's `number`th session. It catches mistakes, and is no secret.
+pub fn password(number: u16) -> [u8; 16] {
+    let mut password = *b"overtake-session";
+    password[14..].copy_from_slice(&number.to_be_bytes());
+    password
 }
 
 impl Connect {
     pub fn read(mut r: &[u8]) -> Read<Self> {
         let (_version, zxid) = (r.try_get_i32()?, r.try_get_i64()?);
         let (timeout, session) = (r.try_get_i32()?, r.try_get_i64()?);
-        let _password = buffer(&mut r)?;
-        Ok(Self { zxid, timeout, session })
-    }
-
-    /// The answer. A session that is over has the number 0.
-    pub fn answer(timeout: i32, session: i64) -> Vec<u8> {
-        let mut out = Vec::new();
-        out.put_i32(0);
-        out.put_i32(if session == 0 { 0 } else { timeout });
-        out.put_i64(session);
-        put_buffer(&mut out, &[0; 16]);
-        // Whether the server takes no writes.
-        out.put_u8(0);
-        framed(&out)
+        let password = buffer(&mut r)?.unwrap_or_default().to_vec();
+        Ok(Self { zxid, timeout, session, password })
     }
 }
 
@@ -141,8 +154,13 @@ pub enum Ask {
     SetAcl(Text, Vec<Acl>, Option<i32>),
     /// A library that comes back tells what it watches, and the last transaction that it has heard of.
     SetWatches(i64, Vec<(WatchTable, Text)>),
-    /// An operation of that number is not offered.
-    Unknown(i32),
+    /// Asks whether the session has such a watch. Libraries send it to remove one of their watchers.
+    CheckWatches(Text, WatcherType),
+    RemoveWatches(Text, WatcherType),
+    /// A read-only multi.
+    MultiRead(Vec<Request>),
+    /// Lists the session's ephemeral nodes whose paths start with the prefix.
+    GetEphemerals(String),
 }
 
 /// An entry of an access control list: these may do that.
@@ -175,6 +193,9 @@ pub struct Frame {
 
 fn create(r: &mut &[u8], acls: &mut Vec<Vec<Acl>>) -> Read<Write> {
     let (path, data) = (path(r)?, data(r)?);
+    if path.full().starts_with("/zookeeper/quota/") {
+        return Err(Invalid::Unsupported(unsupported("quotas")));
+    }
     acls.push(list(r, Acl::read)?);
     let mode = match r.try_get_i32()? {
         0 => CreateMode::Persistent,
@@ -182,6 +203,7 @@ fn create(r: &mut &[u8], acls: &mut Vec<Vec<Acl>>) -> Read<Write> {
         2 => CreateMode::PersistentSequential,
         3 => CreateMode::EphemeralSequential,
         4 => CreateMode::Container,
+        5 | 6 => return Err(unknown_operation(op::CREATE_TTL)),
         _ => return Err(Malformed),
     };
     Ok(Write::Create { path, data, mode })
@@ -190,11 +212,46 @@ fn create(r: &mut &[u8], acls: &mut Vec<Vec<Acl>>) -> Read<Write> {
 fn write(op: i32, r: &mut &[u8], acls: &mut Vec<Vec<Acl>>) -> Read<Write> {
     Ok(match op {
         op::CREATE | op::CREATE_2 | op::CREATE_CONTAINER => create(r, acls)?,
+        op::CREATE_TTL => return Err(unknown_operation(op)),
         op::DELETE => Write::Delete { path: path(r)?, version: version(r)? },
         op::SET_DATA => Write::SetData { path: path(r)?, data: data(r)?, version: version(r)? },
         op::CHECK => Write::Check { path: path(r)?, version: version(r)? },
         _ => return Err(Malformed),
     })
+}
+
+/// A member of a read-only multi. A real server sets no watch for it, whatever its flag says.
+fn read(op: i32, r: &mut &[u8]) -> Read<Request> {
+    let (path, _watch) = (path(r)?, bool(r)?);
+    match op {
+        op::GET_DATA => Ok(Request::GetData { path, watch: false }),
+        op::GET_CHILDREN => Ok(Request::GetChildren { path, watch: false }),
+        _ => Err(Malformed),
+    }
+}
+
+/// Reads the members of a multi, and records their operations in `ops`.
+fn multi<T>(r: &mut &[u8], ops: &mut Vec<i32>, mut member: impl FnMut(i32, &mut &[u8]) -> Read<T>) -> Read<Vec<T>> {
+    let mut members = Vec::new();
+    loop {
+        let (op, done, _error) = (r.try_get_i32()?, bool(r)?, r.try_get_i32()?);
+        if done {
+            return Ok(members);
+        }
+        ops.push(op);
+        members.push(member(op, r)?);
+    }
+}
+
+fn watcher_type(r: &mut &[u8]) -> Read<WatcherType> {
+    match r.try_get_i32()? {
+        1 => Ok(WatcherType::Children),
+        2 => Ok(WatcherType::Data),
+        3 => Ok(WatcherType::Any),
+        4 => Ok(WatcherType::Persistent),
+        5 => Ok(WatcherType::Recursive),
+        _ => Err(Malformed),
+    }
 }
 
 impl Frame {
@@ -213,18 +270,7 @@ impl Frame {
                 synced = Some(path(r)?);
                 Request::Sync
             }
-            op::MULTI => {
-                let mut writes = Vec::new();
-                loop {
-                    let (member, done, _error) = (r.try_get_i32()?, bool(r)?, r.try_get_i32()?);
-                    if done {
-                        break;
-                    }
-                    members.push(member);
-                    writes.push(write(member, r, &mut acls)?);
-                }
-                Request::Multi(writes)
-            }
+            op::MULTI => Request::Multi(multi(r, &mut members, |op, r| write(op, r, &mut acls))?),
             op::ADD_WATCH => {
                 let path = path(r)?;
                 let mode = match r.try_get_i32()? {
@@ -234,7 +280,6 @@ impl Frame {
                 };
                 Request::AddWatch { path, mode }
             }
-            op::REMOVE_WATCHES => Request::RemoveWatches { path: path(r)? },
             op::CLOSE_SESSION => Request::CloseSession,
             other => {
                 let ask = match other {
@@ -246,97 +291,16 @@ impl Frame {
                     op::GET_ACL => Ask::GetAcl(path(r)?),
                     op::SET_ACL => Ask::SetAcl(path(r)?, list(r, Acl::read)?, version(r)?),
                     op::SET_WATCHES | op::SET_WATCHES_2 => Ask::SetWatches(r.try_get_i64()?, watches(op, r)?),
-                    other => Ask::Unknown(other),
+                    op::CHECK_WATCHES => Ask::CheckWatches(path(r)?, watcher_type(r)?),
+                    op::REMOVE_WATCHES => Ask::RemoveWatches(path(r)?, watcher_type(r)?),
+                    op::MULTI_READ => Ask::MultiRead(multi(r, &mut members, read)?),
+                    op::GET_EPHEMERALS => Ask::GetEphemerals(string(r)?.into()),
+                    other => return Err(unknown_operation(other)),
                 };
                 return Ok(Self { xid, ask, members, acls, synced });
             }
         };
         Ok(Self { xid, ask: Ask::Request(request), members, acls, synced })
-    }
-
-    /// The answer to a request. `stat` makes a Stat as this client sees it, and says when the node was created and changed.
-    pub fn answer(
-        &self,
-        zxid: i64,
-        answer: &Result<Response, ZkError>,
-        stat: impl Fn(&Kept) -> (Stat, [i64; 2]),
-    ) -> Vec<u8> {
-        let mut out = Vec::new();
-        let put_stat = |out: &mut Vec<u8>, kept: &Kept| {
-            let (stat, times) = stat(kept);
-            put_stat(out, &stat, times);
-        };
-        match answer {
-            Err(error) => return self.error(zxid, code(*error)),
-            Ok(Response::Exists(None)) => return self.error(zxid, code(ZkError::NoNode)),
-            Ok(Response::Exists(Some(stat)) | Response::Set(stat)) => put_stat(&mut out, stat),
-            Ok(Response::Created(path)) => put_text(&mut out, *path),
-            Ok(Response::Created2(path, stat)) => {
-                put_text(&mut out, *path);
-                put_stat(&mut out, stat);
-            }
-            Ok(Response::Data(data, stat)) => {
-                match data {
-                    Some(data) => put_buffer(&mut out, &data.to_bytes()),
-                    None => out.put_i32(-1),
-                }
-                put_stat(&mut out, stat);
-            }
-            Ok(Response::Children(names)) => put_names(&mut out, names),
-            Ok(Response::Children2(names, stat)) => {
-                put_names(&mut out, names);
-                put_stat(&mut out, stat);
-            }
-            Ok(Response::Multi(results)) => {
-                for (op, result) in self.members.iter().zip(results) {
-                    match result {
-                        // As if it were a plain create: the Stat is missing before 3.8.2.
-                        MultiResult::Created(path) => {
-                            put_member(&mut out, op::CREATE, 0);
-                            put_text(&mut out, *path);
-                        }
-                        MultiResult::Set(stat) => {
-                            put_member(&mut out, *op, 0);
-                            put_stat(&mut out, stat);
-                        }
-                        MultiResult::Done => put_member(&mut out, *op, 0),
-                    }
-                }
-                put_end(&mut out);
-            }
-            Ok(Response::Refused(members)) => {
-                for error in members {
-                    let code = error.map_or(0, code);
-                    put_member(&mut out, op::ERROR, code);
-                    out.put_i32(code);
-                }
-                put_end(&mut out);
-            }
-            // Its body repeats the code of the header.
-            Ok(Response::Done) if matches!(self.ask, Ask::Request(Request::AddWatch { .. })) => out.put_i32(0),
-            Ok(Response::Done | Response::Opened(_)) => self.synced.iter().for_each(|path| put_text(&mut out, *path)),
-        }
-        reply(self.xid, zxid, 0, &out)
-    }
-
-    /// The answer to a request for a node's list, or (without one) to a change of it.
-    pub fn acl_answer(&self, zxid: i64, acls: Option<&[Acl]>, stat: &Stat, times: [i64; 2]) -> Vec<u8> {
-        let mut out = Vec::new();
-        if let Some(acls) = acls {
-            out.put_i32(acls.len() as i32);
-            for acl in acls {
-                out.put_i32(acl.permissions.into());
-                put_buffer(&mut out, acl.scheme.as_bytes());
-                put_buffer(&mut out, acl.id.as_bytes());
-            }
-        }
-        put_stat(&mut out, stat, times);
-        reply(self.xid, zxid, 0, &out)
-    }
-
-    /// An answer without a body.
-    pub fn error(&self, zxid: i64, code: i32) -> Vec<u8> {
-        reply(self.xid, zxid, code, &[])
     }
 }
 
@@ -351,110 +315,20 @@ fn watches(op: i32, r: &mut &[u8]) -> Read<Vec<(WatchTable, Text)>> {
     Ok(watches)
 }
 
-/// An event of a watch.
-pub fn event(kind: EventKind, path: &str) -> Vec<u8> {
-    const CONNECTED: i32 = 3;
-    let mut out = Vec::new();
-    out.put_i32(match kind {
-        EventKind::Created => 1,
-        EventKind::Deleted => 2,
-        EventKind::DataChanged => 3,
-        EventKind::ChildrenChanged => 4,
-    });
-    out.put_i32(CONNECTED);
-    put_buffer(&mut out, path.as_bytes());
-    reply(-1, -1, 0, &out)
-}
-
-fn reply(xid: i32, zxid: i64, error: i32, body: &[u8]) -> Vec<u8> {
-    let mut out = Vec::with_capacity(16 + body.len());
-    out.put_i32(xid);
-    out.put_i64(zxid);
-    out.put_i32(error);
-    out.put_slice(body);
-    framed(&out)
-}
-
-fn framed(record: &[u8]) -> Vec<u8> {
-    let mut frame = Vec::with_capacity(4 + record.len());
-    put_buffer(&mut frame, record);
-    frame
-}
-
-fn put_buffer(out: &mut Vec<u8>, buffer: &[u8]) {
-    out.put_i32(buffer.len() as i32);
-    out.put_slice(buffer);
-}
-
-fn put_text(out: &mut Vec<u8>, text: Text) {
-    put_buffer(out, text.full().as_bytes());
-}
-
-fn put_names(out: &mut Vec<u8>, names: &[Text]) {
-    out.put_i32(names.len() as i32);
-    names.iter().for_each(|name| put_text(out, *name));
-}
-
-fn put_member(out: &mut Vec<u8>, op: i32, error: i32) {
-    out.put_i32(op);
-    out.put_u8(0);
-    out.put_i32(error);
-}
-
-fn put_end(out: &mut Vec<u8>) {
-    out.put_i32(-1);
-    out.put_u8(1);
-    out.put_i32(-1);
-}
-
-fn put_stat(out: &mut Vec<u8>, stat: &Stat, times: [i64; 2]) {
-    out.put_i64(stat.czxid);
-    out.put_i64(stat.mzxid);
-    times.into_iter().for_each(|time| out.put_i64(time));
-    out.put_i32(stat.version);
-    out.put_i32(stat.cversion);
-    out.put_i32(stat.aversion);
-    out.put_i64(stat.ephemeral_owner);
-    out.put_i32(stat.data_length);
-    out.put_i32(stat.num_children);
-    out.put_i64(stat.pzxid);
-}
-
-/// Why an operation is refused.
-pub fn refusal(op: i32) -> String {
+/// Names an operation that is not simulated.
+fn unknown_operation(op: i32) -> Invalid {
     let name = match op {
+        op::CHECK => "check outside a multi",
         16 => "reconfig",
-        17 => "checkWatches",
-        21 => "createTTL",
+        op::CREATE_TTL => "createTTL",
         102 => "sasl",
-        103 => "getEphemerals",
         104 => "getAllChildrenNumber",
         107 => "whoAmI",
         _ => "unknown",
     };
-    format!("ZooKeeper's operation {op} ({name}) is not simulated")
+    Invalid::Unsupported(unsupported(format!("the operation {op} ({name})")))
 }
 
-/// An operation that is not offered.
-pub const UNIMPLEMENTED: i32 = -6;
-/// What the client says of itself is not believed.
-pub const AUTH_FAILED: i32 = -115;
-
-pub fn code(error: ZkError) -> i32 {
-    match error {
-        ZkError::RuntimeInconsistency => -2,
-        ZkError::ConnectionLoss => -4,
-        ZkError::Unimplemented => UNIMPLEMENTED,
-        ZkError::BadArguments => -8,
-        ZkError::NoNode => -101,
-        ZkError::NoAuth => -102,
-        ZkError::BadVersion => -103,
-        ZkError::NoChildrenForEphemerals => -108,
-        ZkError::NodeExists => -110,
-        ZkError::NotEmpty => -111,
-        ZkError::SessionExpired => -112,
-        ZkError::InvalidAcl => -114,
-        ZkError::SessionMoved => -118,
-        ZkError::NoWatcher => -121,
-    }
+pub fn unsupported(what: impl Into<String>) -> Unsupported {
+    Unsupported::new("ZooKeeper", what)
 }

@@ -1,5 +1,6 @@
 //! Client libraries from crates.io, as they are, inside worlds.
 
+mod bad_input;
 mod machine;
 mod memcached_reference;
 mod memcached_world;
@@ -8,7 +9,10 @@ mod mongodb_reference;
 mod ports;
 mod properties;
 mod real;
+mod redis_late;
 mod redis_reference;
 mod redis_world;
+mod unsupported;
 mod zookeeper_lock;
 mod zookeeper_reference;
+mod zookeeper_watches;

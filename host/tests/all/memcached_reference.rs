@@ -4,13 +4,14 @@ use std::io::{Read, Write};
 use std::net::TcpStream;
 use std::process::Command;
 
+use overtake_sim::names::{decode_bytes, encode_bytes};
 use overtake_sim::time::Rng;
 
 use super::real::{Real, compare, connect, simulated};
 
 /// Sends the command, and one behind it which always has a reply.
 fn ask(server: &mut TcpStream, command: &str) {
-    server.write_all(format!("{command}mn\r\n").as_bytes()).expect("the server listens");
+    server.write_all(&decode_bytes(&format!("{command}mn\r\n"))).expect("the server listens");
 }
 
 /// The replies to the command: what comes before that to the other.
@@ -23,7 +24,7 @@ fn replies(server: &mut TcpStream) -> String {
         reply.extend(&bytes[..read]);
     }
     reply.truncate(reply.len() - 4);
-    String::from_utf8(reply).expect("a text")
+    encode_bytes(&reply)
 }
 
 /// Replies with versions as `#`, and the last of these versions: each server counts from another number.
@@ -44,49 +45,87 @@ fn without_versions(reply: &str) -> (String, Option<String>) {
     (reply.split("\r\n").map(line).collect::<Vec<_>>().join("\r\n"), last)
 }
 
+/// Malformed and unusual commands.
+const ODD: &[&str] = &[
+    "get\r\n",
+    "get a\n",
+    "get noreply\r\n",
+    "\r\n",
+    "nonsense\r\n",
+    "set a 0 0\r\n",
+    "set a 0 0 -1\r\nab\r\n",
+    "set a 0 0 2\r\nabcd\r\n",
+    "set a x 0 1\r\n1\r\n",
+    "set a 0 0 18446744073709551615\r\n",
+    "delete a 0\r\n",
+    "delete a 5\r\n",
+    "touch a x\r\n",
+    "incr a\r\n",
+    "mg\r\n",
+    "mg a v v\r\n",
+    "mg a Nx\r\n",
+    "ms a\r\n",
+    "ma a D-1\r\n",
+];
+
 /// A command. `VERSION` stands for the last version that the client has seen.
 fn draw(rng: &mut Rng) -> String {
     let long = "k".repeat(251);
     let (key, other, until) =
         (rng.pick(&["a", "b", "c"]), rng.pick(&["a", "b", "c"]), rng.pick(&["0", "0", "0", "100", "-1", "2592001"]));
-    let data = rng.pick(&["", "1", "7", "18", "-5", "x", "two words", "a\r\nb"]);
-    let (by, length) = (rng.pick(&["0", "1", "5", "x"]), data.len());
+    let binary = encode_bytes(b"\xff\0\xc3");
+    let bits = rng.pick(&[0, 0, 2, u32::MAX]);
+    let data = rng.pick(&["", "1", "7", "18", "-5", "x", "two words", "a\r\nb", &binary]);
+    let (by, length) = (rng.pick(&["0", "1", "5", "x"]), decode_bytes(data).len());
     let flags = rng.pick(&["", " k", " O1 k", " q", " k q"]);
-    match rng.below(24) {
+    match rng.below(25) {
         0 => format!("get {key}\r\n"),
         1 => format!("get {}\r\n", rng.pick(&[key, &long])),
         2 => format!("gets {key} {other}\r\n"),
         3 | 4 => format!("gets {key}\r\n"),
         5 => format!("gat {until} {key} {other}\r\n"),
-        6 | 7 => format!("{} {key} 0 {until} {length}\r\n{data}\r\n", rng.pick(&["set", "add", "replace"])),
-        8 => format!("{} {key} 0 {until} {length}\r\n{data}\r\n", rng.pick(&["append", "prepend"])),
-        9 => format!("set {key} 0 {until} {length} noreply\r\n{data}\r\n"),
-        10..12 => format!("cas {key} 0 {until} {length} VERSION\r\n{data}\r\n"),
+        6 | 7 => format!("{} {key} {bits} {until} {length}\r\n{data}\r\n", rng.pick(&["set", "add", "replace"])),
+        8 => format!("{} {key} {bits} {until} {length}\r\n{data}\r\n", rng.pick(&["append", "prepend"])),
+        9 => format!("set {key} {bits} {until} {length} noreply\r\n{data}\r\n"),
+        10..12 => format!("cas {key} {bits} {until} {length} VERSION\r\n{data}\r\n"),
         12 => format!("delete {key}\r\n"),
         // A number that gets shorter keeps its length in a real server, with spaces: none does here, nor begins with 0.
         13 | 14 => format!("incr {key} {by}\r\n"),
         15 => format!("touch {key} {until}\r\n"),
-        16 => format!("mg {key}{}{flags}\r\n", rng.pick(&["", " v", " c v", " s v", " f", " v T100"])),
-        17 => format!("ms {key} {length} T{until}{flags}\r\n{data}\r\n"),
+        16 => format!(
+            "mg {key}{}{flags}\r\n",
+            rng.pick(&["", " v", " c v", " s v", " f", " v T100", " N100 c v", " N100 s"])
+        ),
+        17 => format!("ms {key} {length} T{until} F{bits}{flags}\r\n{data}\r\n"),
         18 => format!("ms {key} {length} M{}{flags}\r\n{data}\r\n", rng.pick(&["E", "A", "P", "R", "S"])),
         19 => format!("ms {key} {length} CVERSION{flags}\r\n{data}\r\n"),
         20 => format!("md {key}{}{flags}\r\n", rng.pick(&["", " CVERSION"])),
         21 | 22 => format!("ma {key} D{by}{}{flags}\r\n", rng.pick(&["", " v", " MI v"])),
-        _ => rng.pick(&["flush_all\r\n", "get\r\n"]).into(),
+        23 => rng.pick(ODD).into(),
+        _ => "flush_all\r\n".into(),
     }
 }
 
 #[test]
+#[ignore = "needs memcached"]
 fn the_simulated_node_answers_as_a_real_one() {
     let server = Real::start(|port, _| {
         let mut command = Command::new("memcached");
         command.args(["-l", "127.0.0.1", "-U", "0", "-u", "nobody", "-p", &port.to_string()]);
         command
     });
-    let Some(server) = server else {
-        return eprintln!("no memcached here: the simulated one was not compared with it");
-    };
+    let server = server.expect("memcached is installed");
     let mut servers = [server.address, simulated("memcached", 0)].map(connect);
+    // Around the size limit.
+    for (name, flags, len) in
+        [("set", 0, 1_048_516), ("append", 0, 1), ("replace", 0, 1_048_517), ("set", 1, 1_048_513)]
+    {
+        let [theirs, ours] = servers.each_mut().map(|server| {
+            ask(server, &format!("{name} k {flags} 0 {len}\r\n{}\r\nmg k s\r\n", "x".repeat(len)));
+            replies(server)
+        });
+        assert_eq!(ours, theirs, "{name} of {len} bytes");
+    }
     compare("MEMCACHED", 100_000, LENGTH, |seed| sequence(&mut servers, seed));
 }
 

@@ -4,6 +4,8 @@ use async_memcached::{AsciiProtocol, Client, Error, MetaProtocol, Status};
 use overtake_checker::property::Property;
 use overtake_checker::{Options, Scenario, Verdict, check, scenario};
 use overtake_sim::program::Context;
+use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
+use tokio::net::TcpStream;
 
 /// A group is one key with the keys of its members. The client decides by its own ring at which node a key is.
 const GROUP: &str = "most-recent-news";
@@ -134,4 +136,35 @@ fn a_group_names_only_what_is_there_if_the_items_come_first() {
     let (proved, falsified) = (read(true), read(false));
     assert!(matches!(proved, Verdict::Proved), "{proved:?}");
     assert!(matches!(falsified, Verdict::Falsified(_)), "{falsified:?}");
+}
+
+/// Asks for a missing item, and recomputes it if the reply is `go`.
+async fn recomputes(host: Context, request: &str, go: &str) -> std::io::Result<()> {
+    let mut stream = BufReader::new(TcpStream::connect(&host.memcached_addresses()[0]).await?);
+    stream.write_all(request.as_bytes()).await?;
+    let mut reply = String::new();
+    stream.read_line(&mut reply).await?;
+    if reply.trim_end() == go {
+        host.mark("recomputes");
+    }
+    Ok(())
+}
+
+#[test]
+fn exactly_one_client_wins_the_right_to_recompute() {
+    let herd = |request: &'static str, go: &'static str| {
+        let one = Property::at_rest("one recomputes", "", |view| {
+            match view.clients().filter(|client| client.is_marked("recomputes")).count() {
+                1 => Ok(()),
+                count => Err(format!("{count} clients recompute")),
+            }
+        });
+        scenario("herd")
+            .memcached(1)
+            .key_expiries(0)
+            .clients(2, move |host| recomputes(host, request, go))
+            .property(one)
+    };
+    herd("mg k N30\r\n", "HD W").prove();
+    herd("mg k\r\n", "EN").falsify("one recomputes");
 }

@@ -69,6 +69,31 @@ fn time_passes_in_redis() {
     }
     ask("skip 1h");
     assert_eq!(waits.join().unwrap(), Ok(None));
+    // There is no replica, so WAIT blocks until its timeout.
+    let mut other = client.get_connection().unwrap();
+    let waits = std::thread::spawn(move || redis::cmd("WAIT").arg(1).arg(3_600_000).query::<i64>(&mut other));
+    while !is_blocked(&mut connection) {
+        assert!(!waits.is_finished());
+    }
+    ask("skip 1h");
+    assert_eq!(waits.join().unwrap(), Ok(0));
+}
+
+#[test]
+fn a_deadline_follows_its_key() {
+    let mut redis = overtake_sim::stores::Redis::default();
+    redis.advance_to(0);
+    for key in ["renamed", "renewed", "kept"] {
+        redis.execute(&["SET", key, "x", "PX", "10"]);
+    }
+    redis.execute(&["RENAME", "renamed", "other"]);
+    redis.execute(&["PEXPIRE", "renewed", "20"]);
+    redis.execute(&["PERSIST", "kept"]);
+    redis.execute(&["SWAPDB", "0", "1"]);
+    for (now, keys) in [(9, 3), (10, 2), (19, 2), (20, 1)] {
+        redis.advance_to(now);
+        assert_eq!(redis.items().count(), keys, "at {now}");
+    }
 }
 
 #[test]

@@ -20,17 +20,41 @@ use super::real::{Real, compare, connect};
 /// Commands in a sequence, after which both servers are emptied.
 const LENGTH: usize = 200;
 
-#[test]
-fn the_simulated_server_answers_as_a_real_one() {
+fn start() -> Real {
     let server = Real::start(|port, _| {
         let mut command = Command::new("redis-server");
         command.args(["--bind", "127.0.0.1", "--port", &port.to_string()]);
         command.args(["--save", "", "--appendonly", "no", "--enable-debug-command", "yes"]);
         command
     });
-    let Some(server) = server else {
-        return eprintln!("no redis-server here: the simulated one was not compared with it");
-    };
+    server.expect("redis-server is installed")
+}
+
+/// Random commands rarely complete a contended transaction, so this test draws nothing else.
+#[test]
+#[ignore = "needs redis-server"]
+fn interleaved_transactions_end_as_on_a_real_server() {
+    const READS: [&str; 4] = ["WATCH a", "WATCH a b", "GET a", "UNWATCH"];
+    const WRITES: [&str; 9] =
+        ["INCR a", "SET a 1", "SETNX a 1", "DEL a", "RENAME a b", "PERSIST a", "SELECT 0", "SELECT 1", "SET"];
+    const ROUND: [&[&str]; 6] = [&READS, &READS, &["MULTI"], &WRITES, &["EXEC", "EXEC", "EXEC", "DISCARD"], &WRITES];
+    let server = start();
+    compare("REDIS", 10_000, LENGTH, |seed| {
+        let (mut both, mut rng) = (Both::new(&server, seed), Rng::new(seed));
+        let mut sent = [0; 2];
+        (0..LENGTH).try_for_each(|_| {
+            let client = rng.below(2) as usize;
+            let command = rng.pick(ROUND[sent[client] % ROUND.len()]);
+            sent[client] += 1;
+            both.send(client + 1, command.split(' ').map(Into::into).collect())
+        })
+    });
+}
+
+#[test]
+#[ignore = "needs redis-server"]
+fn the_simulated_server_answers_as_a_real_one() {
+    let server = start();
     compare("REDIS", 100_000, LENGTH, |seed| {
         let (mut both, mut rng) = (Both::new(&server, seed), Rng::new(seed));
         (0..LENGTH).try_for_each(|_| both.step(&mut rng))

@@ -12,7 +12,7 @@ use overtake_sim::time::Rng;
 
 use super::real::{Real, compare, connect, simulated};
 
-const OPERATIONS: [(&str, i32); 16] = [
+const OPERATIONS: [(&str, i32); 19] = [
     ("create", 1),
     ("delete", 2),
     ("exists", 3),
@@ -24,8 +24,11 @@ const OPERATIONS: [(&str, i32); 16] = [
     ("check", 13),
     ("multi", 14),
     ("create2", 15),
+    ("checkWatches", 17),
     ("removeWatches", 18),
     ("createContainer", 19),
+    ("multiRead", 22),
+    ("getEphemerals", 103),
     ("setWatches2", 105),
     ("addWatch", 106),
     ("closeSession", -11),
@@ -71,6 +74,12 @@ impl Record {
     fn rights(mut self, bits: i32) -> Self {
         self.bytes.put_i32(1);
         self.number(bits).text("world").text("anyone")
+    }
+
+    fn multi(operation: &'static str, members: impl Iterator<Item = Self>) -> Self {
+        let mut multi = members.fold(Self::new(operation), |multi, member| multi.member(&member));
+        multi.bytes.put_slice(&[255, 255, 255, 255, 1, 255, 255, 255, 255]);
+        multi
     }
 
     fn member(mut self, member: &Self) -> Self {
@@ -125,17 +134,20 @@ impl Draw {
 
     fn request(&mut self) -> Record {
         let watches = self.rng.chance(0.5);
-        match self.rng.below(24) {
+        match self.rng.below(26) {
             0..9 => self.write(&["create2", "createContainer"]),
             9 | 10 => {
                 let members = (0..self.rng.below(4)).map(|_| self.write(&["check"]));
-                let mut multi = members.collect::<Vec<_>>().iter().fold(Record::new("multi"), Record::member);
-                multi.bytes.put_slice(&[255, 255, 255, 255, 1, 255, 255, 255, 255]);
-                multi
+                Record::multi("multi", members)
             }
             11 | 12 => Record::new("addWatch").text(&*self.path()).number(self.rng.pick(&[0, 1])),
-            13 => Record::new("removeWatches").text(&*self.path()).number(3),
-            14 => Record::new("sync").text(&*self.path()),
+            13 => Record::new("removeWatches").text(&*self.path()).number(self.rng.pick(&[1, 2, 3])),
+            14 => Record::new("getEphemerals").text(&*self.path()),
+            15 => {
+                let reads = ["getData", "getChildren"].map(|read| Record::new(read).text(&*self.path()).flag(watches));
+                Record::multi("multiRead", reads.into_iter())
+            }
+            16 => Record::new("sync").text(&*self.path()),
             _ => {
                 let operation = self.rng.pick(&["exists", "getData", "getChildren", "getChildren2"]);
                 Record::new(operation).text(&*self.path()).flag(watches)
@@ -257,9 +269,9 @@ impl Side {
             "create" | "sync" => text(r),
             "exists" | "setData" => self.stat(r),
             "create2" | "createContainer" | "getData" => text(r) + &self.stat(r),
-            "getChildren" => names(r),
+            "getChildren" | "getEphemerals" => names(r),
             "getChildren2" => names(r) + &self.stat(r),
-            "multi" => {
+            "multi" | "multiRead" => {
                 let mut all = String::new();
                 loop {
                     let (code, is_end, error) = (r.get_i32(), r.get_u8() == 1, r.get_i32());
@@ -267,7 +279,9 @@ impl Side {
                         _ if is_end => return all,
                         -1 => r.get_i32().to_string(),
                         1 => text(r),
+                        4 => self.body("getData", r),
                         5 => self.stat(r),
+                        8 => names(r),
                         _ => String::new(),
                     };
                     all += &format!("{code} {error} {result}; ");
@@ -369,15 +383,49 @@ fn start(seed: u64) -> Option<(Real, [Side; 2])> {
 }
 
 #[test]
+#[ignore = "needs ZooKeeper 3.8"]
 fn the_simulated_server_answers_as_a_real_one() {
     let mut servers = start(0);
-    if servers.is_none() {
-        return eprintln!("no ZooKeeper 3.8 here: the simulated one was not compared with it");
-    }
+    assert!(servers.is_some(), "ZooKeeper 3.8 is not installed");
     compare("ZOOKEEPER", 3_000, LENGTH, |seed| {
         let (real, mut sides) = servers.take().or_else(|| start(seed)).expect("it has started before");
         sequence(&mut sides, seed)?;
         servers = ((seed + 1) % SEQUENCES > 0).then_some((real, sides));
         Ok(())
     });
+}
+
+#[test]
+#[ignore = "needs ZooKeeper 3.8"]
+fn system_nodes_watch_types_and_passwords_work_as_on_a_real_server() {
+    let (_real, mut sides) = start(0).expect("ZooKeeper 3.8 is installed");
+    for side in &mut sides {
+        side.clients = vec![side.greet(0, &[0; 16], 0)];
+    }
+    let on = |operation, path: &str| Record::new(operation).text(path);
+    let only_from = |path, network: &str| on("create", path).text("").number(1).number(31).text("ip").text(network);
+    for record in [
+        on("getChildren2", "/").flag(false),
+        on("getChildren2", "/zookeeper").flag(false),
+        on("getData", "/zookeeper/quota").flag(false),
+        on("delete", "/zookeeper/quota").number(-1),
+        on("setData", "/zookeeper/config").text("x").number(-1),
+        only_from("/a", "127.0.0.0/8").number(0),
+        only_from("/b", "192.0.2.0/24").number(0),
+        on("getData", "/b").flag(false),
+        on("getData", "/a").flag(true),
+        on("getChildren", "/a").flag(true),
+        on("checkWatches", "/a").number(1),
+        on("removeWatches", "/a").number(1),
+        on("checkWatches", "/a").number(1),
+        on("checkWatches", "/a").number(2),
+        on("delete", "/a").number(-1),
+    ] {
+        both(&mut sides, 0, &record, &mut Vec::new()).unwrap_or_else(|difference| panic!("{difference}"));
+    }
+    for side in &mut sides {
+        let Client { session, password, .. } = side.clients.remove(0);
+        assert_eq!(side.greet(session, &[0; 16], 0).session, 0);
+        assert_eq!(side.greet(session, &password, 0).session, session);
+    }
 }

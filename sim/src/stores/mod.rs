@@ -10,6 +10,8 @@ pub mod dht;
 pub mod documents;
 pub mod messages;
 pub mod redis;
+#[doc(hidden)]
+pub mod unsupported;
 mod value;
 
 use std::fmt;

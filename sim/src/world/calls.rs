@@ -1,12 +1,14 @@
 //! What a store does with a client's call, worked out on values.
 
+use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
+
 use overtake_recipes::StoreError;
 
 use super::client::{Client, Flight, LateCall, Moved};
 use super::serve::LATE;
 use super::{Services, World};
-use crate::names::{OwnerId, who};
-use crate::program::{Automaton, Obs};
+use crate::names::{LIMIT, OwnerId, who};
+use crate::program::{Automaton, Obs, ProgramError};
 use crate::stores::{Answer, Call, Progress, Served};
 
 /// What one step of a store with a call gives.
@@ -25,6 +27,18 @@ pub(super) fn caller(slot: usize, life: u8) -> OwnerId {
 }
 
 impl World {
+    /// Runs a step of a store. If the store cannot simulate the call, the caller's program is not checkable.
+    fn within_limits(&self, slot: usize, serve: impl FnOnce() -> Served<Answer, Progress>) -> Served<Answer, Progress> {
+        catch_unwind(AssertUnwindSafe(serve)).unwrap_or_else(|panic| {
+            let Some(what) = panic.downcast_ref::<String>().and_then(|text| text.strip_prefix(LIMIT)) else {
+                resume_unwind(panic)
+            };
+            let program = self.automaton.program_name(self.setup.clients[slot].program).into();
+            self.automaton.fail(ProgramError::Limit { program, what: what.into() });
+            Served::Done(Err(StoreError::Unavailable))
+        })
+    }
+
     /// The call of that number (from [`LATE`] on: of those that nobody waits for) and how far it has come, in the world's names.
     pub(super) fn call_at(&self, client: &Client, slot: usize, at: u8) -> (Call, Option<Progress>) {
         let (mut call, mut progress) = match at.checked_sub(LATE) {
@@ -71,9 +85,15 @@ impl World {
             Some(late) => client.late_calls[usize::from(late)].life,
             None => client.lives,
         };
+        if let Call::Redis(request) = &call
+            && let Some(redis) = services.stores.redis.get_mut(usize::from(request.server))
+        {
+            let late = client.late_calls.iter().filter(|late| late.life == life);
+            redis.expect_late_calls(caller(slot, life), request, late.map(|late| &late.call));
+        }
         let mut begun = false;
         let mut answer = loop {
-            match services.stores.serve(caller(slot, life), &call, progress.as_ref()) {
+            match self.within_limits(slot, || services.stores.serve(caller(slot, life), &call, progress.as_ref())) {
                 Served::Waits if !begun => return None,
                 Served::Waits => break None,
                 Served::Going(going) => progress = Some(going),

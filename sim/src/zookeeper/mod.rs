@@ -10,7 +10,8 @@
 //! histories. What a client can see never depends on the order in which the process met the texts.
 //!
 //! Deviations from a real server, all on purpose:
-//! - the server's own nodes (`/zookeeper` and what is below) are not in the tree: reads answer `NoNode` and
+//! - the server's own nodes (`/zookeeper` and what is below) are not in the tree until
+//!   [`ZooKeeper::seed_system_nodes`] adds them: reads answer `NoNode` and
 //!   `/` does not list them. Creating `/zookeeper` answers `NodeExists`, deleting one of them `BadArguments`;
 //! - permissions are those of everybody, set from outside with [`ZooKeeper::set_permissions`]; as in
 //!   3.8.0, `exists` and events need no permission;
@@ -31,6 +32,7 @@ pub use order::orders;
 pub use protocol::{Failure, MultiResult, Notification, Reply, Request, Response, Stat, WatchTable, Write};
 pub use reconnect::Refused;
 pub use seed::permissions;
+pub use watches::WatcherType;
 pub(crate) use writes::counter_was_deleted;
 
 use std::hash::{BuildHasher, Hash, Hasher};

@@ -45,6 +45,22 @@ impl ZooKeeper {
         self.insert(Node::new(path, data, kind, zxid));
     }
 
+    /// Adds `/zookeeper`, `/zookeeper/config` and `/zookeeper/quota` to a fresh server.
+    ///
+    /// # Panics
+    /// When they exist already.
+    pub fn seed_system_nodes(&mut self) {
+        for path in ["/zookeeper", "/zookeeper/config", "/zookeeper/quota"] {
+            self.seed_node(Text::new(path), Some(Text::new("")), CreateMode::Persistent);
+        }
+        for path in ["/", "/zookeeper"] {
+            let at = self.seeded(Text::new(path));
+            // A real server does not count these creates.
+            self.nodes[at].counter = 0;
+            self.nodes[at].set_data(Some(Text::new("")));
+        }
+    }
+
     /// Sets the counter behind the sequential names of a node's children, which is a name from
     /// then on. Where numbers get renumbered, the last ones before the overflow are numbers like any others.
     ///

@@ -3,7 +3,7 @@
 use overtake_recipes::ZkError;
 
 use super::protocol::{Failure, MultiResult, Notification, Reply, Request, Response, Write};
-use super::watches::{Mode, Table};
+use super::watches::{Mode, Table, WatcherType};
 use super::{ZooKeeper, order, permissions};
 use crate::names::{OwnerId, Text};
 
@@ -130,7 +130,7 @@ impl ZooKeeper {
                 Ok(Response::Done)
             }
             Request::RemoveWatches { path } => {
-                if self.remove_watches(session, path) {
+                if self.remove_watches(session, path, WatcherType::Any) {
                     Ok(Response::Done)
                 } else {
                     Err(ZkError::NoWatcher)

@@ -34,7 +34,47 @@ pub(super) struct Watch {
     pub(super) mode: Mode,
 }
 
+/// The watches that `removeWatches` and `checkWatches` refer to.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum WatcherType {
+    /// Watches on the list of children.
+    Children,
+    /// Watches on a node's data or existence.
+    Data,
+    /// All watches.
+    Any,
+    /// Persistent watches, as in ZooKeeper 3.9.
+    Persistent,
+    /// Persistent recursive watches, as in ZooKeeper 3.9.
+    Recursive,
+}
+
+impl WatcherType {
+    /// Whether the type covers the whole of a watch. `Data` and `Children` each cover only half of a persistent one.
+    pub fn covers(self, table: WatchTable) -> bool {
+        match self {
+            Self::Children => table == WatchTable::Child,
+            Self::Data => matches!(table, WatchTable::Data | WatchTable::Exist),
+            Self::Any => true,
+            Self::Persistent => table == WatchTable::Persistent,
+            Self::Recursive => table == WatchTable::Recursive,
+        }
+    }
+}
+
 impl Watch {
+    fn matches(&self, session: OwnerId, path: Text, kind: WatcherType) -> bool {
+        let is_of_kind = match kind {
+            WatcherType::Children => self.table == Table::Child,
+            WatcherType::Data => self.table == Table::Data,
+            WatcherType::Any => true,
+            WatcherType::Persistent => self.mode == Mode::Persistent,
+            WatcherType::Recursive => self.mode == Mode::Recursive,
+        };
+        is_of_kind && self.session == session && self.path == path
+    }
+
     pub(super) fn order(a: &Self, b: &Self) -> Ordering {
         (a.session.cmp(&b.session)).then_with(|| order::stored(a.path, b.path)).then(a.table.cmp(&b.table))
     }
@@ -94,10 +134,15 @@ impl ZooKeeper {
         self.watch(session, path, Table::Data, mode);
     }
 
-    /// `removeWatches` with type Any. Answers whether there was one.
-    pub(super) fn remove_watches(&mut self, session: OwnerId, path: Text) -> bool {
+    /// `checkWatches`: whether the session has a watch of that type on the path.
+    pub fn has_watch(&self, session: OwnerId, path: Text, kind: WatcherType) -> bool {
+        self.watches.iter().any(|watch| watch.matches(session, path, kind))
+    }
+
+    /// `removeWatches`: removes the session's watches of that type from the path. Returns whether there were any.
+    pub fn remove_watches(&mut self, session: OwnerId, path: Text, kind: WatcherType) -> bool {
         let before = self.watches.len();
-        self.watches.retain(|w| w.session != session || w.path != path);
+        self.watches.retain(|watch| !watch.matches(session, path, kind));
         self.watches.len() < before
     }
 

@@ -143,7 +143,7 @@ impl ZooKeeper {
             return Err(ZkError::BadArguments);
         };
         let found = self.find(path);
-        if found.is_none() && (order::is_reserved(path) || order::has_nul(path)) {
+        if order::is_reserved(path) || found.is_none() && order::has_nul(path) {
             return Err(ZkError::BadArguments);
         }
         let parent = self.find(parent).ok_or(ZkError::NoNode)?;

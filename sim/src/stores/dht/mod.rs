@@ -5,6 +5,8 @@
 //! start again.
 
 mod holders;
+#[doc(hidden)]
+pub mod memcached;
 mod node;
 pub mod ring;
 mod rules;

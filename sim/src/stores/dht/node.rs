@@ -8,9 +8,11 @@ use overtake_recipes::client::stores::dht::{self as wire, Expiration, Request, R
 use rustc_hash::FxBuildHasher;
 use std::hash::BuildHasher;
 
+use super::memcached::{self, flags, is_placeholder, payload, with_flags};
 use super::rules::{Rules, Versions};
 use crate::names::{Id, LIMIT, Text, VisitIds};
 use crate::stores::Value;
+use crate::stores::unsupported::Unsupported;
 
 /// An item.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -92,6 +94,10 @@ impl NodeState {
                 self.store(rules, *key, data, *until);
                 Response::Done
             }
+            Put(_, key, data, until) if is_placeholder(data) && self.item(*key).is_none() => {
+                self.store(rules, *key, data, *until);
+                Response::Item(Some(wire::Item { data: data.clone(), version: Version(self.given) }))
+            }
             Put(_, key, data, until) | Replace(_, key, data, until) => {
                 let stores = self.item(*key).is_some() == matches!(request, Replace(..));
                 if stores {
@@ -136,6 +142,10 @@ impl NodeState {
             }),
             Append(_, key, more) | Prepend(_, key, more) => {
                 let Some(old) = self.item(*key).map(|item| &item.data) else { return Ok(Response::Was(false)) };
+                let (flags, old) = (flags(old), payload(old));
+                if rules.floor && !memcached::fits(key.to_bytes().len(), flags, size(old) + size(more)) {
+                    return Ok(Response::Was(false));
+                }
                 let new = if matches!(request, Prepend(..)) { joined(more, old) } else { joined(old, more) };
                 self.change(rules, *key, new.ok_or(StoreError::BadRequest)?);
                 Response::Was(true)
@@ -180,7 +190,7 @@ impl NodeState {
         let at = self.items.iter().position(|item| item.key == key).expect("it was looked up");
         let version = self.next_version(rules);
         let item = &mut self.items[at];
-        (item.data, item.version) = (data, version);
+        (item.data, item.version) = (with_flags(data, flags(&item.data)), version);
     }
 
     fn next_version(&mut self, rules: &Rules) -> u64 {
@@ -194,9 +204,21 @@ impl NodeState {
 
 /// What an increment adds to. To a store that knows no types digits are a number.
 fn number(rules: &Rules, data: &Value) -> Option<i64> {
-    match data {
-        Value::Text(text) if rules.floor => text.full().parse::<u64>().ok()?.try_into().ok(),
+    match payload(data) {
+        Value::Text(text) if rules.floor => match text.full().parse::<u64>().ok()?.try_into() {
+            Ok(number) => Some(number),
+            Err(_) => Unsupported::new("memcached", "counters of more than 63 bits").end_check(),
+        },
         data => data.as_int(),
+    }
+}
+
+/// The number of bytes that a text or a number takes in memcached.
+fn size(data: &Value) -> usize {
+    match data {
+        Value::Text(text) => text.to_bytes().len(),
+        Value::Int(number) => number.to_string().len(),
+        _ => 0,
     }
 }
 
@@ -217,7 +239,7 @@ fn joined(first: &Value, second: &Value) -> Option<Value> {
 
 /// Whether a node refuses the key, whatever is asked of it.
 pub(super) fn is_too_long(rules: &Rules, key: Text) -> bool {
-    key.full().len() > rules.longest_key
+    key.to_bytes().len() > rules.longest_key
 }
 
 /// The key that a request looks up.

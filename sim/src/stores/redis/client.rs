@@ -22,7 +22,7 @@ pub(super) const COMMANDS: &[Spec] = &[
     spec("client|getname", 2, ASIDE | NO_SCRIPT, get_name),
     spec("client|setname", 3, ASIDE | NO_SCRIPT, |turn| set_name(turn, &turn.words[2])),
     spec("client|reply", 3, ASIDE | NO_SCRIPT, reply),
-    spec("client|no-evict", 3, ASIDE | NO_SCRIPT, |_| Ok(Reply::ok())),
+    spec("client|no-evict", 3, ASIDE | NO_SCRIPT, no_evict),
     spec("client|info", 2, ASIDE | NO_SCRIPT, info),
     spec("client|list", -2, NO_SCRIPT, list),
     spec("client|kill", -3, NO_SCRIPT, kill),
@@ -124,10 +124,22 @@ fn set_name(turn: &mut Turn<'_>, name: &Data) -> Done {
 fn reply(turn: &mut Turn<'_>) -> Done {
     match &turn.words[2] {
         how if is(how, "ON") => Ok(Reply::ok()),
-        // What a client does not want to hear, it is not told.
-        how if is(how, "OFF") || is(how, "SKIP") => Ok(Reply::Many(Vec::new())),
+        how if is(how, "OFF") || is(how, "SKIP") => turn.unsupported(&format!("CLIENT REPLY {}", how.text())),
         _ => syntax(),
     }
+}
+
+/// Clients are never evicted, so both settings are equivalent.
+fn no_evict(turn: &mut Turn<'_>) -> Done {
+    if is(&turn.words[2], "ON") || is(&turn.words[2], "OFF") { Ok(Reply::ok()) } else { syntax() }
+}
+
+/// A check does not track idle connections, so it cannot list or address them.
+fn require_port(turn: &mut Turn<'_>) -> Result<(), Stop> {
+    if turn.is_on_port() {
+        return Ok(());
+    }
+    turn.unsupported(&format!("CLIENT {} in a check", turn.words[1].text().to_uppercase()))
 }
 
 /// What is known of the connection; in a world only its number.
@@ -161,12 +173,17 @@ fn info(turn: &mut Turn<'_>) -> Done {
 }
 
 fn list(turn: &mut Turn<'_>) -> Done {
+    require_port(turn)?;
     let words = &turn.words[2..];
+    let mut subscribed = None;
     let ids = match words {
         [] => None,
         [name, kind] if is(name, "TYPE") => match &*kind.text().to_lowercase() {
-            "normal" => None,
-            "master" | "replica" | "slave" | "pubsub" => Some(Vec::new()),
+            kind @ ("normal" | "pubsub") => {
+                subscribed = Some(kind == "pubsub");
+                None
+            }
+            "master" | "replica" | "slave" => Some(Vec::new()),
             _ => return error(format!("Unknown client type '{}'", kind.text())),
         },
         [name, ids @ ..] if is(name, "ID") && !ids.is_empty() => {
@@ -180,11 +197,13 @@ fn list(turn: &mut Turn<'_>) -> Done {
     };
     let known = turn.redis.connections.iter().filter(|connection| connection.about.is_some());
     let wanted = known.filter(|connection| ids.as_ref().is_none_or(|ids| ids.contains(&about(connection).id)));
+    let wanted = wanted.filter(|connection| subscribed.is_none_or(|yes| yes == (connection.subscriptions() > 0)));
     let lines = wanted.map(|connection| format!("{}\n", line(connection, turn.redis.now)));
     Ok(Reply::Verbatim(lines.collect::<String>().into()))
 }
 
 fn kill(turn: &mut Turn<'_>) -> Done {
+    require_port(turn)?;
     let words = &turn.words[2..];
     let me = turn.connection().of;
     let (mut spares_me, mut tests) = (true, Vec::<(String, &Data)>::new());
@@ -201,6 +220,7 @@ fn kill(turn: &mut Turn<'_>) -> Done {
                         tests.push(("ID".into(), value));
                     }
                     name @ ("ADDR" | "LADDR") => tests.push((name.into(), value)),
+                    name @ ("TYPE" | "MAXAGE") => return turn.unsupported(&format!("CLIENT KILL {name}")),
                     "USER" if &**value == b"default" => {}
                     "USER" => return error(format!("No such user '{}'", value.text())),
                     _ => return syntax(),
@@ -229,6 +249,7 @@ fn kill(turn: &mut Turn<'_>) -> Done {
 }
 
 fn unblock(turn: &mut Turn<'_>) -> Done {
+    require_port(turn)?;
     let id = number(&turn.words[2])?;
     let fails = match &turn.words[3..] {
         [] => false,
@@ -239,6 +260,10 @@ fn unblock(turn: &mut Turn<'_>) -> Done {
     let waiting = turn.redis.connections.iter().find(|other| about(other).id == id && other.waits.is_some());
     let Some(of) = waiting.map(|connection| connection.of) else { return Ok(false.into()) };
     let why = "UNBLOCKED client unblocked via CLIENT UNBLOCK";
-    turn.redis.waited(of, if fails { Reply::Error(why.into()) } else { Reply::NoList });
+    if fails {
+        turn.redis.waited(of, Reply::Error(why.into()));
+    } else {
+        turn.redis.time_out(of);
+    }
     Ok(true.into())
 }

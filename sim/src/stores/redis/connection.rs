@@ -77,9 +77,17 @@ impl Connection {
         }
     }
 
-    /// It is closed, and something that was sent before has still to come.
+    /// Closes the connection while a request may be in flight. A real server reads that request before it sees the
+    /// close, so the database, the watched keys and the open transaction still apply to it.
     fn leaves(&mut self) {
-        *self = Self { has_left: true, is_cut: self.is_cut, ..Self::new(self.of) };
+        let fresh = Self::new(self.of);
+        let Self { of, db, queued, refused, watched, touched, is_cut, .. } = std::mem::replace(self, fresh);
+        *self = Self { has_left: true, db, queued, refused, watched, touched, is_cut, ..Self::new(of) };
+    }
+
+    /// Whether a late request would behave differently on a fresh connection.
+    fn affects_late_requests(&self) -> bool {
+        self.db != 0 || self.queued.is_some() || !self.watched.is_empty()
     }
 
     fn is_plain(&self) -> bool {
@@ -173,7 +181,10 @@ impl Turn<'_> {
         let mut turn = Turn { redis: self.redis, me: self.me, words: command, within, ready: None };
         match (spec.run)(&mut turn) {
             Ok(reply) => reply,
-            Err(Stop::Error(why)) => Reply::Error(why),
+            Err(Stop::Error(why)) => {
+                self.redis.record_failure(command);
+                Reply::Error(why)
+            }
             Err(Stop::Waits(_)) => Reply::NoList,
         }
     }
@@ -204,10 +215,14 @@ impl Redis {
     /// Takes a command that a connection has sent; `None` while it has to wait. [`answer`](Self::answer) is the reply then.
     pub fn command(&mut self, of: ConnectionId, command: &[Data]) -> Option<Reply> {
         let me = self.connect(of);
+        self.transient.unsupported = None;
         let done = self.run(me, command);
         let reply = match done {
             Ok(reply) => Some(reply),
-            Err(Stop::Error(why)) => Some(Reply::Error(why)),
+            Err(Stop::Error(why)) => {
+                self.record_failure(command);
+                Some(Reply::Error(why))
+            }
             Err(Stop::Waits(wait)) => {
                 self.connections[me].waits = Some(wait);
                 self.waiting.push(of);
@@ -332,9 +347,9 @@ impl Redis {
 
     /// The connection has waited for as long as it wanted to.
     pub fn time_out(&mut self, of: ConnectionId) {
-        if self.waits(of).is_some() {
-            self.waited(of, Reply::NoList);
-        }
+        let Some(wait) = self.connection(of).and_then(|connection| connection.waits.as_ref()) else { return };
+        let reply = if is(&wait.command[0], "WAIT") { Reply::Int(0) } else { Reply::NoList };
+        self.waited(of, reply);
     }
 
     /// What was sent to the connection without being asked for.
@@ -361,9 +376,8 @@ impl Redis {
     }
 
     /// The connection is closed, and something that was sent before has still to come.
-    pub(super) fn leaves(&mut self, of: ConnectionId, is_cut: bool) {
+    pub(super) fn leaves(&mut self, of: ConnectionId) {
         let at = self.connect(of);
-        self.connections[at].is_cut = is_cut;
         self.connections[at].leaves();
     }
 
@@ -373,12 +387,11 @@ impl Redis {
 
     /// The process of that client is dead, and its connections are closed.
     pub fn died(&mut self, client: OwnerId) {
-        if self.has_replica() {
-            // What it has sent may still come, but not to another master.
-            self.connections.iter_mut().filter(|connection| connection.of.0 == client).for_each(Connection::leaves);
-        } else {
-            self.connections.retain(|connection| connection.of.0 != client);
+        // Its requests may still arrive. With a replica every connection is kept, so that a failover can cut it.
+        if !self.has_replica() {
+            self.connections.retain(|connection| connection.of.0 != client || connection.affects_late_requests());
         }
+        self.connections.iter_mut().filter(|connection| connection.of.0 == client).for_each(Connection::leaves);
         self.waiting.retain(|(other, _)| *other != client);
         self.ended(client);
     }
@@ -390,8 +403,8 @@ impl Redis {
 
     /// Only connections of which something has to be known are kept; all of them, where they may be cut.
     fn forget_plain(&mut self, of: ConnectionId) {
-        if !self.has_replica() {
-            self.connections.retain(|connection| connection.of != of || !connection.is_plain());
+        if !self.has_replica() && self.connection(of).is_some_and(|connection| connection.is_plain()) {
+            self.connections.retain(|connection| connection.of != of);
         }
     }
 

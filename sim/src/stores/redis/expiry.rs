@@ -64,6 +64,7 @@ pub(super) fn set(turn: &mut Turn<'_>, key: &Data, at: i64) {
     let holder = turn.process();
     let item = turn.item_mut(key).expect("it is there");
     (item.deadline, item.holder) = (Some(at), Some(holder));
+    turn.redis.index_deadline(key, at);
     turn.changed(b'g', "expire", key);
 }
 
@@ -83,5 +84,5 @@ fn left(turn: &mut Turn<'_>, unit: &str) -> Reply {
     let Some(item) = turn.item(turn.key()) else { return Reply::Int(-2) };
     let Some(deadline) = item.deadline else { return Reply::Int(-1) };
     let millis = if unit.len() == 2 { (deadline - turn.redis.now).max(0) } else { deadline };
-    Reply::Int(if unit.starts_with('E') { (millis + 500) / 1000 } else { millis })
+    Reply::Int(if unit.starts_with('E') { millis.saturating_add(500) / 1000 } else { millis })
 }

@@ -26,7 +26,9 @@ mod sorted;
 mod stream;
 mod strings;
 mod table;
+mod transient;
 mod turn;
+mod unsupported;
 mod value;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -37,6 +39,7 @@ pub use self::reply::{Reply, Score, list};
 pub use self::service::{Ask, Inner, Progress, Request, Response};
 pub use self::sorted::SortedSet;
 pub use self::stream::Stream;
+use self::transient::Transient;
 pub use self::value::{Item, Value};
 use super::Value as Stored;
 use crate::heap::STILL;
@@ -99,6 +102,7 @@ pub struct Redis {
     now: i64,
     /// What it draws random numbers from; 0 for a server that always takes the first.
     seed: u64,
+    transient: Transient,
 }
 
 impl Default for Redis {
@@ -118,6 +122,7 @@ impl Default for Redis {
             // As the clocks of programs.
             now: 1000 * STILL + 999,
             seed: 0,
+            transient: Transient::default(),
         }
     }
 }
@@ -191,12 +196,7 @@ impl Redis {
     /// Lets time pass: keys expire, and those who have waited for long enough are told that nothing came.
     pub fn advance_to(&mut self, now: i64) {
         self.now = now;
-        for db in 0..DATABASES {
-            let is_over = |item: &Item| item.deadline.is_some_and(|deadline| deadline <= now);
-            let over: Vec<Data> =
-                self.databases[db].iter().filter(|(_, item)| is_over(item)).map(|(key, _)| key.clone()).collect();
-            over.iter().for_each(|key| self.expire(db, key));
-        }
+        self.expire_due_keys();
         for of in self.waiting.clone() {
             let until = self.connection(of).and_then(|connection| connection.waits.as_ref()?.until);
             if until.is_some_and(|until| until <= now) {
@@ -227,6 +227,7 @@ impl Redis {
         let other = |(key, item): (&Data, &Item)| (format!("{}-2", key.text()).into_bytes().into(), item.clone());
         let others: Vec<(Data, Item)> = self.databases[0].iter().map(other).collect();
         self.databases[0].extend(others);
+        self.transient.deadlines = None;
         self.databases[0].retain(|_, item| {
             let Value::String(data) = &mut item.value else { return keep(&mut Stored::Null) };
             let mut value = Stored::Text(Text::from_bytes(data));
@@ -242,6 +243,9 @@ impl Redis {
 
     /// Sets what a key holds. Who watches it is not told.
     fn put(&mut self, db: usize, key: &Data, item: Item) {
+        if let Some(deadline) = item.deadline {
+            self.index_deadline(key, deadline);
+        }
         match self.databases[db].insert(key.clone(), item) {
             None => {
                 self.ready.push((db, key.clone()));

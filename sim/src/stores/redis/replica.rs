@@ -56,6 +56,7 @@ impl Redis {
             Replica::Lags(databases) if loses => self.databases = *databases,
             _ => {}
         }
+        self.transient.deadlines = None;
         self.scripts.clear();
         self.config = self.first_config.clone();
         self.waiting.clear();
@@ -78,10 +79,16 @@ impl Redis {
 /// connection has written itself.)
 pub(super) fn wait(turn: &mut Turn<'_>) -> Done {
     let (wanted, millis) = (positive(&turn.words[1])?, positive(&turn.words[2])?);
-    let is_world = turn.connection().about.is_none();
+    if turn.is_on_port() && !turn.redis.has_replica() {
+        let until = (millis > 0).then(|| turn.redis.now.saturating_add(millis));
+        return if wanted == 0 { Ok(0usize.into()) } else { turn.waits(&[], until, 0usize.into()) };
+    }
+    if wanted > 1 && millis == 0 && turn.within == Within::Nothing {
+        return turn.unsupported("WAIT for more than one replica");
+    }
     if !turn.redis.has_replica() {
-        // In a world where it never has to take over, one has everything.
-        return Ok(usize::from(is_world).into());
+        // Without failovers the replica is always up to date.
+        return Ok(1usize.into());
     }
     let is_ahead = turn.connection().is_ahead;
     let has = usize::from(!is_ahead);

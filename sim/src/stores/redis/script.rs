@@ -1,7 +1,10 @@
 //! Scripts, run by a real Lua.
 
 mod json;
+mod limits;
 mod lua;
+mod msgpack;
+mod structs;
 
 use std::collections::HashMap;
 use std::sync::{LazyLock, Mutex};

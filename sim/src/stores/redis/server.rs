@@ -29,7 +29,7 @@ pub(super) const COMMANDS: &[Spec] = &[
     spec("role", 1, ASIDE | NO_SCRIPT, role),
     spec("lastsave", 1, ASIDE, |turn| Ok((turn.redis.now / 1000).into())),
     spec("save", 1, ASIDE | NO_SCRIPT | NO_MULTI, |_| Ok(Reply::ok())),
-    spec("bgsave", -1, ASIDE | NO_SCRIPT, |_| Ok(Reply::Status("Background saving started".into()))),
+    spec("bgsave", -1, ASIDE | NO_SCRIPT, background_save),
     spec("slowlog|get", -2, ASIDE, |_| Ok(Reply::Array(Vec::new()))),
     spec("slowlog|len", 2, ASIDE, |_| Ok(0usize.into())),
     spec("slowlog|reset", 2, ASIDE, |_| Ok(Reply::ok())),
@@ -143,6 +143,10 @@ const SETTINGS: [(&str, &str); 25] = [
     ("zset-max-listpack-value", "64"),
 ];
 
+/// Settings whose effect on clients is not simulated. They cannot be changed.
+const FIXED_SETTINGS: [&str; 8] =
+    ["bind", "databases", "maxclients", "maxmemory", "port", "proto-max-bulk-len", "requirepass", "timeout"];
+
 fn get(turn: &mut Turn<'_>) -> Done {
     let mut settings: BTreeMap<Data, Data> =
         SETTINGS.iter().map(|(name, value)| (Data::from(*name), Data::from(*value))).collect();
@@ -152,6 +156,11 @@ fn get(turn: &mut Turn<'_>) -> Done {
     let old: Vec<_> =
         old.map(|(name, value)| (name.text().replace("listpack", "ziplist").into(), value.clone())).collect();
     settings.extend(old);
+    for pattern in &turn.words[2..] {
+        if !settings.keys().any(|name| matches(&pattern.to_ascii_lowercase(), name)) {
+            turn.redis.record_unsupported(format!("CONFIG GET {}", pattern.text()));
+        }
+    }
     let is_wanted = |name: &Data| turn.words[2..].iter().any(|word| matches(&word.to_ascii_lowercase(), name));
     let found = settings.into_iter().filter(|(name, _)| is_wanted(name));
     Ok(Reply::Map(found.map(|(name, value)| (name.into(), value.into())).collect()))
@@ -166,8 +175,12 @@ fn set(turn: &mut Turn<'_>) -> Done {
     for pair in pairs.chunks(2) {
         let name = Data::from(pair[0].text().to_lowercase().replace("ziplist", "listpack"));
         let Some((_, first)) = SETTINGS.iter().find(|(known, _)| known.as_bytes() == &*name) else {
+            turn.redis.record_unsupported(format!("CONFIG SET {}", name.text()));
             return error(format!("Unknown option or number of arguments for CONFIG SET - '{}'", pair[0].text()));
         };
+        if FIXED_SETTINGS.contains(&&*name.text()) && &*pair[1] != first.as_bytes() {
+            return turn.unsupported(&format!("CONFIG SET {}", name.text()));
+        }
         let failed =
             |why: &str| error(format!("CONFIG SET failed (possibly related to argument '{}') - {why}", name.text()));
         let mut value = pair[1].clone();
@@ -200,7 +213,21 @@ impl super::Redis {
     }
 }
 
+fn background_save(turn: &mut Turn<'_>) -> Done {
+    match &turn.words[1..] {
+        [] => {}
+        [option] if is(option, "SCHEDULE") => {}
+        _ => return syntax(),
+    }
+    Ok(Reply::Status("Background saving started".into()))
+}
+
 fn memory(turn: &mut Turn<'_>) -> Done {
+    match &turn.words[3..] {
+        [] => {}
+        [option, samples] if is(option, "SAMPLES") && number(samples)? >= 0 => {}
+        _ => return syntax(),
+    }
     // Of the order of what a real server needs.
     Ok(turn.item(&turn.words[2]).map(|item| 50 + format!("{item}").len()).into())
 }
@@ -212,12 +239,15 @@ fn role(_: &mut Turn<'_>) -> Done {
 /// What tests of clients ask for. There is no file to load again, and time passes as it does.
 fn debug(turn: &mut Turn<'_>) -> Done {
     match &*turn.key().text().to_uppercase() {
-        "SLEEP" | "JMAP" | "RELOAD" | "LOADAOF" | "SET-ACTIVE-EXPIRE" | "QUICKLIST-PACKED-THRESHOLD" => Ok(Reply::ok()),
+        "JMAP" | "RELOAD" | "LOADAOF" if turn.words.len() == 2 => Ok(Reply::ok()),
+        "QUICKLIST-PACKED-THRESHOLD" => Ok(Reply::ok()),
+        "SLEEP" if turn.words[2..] == ["0".into()] => Ok(Reply::ok()),
+        "SET-ACTIVE-EXPIRE" if turn.words[2..] == ["1".into()] => Ok(Reply::ok()),
         "ERROR" if turn.words.len() == 3 => super::turn::fails(&turn.words[2].text()),
         "STRINGMATCH-LEN" if turn.words.len() == 4 => {
             let text = vec![b'x'; number(&turn.words[2])?.clamp(0, 1 << 20) as usize];
             Ok(matches(&turn.words[3], &text).into())
         }
-        _ => error(format!("DEBUG subcommand '{}' is not simulated", turn.key().text())),
+        other => turn.unsupported(&format!("DEBUG {other}")),
     }
 }

@@ -5,9 +5,9 @@ use overtake_recipes::StoreError;
 use super::replica::Replica;
 use super::table::find;
 use super::turn::READS;
-use super::{Command, Redis, Reply, Seized, Value, reply};
+use super::{Command, ConnectionId, Redis, Reply, Seized, Value, reply};
 use crate::names::{Data, Id, OwnerId, VisitIds};
-use crate::stores::{Served, Service};
+use crate::stores::{Call, Served, Service};
 use crate::world::Fault;
 
 /// What a client asks a server for.
@@ -98,17 +98,7 @@ impl Service for Redis {
             return Served::Done(Err(StoreError::Unavailable));
         }
         let commands = match &request.ask {
-            Ask::Close { unanswered } => {
-                let has_waited = self.waits(of).is_some();
-                let is_cut = self.connection(of).is_some_and(|connection| connection.is_cut);
-                self.close(of);
-                let is_late = *unanswered && !has_waited;
-                if is_late {
-                    self.leaves(of, is_cut);
-                }
-                // Whether more may come under the same number.
-                return Served::Done(Ok(is_late.then_some(Reply::Nil).into_iter().collect()));
-            }
+            Ask::Close { unanswered } => return Served::Done(Ok(self.serve_close(of, *unanswered))),
             Ask::Message => {
                 let pushed = self.pushed(of);
                 // Nothing comes any more on a connection that is closed.
@@ -141,6 +131,9 @@ impl Service for Redis {
                 }
                 return Served::Going(Progress { replies, waits: true });
             };
+            if let Some(unsupported) = self.unsupported() {
+                unsupported.end_check();
+            }
             replies.push(reply);
             let is_free = self.connection(of).is_none_or(|connection| connection.is_free());
             if replies.len() < commands.len() && is_free && !is_aside {
@@ -213,6 +206,39 @@ impl Service for Redis {
 }
 
 impl Redis {
+    /// Closes a connection. The response is empty unless a request may still arrive under the connection's number.
+    fn serve_close(&mut self, of: ConnectionId, unanswered: bool) -> Response {
+        if unanswered && self.waits(of).is_none() {
+            self.leaves(of);
+            vec![Reply::Nil]
+        } else if self.has_left(of) && !self.has_replica() {
+            // The close overtook a request. Traces show this reply as they show that of any other close.
+            vec![Reply::Many(Vec::new())]
+        } else {
+            self.close(of);
+            Vec::new()
+        }
+    }
+
+    /// If `request` closes a connection on which one of the `late` calls travels, keeps what that call depends on.
+    pub(crate) fn expect_late_calls<'a>(
+        &mut self,
+        caller: OwnerId,
+        request: &Request,
+        mut late: impl Iterator<Item = &'a Call>,
+    ) {
+        let is_overtaken = |call: &Call| match call {
+            Call::Redis(Request { server, connection, ask: Ask::Commands(_) }) => {
+                (*server, *connection) == (request.server, request.connection)
+            }
+            _ => false,
+        };
+        let of = (caller, request.connection);
+        if matches!(request.ask, Ask::Close { .. }) && self.waits(of).is_none() && late.any(is_overtaken) {
+            self.leaves(of);
+        }
+    }
+
     /// The process whose key expires with that step because nobody renews it any more.
     pub(in crate::stores) fn left_by(&self, inner: &Inner) -> Option<OwnerId> {
         let Inner::Lapses(db, key) = inner else { return None };
@@ -249,6 +275,7 @@ impl VisitIds for Progress {
 impl VisitIds for Redis {
     fn names(&mut self, visit: &mut dyn FnMut(Id<'_>)) {
         self.databases.iter_mut().for_each(|items| items.names(visit));
+        self.transient.deadlines = None;
         self.replica.names(visit);
         self.connections.names(visit);
         self.waiting.iter_mut().for_each(|(client, _)| visit(Id::Owner(client)));

@@ -88,6 +88,10 @@ fn pop(turn: &mut Turn<'_>) -> Done {
     Ok(if count.is_some() { members(popped) } else { popped.pop_first().into() })
 }
 
+/// Bounds on a reply that repeats items, whose size the stored data does not limit.
+const MAX_DRAWS: u64 = 1_000_000;
+const MAX_DRAWN_BYTES: usize = 64 << 20;
+
 /// Some of the items, drawn at random: `count`, and whether what belongs to each is wanted, are the words behind the key.
 pub(super) fn random<T: Clone + Into<Reply>>(
     turn: &mut Turn<'_>,
@@ -129,7 +133,22 @@ pub(super) fn random<T: Clone + Into<Reply>>(
             items
         }
         // One may be drawn several times.
-        _ => (0..count.unsigned_abs()).map(|_| items[turn.redis.draw(items.len())].clone()).collect(),
+        _ => {
+            let (mut drawn, mut bytes) = (Vec::new(), 0);
+            for _ in 0..count.unsigned_abs() {
+                let (item, with) = &items[turn.redis.draw(items.len())];
+                bytes += item.len();
+                if let Reply::Bulk(value) = with.clone().into() {
+                    bytes += value.len();
+                }
+                if count.unsigned_abs() > MAX_DRAWS || bytes > MAX_DRAWN_BYTES {
+                    let (name, mib) = (turn.name().to_uppercase(), MAX_DRAWN_BYTES >> 20);
+                    return turn.unsupported(&format!("{name} for more than {MAX_DRAWS} items or {mib} MiB"));
+                }
+                drawn.push((item.clone(), with.clone()));
+            }
+            drawn
+        }
     };
     Ok(match wants_all {
         true => Reply::Pairs(drawn.into_iter().map(|(item, with)| (item.into(), with.into())).collect()),

@@ -183,10 +183,17 @@ struct Options {
     /// Only whole nodes of a real server's tree are cut off, and at most so many entries.
     about: Option<usize>,
     only_old: bool,
+    /// See [`node_size`].
+    node_size: usize,
 }
 
 /// Entries in a node of a real server's tree.
-const NODE: usize = 100;
+fn node_size(turn: &Turn<'_>) -> usize {
+    match turn.redis.setting("stream-node-max-entries") {
+        size @ 1.. => size as usize,
+        _ => usize::MAX,
+    }
+}
 
 impl Options {
     /// Answers the place of the first word that is no option, too.
@@ -237,8 +244,9 @@ impl Options {
         if limit.is_some() && !is_about {
             return error("syntax error, LIMIT cannot be used without the special ~ option");
         }
+        options.node_size = node_size(turn);
         options.about = is_about.then_some(match limit {
-            None => 100 * NODE,
+            None => options.node_size.saturating_mul(100),
             Some(0) => usize::MAX,
             Some(limit) => limit,
         });
@@ -253,7 +261,7 @@ impl Options {
             Some(Cut::Oldest(id)) => stream.entries.range(..id).count(),
         };
         if let Some(most) = self.about {
-            let surplus_nodes = surplus.min(most) / NODE * NODE;
+            let surplus_nodes = surplus.min(most) / self.node_size * self.node_size;
             // The last node need not be full.
             let takes_all = surplus == stream.entries.len() && surplus <= most;
             surplus = if takes_all { surplus } else { surplus_nodes };

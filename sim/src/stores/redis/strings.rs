@@ -279,6 +279,9 @@ fn longest_common(turn: &mut Turn<'_>) -> Done {
     if wants_len && wants_places {
         return error("If you want both the length and indexes, please just use IDX.");
     }
+    if (a.len() + 1) * (b.len() + 1) * size_of::<u32>() > MOST as usize {
+        return error("Insufficient memory, transient memory for LCS exceeds proto-max-bulk-len");
+    }
     let mut common = vec![vec![0u32; b.len() + 1]; a.len() + 1];
     for (i, x) in a.iter().enumerate() {
         for (j, y) in b.iter().enumerate() {

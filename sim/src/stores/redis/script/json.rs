@@ -3,10 +3,24 @@
 use mlua::{Error, LightUserData, Lua, Result, Table, Value};
 use serde_json::Value as Json;
 
+use super::limits;
 use crate::stores::redis::numbers::precise;
 
 /// How deep lists may lie in lists.
 const DEEPEST: usize = 1000;
+
+/// Functions that configure the encoder or the decoder.
+const UNSUPPORTED: [&str; 9] = [
+    "decode_array_with_array_mt",
+    "decode_invalid_numbers",
+    "decode_max_depth",
+    "encode_invalid_numbers",
+    "encode_keep_buffer",
+    "encode_max_depth",
+    "encode_number_precision",
+    "encode_sparse_array",
+    "new",
+];
 
 pub(super) fn library(lua: &Lua) -> Result<Table> {
     let library = lua.create_table()?;
@@ -19,14 +33,17 @@ pub(super) fn library(lua: &Lua) -> Result<Table> {
     library.set("encode", lua.create_function(encode)?)?;
     let decode = |lua: &Lua, text: mlua::String| {
         let json: Json = serde_json::from_slice(&text.as_bytes()).map_err(|error| {
+            // Skipping a value checks its grammar, but neither its depth nor its encoding.
+            if serde_json::from_slice::<serde::de::IgnoredAny>(&text.as_bytes()).is_ok() {
+                return limits::abort(format!("this input of cjson.decode ({error})"));
+            }
             Error::runtime(format!("Expected value but found invalid token at character {}", error.column().max(1)))
         })?;
         read(lua, &json)
     };
     library.set("decode", lua.create_function(decode)?)?;
-    let ignored = lua.create_function(|_, ()| Ok(()))?;
-    for name in ["decode_array_with_array_mt", "encode_keep_buffer", "encode_max_depth", "encode_number_precision"] {
-        library.set(name, &ignored)?;
+    for name in UNSUPPORTED {
+        library.set(name, lua.create_function(move |_, ()| Err::<(), _>(limits::abort(format!("cjson.{name}"))))?)?;
     }
     Ok(library)
 }
@@ -38,8 +55,9 @@ fn read(lua: &Lua, json: &Json) -> Result<Value> {
         Json::Number(number) => Value::Number(number.as_f64().unwrap_or_default()),
         Json::String(text) => Value::String(lua.create_string(text)?),
         Json::Array(items) => {
-            let items = items.iter().map(|item| read(lua, item)).collect::<Result<Vec<Value>>>()?;
-            Value::Table(lua.create_sequence_from(items)?)
+            let table = lua.create_table()?;
+            items.iter().try_for_each(|item| table.raw_push(read(lua, item)?))?;
+            Value::Table(table)
         }
         Json::Object(fields) => {
             let table = lua.create_table()?;
@@ -52,6 +70,7 @@ fn read(lua: &Lua, json: &Json) -> Result<Value> {
 }
 
 fn write(value: &Value, out: &mut Vec<u8>, depth: usize) -> Result<()> {
+    limits::charge_value(value)?;
     if depth > DEEPEST {
         return Err(Error::runtime(format!("Cannot serialise, excessive depth ({depth})")));
     }
@@ -59,7 +78,7 @@ fn write(value: &Value, out: &mut Vec<u8>, depth: usize) -> Result<()> {
         Value::LightUserData(LightUserData(null)) if null.is_null() => out.extend(b"null"),
         Value::Nil => out.extend(b"null"),
         Value::Boolean(yes) => out.extend(yes.to_string().bytes()),
-        Value::Integer(number) => out.extend(number.to_string().bytes()),
+        Value::Integer(number) => out.extend(precise(*number as f64, 14).bytes()),
         Value::Number(number) if number.is_finite() => out.extend(precise(*number, 14).bytes()),
         Value::Number(_) => return Err(Error::runtime("Cannot serialise number: must not be NaN or Inf")),
         Value::String(text) => quote(&text.as_bytes(), out),
@@ -76,6 +95,7 @@ fn write(value: &Value, out: &mut Vec<u8>, depth: usize) -> Result<()> {
                 out.push(b'{');
                 for (at, pair) in table.pairs::<Value, Value>().enumerate() {
                     let (name, value) = pair?;
+                    limits::charge_value(&name)?;
                     out.extend((at > 0).then_some(b','));
                     match &name {
                         Value::String(text) => quote(&text.as_bytes(), out),

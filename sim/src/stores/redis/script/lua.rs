@@ -2,10 +2,10 @@
 
 use std::cell::{Cell, RefCell};
 
-use mlua::{Function, HookTriggers, Lua, LuaOptions, MultiValue, StdLib, Table, Value, VmState};
+use mlua::{ChunkMode, Function, IntoLua, Lua, LuaOptions, MultiValue, StdLib, Table, Value};
 use sha1_smol::Sha1;
 
-use super::json;
+use super::{json, limits, msgpack, structs};
 use crate::names::Data;
 use crate::stores::redis::numbers::general;
 use crate::stores::redis::server::VERSION;
@@ -15,8 +15,6 @@ use crate::stores::redis::{Reply, Score};
 
 /// As scripts are named in errors.
 const NAME: &str = "@user_script";
-/// Instructions after which a script counts as one that never ends, in millions.
-const MOST: u32 = 2000;
 /// How many lists may lie in each other.
 const DEEPEST: usize = 200;
 
@@ -39,7 +37,7 @@ thread_local! {
 pub(super) fn compiles(text: &Data) -> Result<(), String> {
     let (_, code) = shebang(text)?;
     with(|engine| {
-        let code = engine.lua.load(code).set_name(NAME).into_function();
+        let code = engine.lua.load(code).set_name(NAME).set_mode(ChunkMode::Text).into_function();
         code.map(|_| ()).map_err(|error| {
             let why = error.to_string();
             let why = why.strip_prefix("syntax error: ").unwrap_or(&why);
@@ -80,7 +78,10 @@ fn with<T>(job: impl FnOnce(&Engine) -> T) -> T {
     // Taken out while it is used: what Redis is asked for by a script never runs another one.
     let engine = ENGINE.take().unwrap_or_else(|| Engine::new().expect("Lua with the libraries of the server"));
     let done = job(&engine);
-    ENGINE.set(Some(engine));
+    // Lua 5.1 does not collect garbage when an allocation fails, so the next script must not inherit much of it.
+    if !limits::is_aborted() && engine.lua.used_memory() < limits::MAX_MEMORY / 16 {
+        ENGINE.set(Some(engine));
+    }
     done
 }
 
@@ -97,6 +98,9 @@ pub(super) fn run(
     RANDOM.set(turn.redis.draw(1 << 40) as u64);
     let ended = with(|engine| engine.call(turn, code, keys, args, only_reads || says_so));
     turn.connection().db = db;
+    if let Some(what) = limits::finish() {
+        return turn.unsupported(&what);
+    }
     match ended {
         Ok(reply) => Ok(reply),
         Err(Failure { why, line: Some(line) }) => fails(&format!("{why} script: {hash}, on {NAME}:{line}.")),
@@ -113,6 +117,7 @@ struct Failure {
 impl From<mlua::Error> for Failure {
     fn from(error: mlua::Error) -> Self {
         let why = error.to_string();
+        limits::inspect_error(&Value::Error(error.into()));
         Self { why: format!("ERR {}", why.lines().next().unwrap_or_default()), line: None }
     }
 }
@@ -121,9 +126,18 @@ impl Engine {
     fn new() -> mlua::Result<Self> {
         let libraries = StdLib::TABLE | StdLib::STRING | StdLib::MATH;
         let lua = Lua::new_with(libraries, LuaOptions::new())?;
+        lua.set_memory_limit(limits::MAX_MEMORY)?;
         let server = lua.create_table()?;
         server.set("version", VERSION)?;
         server.set("cjson", json::library(&lua)?)?;
+        server.set("cmsgpack", msgpack::library(&lua)?)?;
+        server.set("struct", structs::library(&lua)?)?;
+        server.set("abort", lua.create_function(|_, what: String| Err::<(), _>(limits::abort(what)))?)?;
+        let is_fatal = |_: &Lua, error: Value| {
+            limits::inspect_error(&error);
+            Ok(limits::is_aborted())
+        };
+        server.set("is_fatal", lua.create_function(is_fatal)?)?;
         server.set("bit", bits(&lua)?)?;
         let sha1 = |_: &Lua, text: mlua::String| Ok(Sha1::from(&*text.as_bytes()).digest().to_string());
         server.set("sha1hex", lua.create_function(sha1)?)?;
@@ -149,39 +163,32 @@ impl Engine {
     ) -> Result<Reply, Failure> {
         let Self { lua, seen, run, redis } = self;
         let code = lua.load(code).set_name(NAME).set_environment(seen.clone()).into_function()?;
-        let table = |words: &[Data]| {
-            let words = words.iter().map(|word| lua.create_string(&**word)).collect::<mlua::Result<Vec<_>>>()?;
-            lua.create_sequence_from(words)
-        };
-        let count = Cell::new(0);
-        lua.set_hook(HookTriggers::new().every_nth_instruction(1_000_000), move |_, _| {
-            count.set(count.get() + 1);
-            match count.get() {
-                ..MOST => Ok(VmState::Continue),
-                _ => Err(mlua::Error::runtime("the script does not end: put a bound on its loop")),
-            }
-        })?;
+        let table = |words: &[Data]| sequence(lua, words.iter().map(|word| lua.create_string(&**word)));
+        limits::start(lua, turn.is_on_port())?;
         let turn = RefCell::new(turn);
-        let ask = |words: MultiValue| command(&mut turn.borrow_mut(), words, only_reads);
+        let ask = |words: MultiValue| -> mlua::Result<Reply> {
+            words.iter().try_for_each(limits::charge_value)?;
+            Ok(command(&mut turn.borrow_mut(), words, only_reads))
+        };
         let ended = lua.scope(|scope| {
             // One that raises errors, and one that returns them.
-            let call = |lua: &Lua, words| match ask(words) {
+            let call = |lua: &Lua, words| match ask(words)? {
                 Reply::Error(why) => Err(mlua::Error::runtime(format!("\u{1}{}\u{2}", why.text()))),
                 reply => value(lua, &reply),
             };
             redis.set("call", scope.create_function(call)?)?;
-            redis.set("pcall", scope.create_function(|lua, words| value(lua, &ask(words)))?)?;
+            redis.set("pcall", scope.create_function(|lua, words| value(lua, &ask(words)?))?)?;
             run.call::<(bool, Value)>((code, table(keys)?, table(args)?))
         });
-        lua.remove_hook();
         let (ok, value) = ended?;
         if ok {
             return Ok(reply(&value, 0)?);
         }
+        limits::inspect_error(&value);
         let Value::Table(error) = value else { return Err(mlua::Error::runtime("execution failure").into()) };
-        let why: Option<mlua::String> = error.get("err")?;
+        let why: Option<mlua::String> = error.raw_get("err")?;
         let why = why.map_or_else(String::new, |why| String::from_utf8_lossy(&why.as_bytes()).into_owned());
-        Err(Failure { why, line: error.get("line")? })
+        Err(Failure { why, line: error.raw_get("line")? })
     }
 }
 
@@ -210,8 +217,12 @@ fn command(turn: &mut Turn<'_>, words: MultiValue, only_reads: bool) -> Reply {
     let Some(words) = words.collect::<Option<Vec<Data>>>() else {
         return failed("Lua redis lib command arguments must be strings or integers");
     };
+    let found = table::look_up(&words);
+    if found.is_err() {
+        turn.redis.record_failure(&words);
+    }
     let Some(spec) = table::find(&words) else { return failed("Unknown Redis command called from script") };
-    match table::look_up(&words) {
+    match found {
         Err(_) => return failed("Wrong number of args calling Redis command from script"),
         Ok(_) if spec.is & NO_SCRIPT != 0 => return failed("This Redis command is not allowed from script"),
         Ok(_) if only_reads && spec.is & WRITES != 0 => {
@@ -222,14 +233,20 @@ fn command(turn: &mut Turn<'_>, words: MultiValue, only_reads: bool) -> Reply {
     turn.call(&words, Within::Script)
 }
 
+/// Builds a list item by item, because mlua can hold only a few thousand references at once.
+fn sequence(lua: &Lua, items: impl Iterator<Item = mlua::Result<impl IntoLua>>) -> mlua::Result<Value> {
+    let table = lua.create_table()?;
+    for (index, item) in (1i64..).zip(items) {
+        table.raw_set(index, item?)?;
+    }
+    Ok(Value::Table(table))
+}
+
 /// A reply as scripts see it: as in version 2 of the protocol.
 fn value(lua: &Lua, reply: &Reply) -> mlua::Result<Value> {
     let named =
         |name: &str, text: &Data| lua.create_table_from([(name, lua.create_string(&**text)?)]).map(Value::Table);
-    let list = |replies: &mut dyn Iterator<Item = &Reply>| {
-        let values = replies.map(|reply| value(lua, reply)).collect::<mlua::Result<Vec<Value>>>()?;
-        lua.create_sequence_from(values).map(Value::Table)
-    };
+    let list = |replies: &mut dyn Iterator<Item = &Reply>| sequence(lua, replies.map(|reply| value(lua, reply)));
     match reply {
         Reply::Nil | Reply::NoList => Ok(Value::Boolean(false)),
         Reply::Status(text) => named("ok", text),
@@ -250,6 +267,7 @@ fn value(lua: &Lua, reply: &Reply) -> mlua::Result<Value> {
 
 /// What a script has returned. A list may have others inside, and even itself.
 fn reply(value: &Value, depth: usize) -> mlua::Result<Reply> {
+    limits::charge_value(value)?;
     let data = |text: &mlua::String| Data::from(&*text.as_bytes());
     Ok(match value {
         Value::String(text) => Reply::Bulk(data(text)),
@@ -261,13 +279,22 @@ fn reply(value: &Value, depth: usize) -> mlua::Result<Reply> {
         Value::Table(_) if depth == DEEPEST => Reply::Error("ERR reached lua stack limit".into()),
         Value::Table(table) => {
             if let Value::String(why) = table.raw_get("err")? {
+                limits::charge(why.as_bytes().len())?;
                 return Ok(Reply::Error(data(&why)));
             }
             if let Value::String(text) = table.raw_get("ok")? {
+                limits::charge(text.as_bytes().len())?;
                 return Ok(Reply::Status(data(&text)));
             }
-            if let Value::Number(number) = table.raw_get("double")? {
-                return Ok(Reply::Double(Score(number)));
+            match table.raw_get("double")? {
+                Value::Number(number) => return Ok(Reply::Double(Score(number))),
+                Value::Integer(number) => return Ok(Reply::Double(Score(number as f64))),
+                _ => {}
+            }
+            for kind in ["map", "set", "big_number", "verbatim_string"] {
+                if table.raw_get::<Value>(kind)?.type_name() == if kind == "big_number" { "string" } else { "table" } {
+                    return Err(limits::abort(format!("the RESP3 type {kind} as the result of a script")));
+                }
             }
             let items = (1i64..).map(|at| table.raw_get::<Value>(at));
             let items = items.take_while(|item| !matches!(item, Ok(Value::Nil)));

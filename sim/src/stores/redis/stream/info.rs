@@ -1,6 +1,6 @@
 //! What `XINFO` tells.
 
-use super::{EntryId, Group, NODE, Pending, Stream};
+use super::{EntryId, Group, Pending, Stream, node_size};
 use crate::names::Data;
 use crate::stores::redis::Reply;
 use crate::stores::redis::table::wrong_subcommand;
@@ -57,7 +57,7 @@ pub(super) fn stream(turn: &mut Turn<'_>) -> Done {
         }),
         _ => return wrong_subcommand(turn.words),
     };
-    let nodes = stream.entries.len().div_ceil(NODE);
+    let nodes = stream.entries.len().div_ceil(node_size(turn));
     let head = [
         ("length", stream.entries.len().into()),
         ("radix-tree-keys", nodes.into()),

@@ -1,0 +1,88 @@
+//! `removeWatches` and `checkWatches` honour their type in a check. The reference test covers the port.
+
+use std::io::Result;
+
+use bytes::Buf;
+use overtake_checker::property::Property;
+use overtake_checker::scenario;
+use overtake_sim::program::Context;
+use tokio::io::{AsyncReadExt, AsyncWriteExt};
+use tokio::net::TcpStream;
+
+const DELETE: i32 = 2;
+const GET_DATA: i32 = 4;
+const GET_CHILDREN: i32 = 8;
+const CHECK_WATCHES: i32 = 17;
+const REMOVE_WATCHES: i32 = 18;
+const CHILDREN: [u8; 4] = [0, 0, 0, 1];
+const DATA: [u8; 4] = [0, 0, 0, 2];
+const NO_WATCHER: i32 = -121;
+
+pub fn sized(bytes: &[u8]) -> Vec<u8> {
+    [&(bytes.len() as i32).to_be_bytes(), bytes].concat()
+}
+
+/// A minimal client, for requests that libraries do not send on demand.
+pub struct Session {
+    stream: TcpStream,
+    events: usize,
+}
+
+impl Session {
+    pub async fn open(address: &str) -> Result<Self> {
+        let mut session = Self { stream: TcpStream::connect(address).await?, events: 0 };
+        let greeting = [&[0; 12][..], &40_000_i32.to_be_bytes(), &[0; 12]].concat();
+        session.stream.write_all(&sized(&greeting)).await?;
+        session.receive().await?;
+        Ok(session)
+    }
+
+    async fn receive(&mut self) -> Result<Vec<u8>> {
+        let mut frame = vec![0; self.stream.read_u32().await? as usize];
+        self.stream.read_exact(&mut frame).await?;
+        Ok(frame)
+    }
+
+    /// Returns the error code of the reply.
+    pub async fn call(&mut self, op: i32, path: &str, rest: &[u8]) -> Result<i32> {
+        let request = [&[0, 0, 0, 1], &op.to_be_bytes(), &sized(path.as_bytes())[..], rest].concat();
+        self.stream.write_all(&sized(&request)).await?;
+        loop {
+            let mut frame = &self.receive().await?[..];
+            match (frame.get_i32(), frame.get_i64(), frame.get_i32()) {
+                (-1, ..) => self.events += 1,
+                (.., error) => return Ok(error),
+            }
+        }
+    }
+}
+
+async fn watch_and_delete(host: Context, removed: &[[u8; 4]]) -> Result<()> {
+    let mut zk = Session::open(&host.zookeeper_address()).await?;
+    zk.call(GET_DATA, "/a", &[1]).await?;
+    zk.call(GET_CHILDREN, "/a", &[1]).await?;
+    for kind in removed {
+        assert_eq!(zk.call(CHECK_WATCHES, "/a", kind).await?, 0);
+        assert_eq!(zk.call(REMOVE_WATCHES, "/a", kind).await?, 0);
+        assert_eq!(zk.call(REMOVE_WATCHES, "/a", kind).await?, NO_WATCHER);
+    }
+    zk.call(DELETE, "/a", &[255; 4]).await?;
+    if zk.events == 1 {
+        host.mark("notified");
+    }
+    Ok(())
+}
+
+#[test]
+fn removing_one_type_of_watch_keeps_the_other() {
+    let removing = |removed: &'static [[u8; 4]]| {
+        let notified = Property::at_rest("the delete is seen", "", |view| {
+            view.client(0).is_marked("notified").then_some(()).ok_or("no event".into())
+        });
+        let one = scenario("watches").zookeeper().pauses(0).node("/a");
+        one.clients(1, move |host| watch_and_delete(host, removed)).property(notified)
+    };
+    removing(&[CHILDREN]).prove();
+    removing(&[DATA]).prove();
+    removing(&[CHILDREN, DATA]).falsify("the delete is seen");
+}
