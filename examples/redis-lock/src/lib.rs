@@ -44,6 +44,8 @@ impl Lock {
     }
 
     /// Waits until a replica knows of the lock: it stays ours if that one has to take over.
+    ///
+    /// The lock can still be lost if another replica is promoted, or if the master restarts without its last writes.
     pub async fn replicated(&mut self) -> RedisResult<()> {
         redis::cmd("WAIT").arg(1).arg(0).exec_async(&mut self.redis).await
     }

@@ -110,8 +110,9 @@ fn a_replica_that_lags_gives_the_lock_away_again() {
     fails_over(false).falsify("at most one live holder");
 }
 
+/// The model has one replica and always promotes it. Real Redis can lose a write that `WAIT` has acknowledged.
 #[test]
-fn who_waits_for_the_replica_keeps_the_lock() {
+fn waiting_keeps_the_lock_if_that_replica_is_promoted() {
     fails_over(true).prove();
 }
 
