@@ -80,8 +80,10 @@ impl Data {
     /// With the ids as they end in another look.
     fn replaced(bytes: &[u8], from: usize, to: usize) -> Self {
         let mut data = Self::from(bytes);
+        let [a, b, c] = Form::ALL.map(|form| form.tail(from).as_bytes()[0]);
         let mut at = 0;
-        while at < data.len() {
+        while let Some(skipped) = bytes[at..].iter().position(|&byte| byte == a || byte == b || byte == c) {
+            at += skipped;
             let ends = |form: &Form| data[at..].starts_with(form.tail(from).as_bytes());
             match Form::ALL.into_iter().find(ends) {
                 Some(form) => {
