@@ -9,8 +9,9 @@ use std::rc::Rc;
 use tokio::net::tcp::OwnedWriteHalf;
 use tokio::task::JoinHandle;
 
-use crate::machine::look;
-use crate::socket::{Reply, Socket};
+use crate::socket::Socket;
+#[cfg(feature = "mongodb")]
+use crate::{machine::look, socket::Reply};
 
 /// What speaks a protocol.
 pub(crate) trait Server {
@@ -36,9 +37,11 @@ pub(crate) trait Server {
 }
 
 /// The reply to a request that is being served, and whether that is only a greeting or a heartbeat.
+#[cfg(feature = "mongodb")]
 pub(crate) type Pending = Option<(Reply, bool)>;
 
 /// Answers one request of a connection after the other. `next` takes one off the bytes, once all of it is there.
+#[cfg(feature = "mongodb")]
 pub(crate) fn in_turn(line: &mut Line, open: &mut Pending, mut next: impl FnMut(&mut Vec<u8>) -> Pending) -> bool {
     let mut moved = false;
     while !line.socket.is_closed {

@@ -1,4 +1,4 @@
-//! `removeWatches` and `checkWatches` honour their type in a check. The reference test covers the port.
+//! Watcher types and session passwords are honoured in a check. The reference test covers the port.
 
 use std::io::Result;
 
@@ -26,14 +26,20 @@ pub fn sized(bytes: &[u8]) -> Vec<u8> {
 pub struct Session {
     stream: TcpStream,
     events: usize,
+    /// The session id and the password, as they appear on the wire.
+    credentials: Vec<u8>,
 }
 
 impl Session {
     pub async fn open(address: &str) -> Result<Self> {
-        let mut session = Self { stream: TcpStream::connect(address).await?, events: 0 };
-        let greeting = [&[0; 12][..], &40_000_i32.to_be_bytes(), &[0; 12]].concat();
+        Self::resume(address, &[0; 12]).await
+    }
+
+    async fn resume(address: &str, credentials: &[u8]) -> Result<Self> {
+        let mut session = Self { stream: TcpStream::connect(address).await?, events: 0, credentials: Vec::new() };
+        let greeting = [&[0; 12][..], &40_000_i32.to_be_bytes(), credentials].concat();
         session.stream.write_all(&sized(&greeting)).await?;
-        session.receive().await?;
+        session.credentials = session.receive().await?[8..36].to_vec();
         Ok(session)
     }
 
@@ -85,4 +91,29 @@ fn removing_one_type_of_watch_keeps_the_other() {
     removing(&[CHILDREN]).prove();
     removing(&[DATA]).prove();
     removing(&[CHILDREN, DATA]).falsify("the delete is seen");
+}
+
+#[test]
+fn a_session_resumes_only_with_its_password() {
+    async fn reconnect(host: Context, typo: u8) -> Result<()> {
+        let mut credentials = Session::open(&host.zookeeper_address()).await?.credentials;
+        credentials[27] ^= typo;
+        let resumed = Session::resume(&host.zookeeper_address(), &credentials).await?;
+        if resumed.credentials[..8] == credentials[..8] {
+            host.mark("resumed");
+        }
+        Ok(())
+    }
+    let with = |typo| {
+        let resumed = Property::at_rest("the session resumes", "", |view| {
+            view.client(0).is_marked("resumed").then_some(()).ok_or("it has expired".into())
+        });
+        scenario("password")
+            .zookeeper()
+            .pauses(0)
+            .clients(1, move |host| reconnect(host, typo))
+            .property(resumed.seen_to_fail())
+    };
+    with(0).prove();
+    with(1).falsify("the session resumes");
 }
