@@ -5,7 +5,7 @@ use std::process::ExitCode;
 use std::sync::Arc;
 
 use libtest_mimic::{Arguments, Failed, Trial};
-use overtake::threads::checker::{Program, Replayed};
+use overtake::threads::checker::Program;
 use overtake::traces::guard;
 use overtake::{Scenario, Trace};
 
@@ -23,16 +23,9 @@ fn main() -> ExitCode {
 }
 
 fn guards(path: &Path, scenarios: &[Scenario], programs: &[Program]) -> Result<(), String> {
-    let text = std::fs::read_to_string(path).map_err(|error| error.to_string())?;
-    let trace: Trace = text.parse().map_err(|malformed| format!("{malformed}"))?;
-    if trace.to_string() != text {
-        return Err("it is printed in another form than it was read in; write it again with `shrink`".into());
-    }
-    let Some(program) = programs.iter().find(|program| program.name() == trace.scenario) else {
-        return guard(scenarios, &trace);
-    };
-    match overtake::threads::checker::replay(program, &trace, false) {
-        Replayed::Violates(_) => Ok(()),
-        other => Err(format!("{other:?}")),
+    let trace = Trace::read(path)?;
+    match programs.iter().find(|program| program.name() == trace.scenario) {
+        Some(program) => overtake::threads::checker::guard(program, &trace),
+        None => guard(scenarios, &trace),
     }
 }

@@ -5,13 +5,31 @@ mod decide;
 pub mod expected;
 #[cfg(feature = "explorer")]
 pub mod explorer;
-pub mod finding;
+/// Findings: traces as files, replayed step by step, used as regression tests, and made small.
+pub mod finding {
+    #[doc(hidden)]
+    pub mod former;
+    #[doc(hidden)]
+    pub mod matching;
+    pub mod replay;
+    #[doc(hidden)]
+    pub mod shape;
+    #[doc(hidden)]
+    pub mod stored;
+    pub mod trace;
+
+    // These need `check`, which needs the modules above.
+    #[doc(hidden)]
+    pub use crate::regression::guard;
+    pub use crate::regression::{corpus, shrink};
+}
 pub mod frontier;
 pub mod hunt;
 pub mod linearizability;
 pub mod odds;
 pub mod property;
 pub mod prove;
+mod regression;
 pub mod scenario;
 pub mod search;
 pub mod simulation;

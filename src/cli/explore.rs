@@ -6,11 +6,10 @@ use overtake_checker::explorer::{ExploreError, explore as serve};
 
 use super::args::Bounds;
 use super::exit::{Exit, Failure, Outcome};
-use super::files::read_trace;
 use super::names::bounded;
 use super::replay::stale_sentence;
 use super::screen::{FAINT, STRONG, say, styled};
-use super::{CommandLine, screen, threads};
+use super::{CommandLine, screen, stored};
 use crate::traces::bounded_as;
 
 /// Serves until the process ends.
@@ -21,8 +20,8 @@ pub(super) fn explore(line: &CommandLine, what: &str, bounds: &Bounds, port: u16
         if bounds.any() {
             return Err(Failure::new(Exit::Usage, format!("{what} has the bounds of its trace; leave yours out")));
         }
-        let trace = read_trace(path)?;
-        if threads::program_of(line, &trace).is_some() {
+        let trace = stored::open(line, path)?;
+        if stored::program_of(line, &trace).is_some() {
             return Err(Failure::bad_input(format!(
                 "{what}: the trace is of a program of threads, which the explorer does not show; use `replay`"
             )));

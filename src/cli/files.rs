@@ -40,7 +40,7 @@ pub(super) fn read(path: &Path) -> Outcome<String> {
 
 /// Reads a trace.
 pub(super) fn read_trace(path: &Path) -> Outcome<Trace> {
-    read(path)?.parse().map_err(|malformed| Failure::bad_input(format!("{}: {malformed}", path.display())))
+    Trace::read(path).map_err(Failure::bad_input)
 }
 
 /// Writes a trace into the folder, under a name with the bounds if they are `other` ones than the scenario's own; answers where.

@@ -21,6 +21,7 @@ mod serve;
 mod shell;
 mod shrink;
 mod snapshots;
+mod stored;
 mod threads;
 mod units;
 

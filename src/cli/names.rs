@@ -1,10 +1,12 @@
 //! Finding scenarios by what a person types, and giving them other bounds.
 
+use overtake_checker::finding::former;
 use overtake_models::Scenario;
 use overtake_sim::world::Budget;
 
 use super::args::Bounds;
 use super::exit::{Failure, Outcome};
+use super::stored;
 use crate::traces::with_clients;
 
 /// The place of the name that a person means: the exact one, or the only one that contains the text, whatever the case. `none` says that
@@ -16,6 +18,12 @@ pub(super) fn find(none: &str, names: &[&str], text: &str) -> Outcome<usize> {
     let wanted = text.to_lowercase();
     let found: Vec<usize> = (0..names.len()).filter(|at| names[*at].to_lowercase().contains(&wanted)).collect();
     let whole = found.iter().find(|at| names[**at].to_lowercase() == wanted);
+    if let Some(renamed) = whole.is_none().then(|| stored::renamed(names, text)).flatten() {
+        return Ok(renamed);
+    }
+    if let (true, Some(former)) = (found.is_empty(), former::lookup(text)) {
+        return Err(Failure::bad_input(format!("{none} {text:?}: {}", former.notice())));
+    }
     match (&found[..], whole) {
         ([only], _) | (_, Some(only)) => Ok(*only),
         // Of a bug and its repair the bug is meant.

@@ -11,7 +11,7 @@ use overtake_sim::world::Fault;
 use super::check::explain;
 use super::exit::{Exit, Failure, Outcome};
 use super::screen::{BAD, GOOD, STRONG, field, quoted, say, styled};
-use super::{CommandLine, files, interrupts, threads};
+use super::{CommandLine, files, interrupts, stored, threads};
 use crate::traces::bounded_as;
 
 /// Kinds of faults with their numbers, as a person reads them.
@@ -32,8 +32,8 @@ pub(super) fn shrink(line: &CommandLine, traces: &[PathBuf], out: &Path, memory:
     let limits = Limits { memory, ..Limits::default() };
     interrupts(&limits.stop);
     for path in traces {
-        let trace = files::read_trace(path)?;
-        if let Some(program) = threads::program_of(line, &trace) {
+        let trace = stored::open(line, path)?;
+        if let Some(program) = stored::program_of(line, &trace) {
             let limits = overtake_threads::checker::Limits { stop: limits.stop.clone(), ..Default::default() };
             threads::shrink(line, program, &trace, path, out, &limits)?;
             continue;

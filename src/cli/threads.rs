@@ -19,7 +19,7 @@ use super::check::verdict;
 use super::exit::{Exit, Failure, Outcome};
 use super::result::{ScenarioResult, Written};
 use super::run_all::{print_each, summary};
-use super::screen::{self, BUG, FAINT, STRONG, counted, field, paragraph, quoted, say, seconds, styled};
+use super::screen::{self, BUG, STRONG, counted, field, paragraph, quoted, say, seconds, styled};
 use super::{CommandLine, files, interrupts, junit, names};
 
 /// How to search schedules.
@@ -171,40 +171,9 @@ fn show(line: &CommandLine, program: &Program, result: &ScenarioResult, typed: &
     field("reproduce", format!("{} threads {}{typed}", line.program, quoted(program.name())))
 }
 
-/// The program that a trace is of, if it is one of threads.
-pub(super) fn program_of<'a>(line: &'a CommandLine, trace: &Trace) -> Option<&'a Program> {
-    line.threads.iter().find(|program| program.name() == trace.scenario)
-}
-
 /// Steps, a column for each thread.
 fn print_steps(steps: &[String], because: &str) -> Outcome<()> {
     screen::drawing(&Timeline::of_threads(steps, because).text(screen::width() - 2))
-}
-
-/// Replays a trace. `go_on`: leaves out steps that cannot be taken, and goes on when there are none left.
-pub(super) fn replay(program: &Program, trace: &Trace, go_on: bool, quiet: bool) -> Outcome<Replayed> {
-    if trace.clients > 0 || !trace.faults.is_empty() || !trace.cycle.is_empty() {
-        let why =
-            "a trace of threads has no clients, no budget of faults and no steps that repeat; take those lines out";
-        return Err(Failure::bad_input(why));
-    }
-    let replayed = replay_trace(program, trace, go_on);
-    if let Replayed::Violates(taken) | Replayed::ForAnotherReason(taken, _) | Replayed::ViolatesNothing(taken) =
-        &replayed
-        && !quiet
-    {
-        say(styled(STRONG, &trace.title))?;
-        say(styled(FAINT, format!("  {} (threads)", program.name())))?;
-        print_steps(taken, &trace.because)?;
-    }
-    match &replayed {
-        // A stale trace is never a pass.
-        Replayed::Violates(taken) if *taken != trace.steps => {
-            let why = "stale: the same is violated, but by other steps; `shrink` writes them";
-            Err(Failure::new(Exit::Stale, why))
-        }
-        _ => Ok(replayed),
-    }
 }
 
 /// Makes a trace small and writes it into the folder.

@@ -9,5 +9,8 @@ mod command_line_odds;
 mod command_line_own;
 mod command_line_threads;
 mod documents;
+mod frozen_traces;
+mod guard;
 mod linearizable;
 mod malformed_traces;
+mod trace_files;

@@ -1,10 +1,13 @@
 //! From a path in a reduced space to steps in the world as it is, and back from the text of a trace.
 
-use rustc_hash::FxHashMap;
+use std::fmt;
+
+use rustc_hash::FxHashSet;
 
 use overtake_sim::names::Data;
 use overtake_sim::world::{Detail, Engine, NODE_FIRST, Reductions, Step, UNPOLLED, World};
 
+use super::trace::excerpt;
 use crate::property::{Kind, Property};
 use crate::search::Path;
 
@@ -39,15 +42,15 @@ pub struct Enabled {
 pub fn enabled(engine: &mut Engine<'_>, state: &[u32]) -> Enabled {
     let world = engine.world();
     let mut steps = Vec::new();
-    let mut alike: FxHashMap<String, usize> = FxHashMap::default();
+    let mut texts = FxHashSet::default();
     let forced = engine.successors(state, |_, facts, next| {
         let detail = world.detail(state, facts.step);
         let mut text = detail.to_string();
         // Two pieces of work may bear one name.
-        let number = alike.entry(text.clone()).or_default();
-        *number += 1;
-        if *number > 1 {
-            text += &format!(" ({number})");
+        let mut number = 1;
+        while !texts.insert(text.clone()) {
+            number += 1;
+            text = format!("{detail} ({number})");
         }
         steps.push(Taken { step: facts.step, text, detail, notified: facts.notified, state: next.to_vec() });
     });
@@ -121,15 +124,25 @@ pub struct Stale {
     pub enabled: Vec<String>,
 }
 
-/// Takes the steps named, in the world without reductions.
-pub fn replay(world: &World, steps: &[String]) -> Result<Vec<Taken>, Stale> {
-    // A trace may hold what a search tries only where it matters.
+impl fmt::Display for Stale {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "stale: step {} ({}) is no longer possible", self.number, excerpt(&self.step))
+    }
+}
+
+/// Enables the kinds of steps that a search tries only where they matter, if the trace has any.
+pub(super) fn allow_rare_steps(world: &World, steps: &[String]) {
     if steps.iter().any(|step| step.contains(NODE_FIRST)) {
         world.automaton().list_in_any_order();
     }
     if steps.iter().any(|step| step.contains(UNPOLLED)) {
         world.automaton().coalesce();
     }
+}
+
+/// Takes the steps with exactly these texts, in the world without reductions.
+pub fn replay(world: &World, steps: &[String]) -> Result<Vec<Taken>, Stale> {
+    allow_rare_steps(world, steps);
     let mut engine = Engine::new(world, Reductions::NONE);
     let mut state = engine.initial();
     let mut taken = Vec::new();

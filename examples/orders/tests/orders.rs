@@ -55,6 +55,14 @@ fn an_item() -> Option<Value> {
 }
 
 #[test]
+fn a_trace_of_an_earlier_release_replays() {
+    let trace = overtake::Trace::read("../../tests/compat/95dcd2ce/traces/production/mongodb.trace").unwrap();
+    let replayed =
+        overtake::traces::replay(&[two_customers(an_item(), async |shop| shop.add_by_set("g").await)], &trace);
+    assert!(matches!(replayed, Ok(overtake::traces::Replayed::Violates(_))));
+}
+
+#[test]
 fn a_piece_is_lost_between_find_and_write() {
     two_customers(an_item(), async |shop| shop.add_by_replace("g").await).falsify(COUNTS);
     two_customers(an_item(), async |shop| shop.add_by_set("g").await).falsify(COUNTS);

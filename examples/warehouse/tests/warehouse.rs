@@ -33,6 +33,14 @@ fn a_lock_alone_loses_nails() {
 }
 
 #[test]
+fn a_trace_of_an_earlier_release_replays() {
+    let trace =
+        overtake::Trace::read("../../tests/compat/95dcd2ce/traces/production/zookeeper-and-redis.trace").unwrap();
+    let replayed = overtake::traces::replay(&[nails(Writes::ByTheLockAlone)], &trace);
+    assert!(matches!(replayed, Ok(overtake::traces::Replayed::Violates(_))));
+}
+
+#[test]
 fn a_token_keeps_them() {
     nails(Writes::ByToken).prove();
 }

@@ -12,6 +12,7 @@ mod real;
 mod redis_late;
 mod redis_reference;
 mod redis_world;
+mod stored_traces;
 mod unsupported;
 mod zookeeper_lock;
 mod zookeeper_reference;

@@ -37,15 +37,17 @@ mod replay;
 mod scheduler;
 mod search;
 mod shrink;
+mod stored;
 mod systematic;
 
 pub use body::{daemon, explain, fault, holds, in_the_end, reached, rest, settle, thread};
 pub use execution::Violation;
 pub use overtake_checker::finding::trace::Trace;
 pub use program::{Program, loom_program, program};
-pub use replay::{Replayed, replay};
+pub use replay::Replayed;
 pub use search::{Engine, Limits, Outcome, Verdict, search};
 pub use shrink::{Shrunk, shrink};
+pub use stored::{guard, judge_program, replay, replay_stored};
 
 /// The property of a program whose threads all end.
 pub const NO_HANG: &str = "nobody waits forever";

@@ -1,6 +1,7 @@
 //! Taking the steps of a trace again.
 
 use overtake_checker::finding::replay::Stale;
+use overtake_checker::finding::shape::is_same_message;
 use overtake_checker::finding::trace::Trace;
 
 use super::execution::{Task, with};
@@ -11,9 +12,8 @@ use super::{Program, Verdict};
 /// What taking the steps of a trace again came to, with the steps that were taken.
 pub type Replayed = overtake_checker::finding::corpus::Replayed<Vec<String>>;
 
-/// Takes the steps of the trace. `go_on`: leaves out what cannot be taken, and lets each thread go on as long as it can when there are no
-/// more steps.
-pub fn replay(program: &Program, trace: &Trace, go_on: bool) -> Replayed {
+/// Takes the steps with exactly the texts of the trace. Also returns whether they violate the trace's own property.
+pub(super) fn verbatim(program: &Program, trace: &Trace, go_on: bool) -> (Replayed, bool) {
     if program.engine() == Engine::Loom {
         return search_again(program, trace);
     }
@@ -25,31 +25,37 @@ pub fn replay(program: &Program, trace: &Trace, go_on: bool) -> Replayed {
         // It came too early.
         (None, Some(_)) if !go_on && strategy.next < trace.steps.len() => stale(trace, strategy.next, Vec::new()),
         (None, Some(it)) => judge(it.property, it.because, trace, tally.trace),
-        (None, None) => Replayed::ViolatesNothing(tally.trace),
+        (None, None) => (Replayed::ViolatesNothing(tally.trace), false),
     }
 }
 
 /// A step cannot be taken any more, and what could be done instead. This is neither a pass nor a finding.
-fn stale(trace: &Trace, at: usize, enabled: Vec<String>) -> Replayed {
+fn stale(trace: &Trace, at: usize, enabled: Vec<String>) -> (Replayed, bool) {
     let step = trace.steps.get(at).map_or("the end", |step| step);
-    Replayed::Stale(Stale { number: at + 1, step: step.into(), enabled })
+    (Replayed::Stale(Stale { number: at + 1, step: step.into(), enabled }), false)
 }
 
-fn judge(property: &str, because: String, trace: &Trace, taken: Vec<String>) -> Replayed {
-    match property == trace.violates {
-        true if because == trace.because => Replayed::Violates(taken),
+fn judge(property: &str, because: String, trace: &Trace, taken: Vec<String>) -> (Replayed, bool) {
+    let reproduced = property == trace.violates;
+    let outcome = match reproduced {
+        true if is_same_message(&because, &trace.because) => Replayed::Violates(taken),
         true => Replayed::ForAnotherReason(taken, because),
         false => Replayed::ForAnotherReason(taken, format!("{property:?} is violated, {because}")),
-    }
+    };
+    (outcome, reproduced)
 }
 
 /// loom takes no schedule, and what a thread reads is part of it. But it finds the same again.
-fn search_again(program: &Program, trace: &Trace) -> Replayed {
-    let Verdict::Falsified(found) = search(program, Engine::Loom, &Limits::default()).verdict else {
-        return Replayed::ViolatesNothing(Vec::new());
+fn search_again(program: &Program, trace: &Trace) -> (Replayed, bool) {
+    let found = match search(program, Engine::Loom, &Limits::default()).verdict {
+        Verdict::Falsified(found) => found,
+        Verdict::Proved => return (Replayed::ViolatesNothing(Vec::new()), false),
+        // The search has not shown that the steps violate nothing.
+        Verdict::Inconclusive(_) => return stale(trace, 0, Vec::new()),
+        Verdict::NotCheckable(why) => return (Replayed::NotCheckable(why), false),
     };
-    match found.steps.iter().zip(&trace.steps).position(|(found, step)| found != step) {
-        Some(at) => stale(trace, at, vec![found.steps[at].clone()]),
+    match (0..found.steps.len().max(trace.steps.len())).find(|at| found.steps.get(*at) != trace.steps.get(*at)) {
+        Some(at) => stale(trace, at, found.steps.get(at).cloned().into_iter().collect()),
         None => judge(&found.violates, found.because, trace, found.steps),
     }
 }

@@ -20,7 +20,7 @@ use shuttle::{Config, FailurePersistence, MaxSteps, Runner};
 
 use super::execution::{self, Task, Violation};
 use super::quiet::{quietly, words};
-use super::replay::{Replayed, replay};
+use super::replay::{Replayed, verbatim};
 use super::scheduler::{Decision, SearchScheduler, Strategy, Tally};
 use super::systematic::Systematic;
 use super::{NO_PANIC, Program, body, loom};
@@ -213,7 +213,7 @@ pub(super) fn outcome(program: &Program, engine: Engine, tally: Tally, why_no_pr
 /// A finding is one when its steps lead to it again.
 fn found(program: &Program, engine: Engine, number: u64, violation: &Violation, steps: Vec<String>) -> Verdict {
     let trace = trace(program, violation, steps, format!("{engine}, execution {number}"));
-    match engine == Engine::Loom || matches!(replay(program, &trace, false), Replayed::Violates(_)) {
+    match engine == Engine::Loom || matches!(verbatim(program, &trace, false).0, Replayed::Violates(_)) {
         true => Verdict::Falsified(trace),
         false => Verdict::NotCheckable(format!(
             "the program is not deterministic: a schedule that led to {:?} ({}) did not do so again",

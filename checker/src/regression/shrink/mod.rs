@@ -11,8 +11,8 @@ use overtake_sim::world::{Budget, Step, World};
 use crate::check::Finding;
 use crate::check::guarded;
 use crate::decide::{Decided, decide};
-use crate::finding::replay::{judge, replay};
-use crate::finding::trace::Trace;
+use crate::finding::stored::{Replayed, Run, property, replay_in, translate};
+use crate::finding::trace::{Trace, excerpt};
 use crate::property::Property;
 use crate::scenario::Scenario;
 use crate::search::Limits;
@@ -61,13 +61,20 @@ pub fn shrink(
     trace: &Trace,
     limits: &Limits,
 ) -> Result<Shrunk, String> {
-    let property = super::corpus::property(scenario, &trace.violates)?;
-    let world = scenario.world()?;
-    let taken = replay(&world, &trace.all_steps())
-        .map_err(|stale| format!("step {} cannot be taken any more: {}", stale.number, stale.step))?;
-    let cycle = trace.cycle.len();
-    let because = judge(&world, &taken, cycle, property)
-        .ok_or_else(|| format!("the steps do not violate {:?}, so there is nothing to shrink", property.name))?;
+    let replay = replay_in(scenario, &translate(scenario, trace))?;
+    let property = property(scenario, &replay.trace.violates)?;
+    let because = replay.reason().to_owned();
+    let Run { scenario, world, taken, cycle } = match replay.outcome {
+        Replayed::Violates(run) | Replayed::ForAnotherReason(run, _) => run,
+        Replayed::ViolatesNothing(_) => {
+            return Err(format!("the steps do not violate {:?}, so there is nothing to shrink", property.name));
+        }
+        Replayed::Stale(stale) => {
+            return Err(format!("step {} cannot be taken any more: {}", stale.number, excerpt(&stale.step)));
+        }
+        Replayed::NotCheckable(why) => return Err(why),
+    };
+    let scenario = &scenario;
     let property = reason::only(property, reason_kind(&because));
     let mut found = Shrunk::new(scenario, world, crate::check::finding(scenario, &property, because, taken, cycle));
     let used = found.used();

@@ -1,9 +1,19 @@
 //! Traces as text: one file a finding, read and edited by people, replayed for ever.
 
+mod escape;
+mod extract;
+mod file;
+
 use std::fmt;
+
+pub use escape::excerpt;
+use escape::unescape;
+pub use file::{ascii_slug, slug};
 
 /// First line of every trace.
 const HEAD: &str = "overtake trace 1";
+/// The line in front of the steps.
+const STEPS: &str = "steps:";
 /// The line in front of the steps that repeat.
 const FOR_EVER: &str = "for ever:";
 
@@ -36,14 +46,6 @@ pub struct Trace {
     pub found_by: String,
 }
 
-impl Trace {
-    /// The name of its file. `of` tells findings apart that are called the same; it is empty where there is only one.
-    pub fn file_name(&self, of: &str) -> String {
-        let of = if of.is_empty() { String::new() } else { format!("--{}", slug(of)) };
-        format!("{}--{}{of}.trace", slug(&self.scenario), slug(&self.violates))
-    }
-}
-
 /// Why a text is not a trace.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Malformed {
@@ -61,17 +63,14 @@ impl fmt::Display for Malformed {
 
 impl std::error::Error for Malformed {}
 
-/// Stands for a line break in a value, such as the message of `assert_eq!`.
-const NEWLINE: &str = "⏎";
-
 impl fmt::Display for Trace {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         writeln!(f, "{HEAD}")?;
-        writeln!(f, "title: {}", self.title.replace('\n', NEWLINE))?;
+        writeln!(f, "title: {}", escape::value(&self.title))?;
         if !self.source.is_empty() {
-            writeln!(f, "source: {}", self.source)?;
+            writeln!(f, "source: {}", escape::value(&self.source))?;
         }
-        writeln!(f, "scenario: {}", self.scenario)?;
+        writeln!(f, "scenario: {}", escape::value(&self.scenario))?;
         if self.clients > 0 {
             writeln!(f, "clients: {}", self.clients)?;
         }
@@ -82,22 +81,22 @@ impl fmt::Display for Trace {
             // Programs of threads have no budget: their faults are steps like others.
             writeln!(f, "faults: none")?;
         }
-        writeln!(f, "violates: {}", self.violates)?;
-        writeln!(f, "because: {}", self.because.replace('\n', NEWLINE))?;
+        writeln!(f, "violates: {}", escape::value(&self.violates))?;
+        writeln!(f, "because: {}", escape::value(&self.because))?;
         let optional =
             [("fixed by", &self.fixed_by), ("holds within", &self.holds_within), ("found by", &self.found_by)];
         for (key, value) in optional.into_iter().filter(|(_, value)| !value.is_empty()) {
-            writeln!(f, "{key}: {value}")?;
+            writeln!(f, "{key}: {}", escape::value(value))?;
         }
-        writeln!(f, "\nsteps:")?;
+        writeln!(f, "\n{STEPS}")?;
         for step in &self.steps {
-            writeln!(f, "  {step}")?;
+            writeln!(f, "  {}", escape::step(step))?;
         }
         if !self.cycle.is_empty() {
             writeln!(f, "\n{FOR_EVER}")?;
         }
         for step in &self.cycle {
-            writeln!(f, "  {step}")?;
+            writeln!(f, "  {}", escape::step(step))?;
         }
         Ok(())
     }
@@ -114,52 +113,35 @@ impl std::str::FromStr for Trace {
     type Err = Malformed;
 
     fn from_str(text: &str) -> Result<Self, Malformed> {
-        let bad = |line: usize, why: String| Malformed { line: line + 1, why };
-        let mut lines = text.lines().enumerate();
-        match lines.next() {
-            Some((_, HEAD)) => {}
-            Some((_, other)) if other.starts_with("overtake trace") => {
-                return Err(bad(
-                    0,
-                    format!("{other:?} is a version that this program does not read; it reads {HEAD:?}"),
-                ));
-            }
-            _ => return Err(bad(0, format!("a trace starts with the line {HEAD:?}"))),
-        }
+        let all = extract::split(text);
+        let lines = extract::body(&all)?;
+        let heading = lines.iter().position(|line| line.text == STEPS);
         let mut trace = Trace::default();
-        let (mut in_steps, mut in_cycle) = (false, false);
         let mut known: Vec<&str> = Vec::new();
-        for (at, line) in lines {
-            let trimmed = line.trim();
-            if trimmed.is_empty() || trimmed.starts_with('#') {
-                continue;
+        for line in &lines[..heading.unwrap_or(lines.len())] {
+            let Some((key, value)) = line.text.split_once(':') else {
+                let text = excerpt(line.text);
+                return Err(line.error(format!(
+                    "{text:?} is not of the form `key: value`; was a long line wrapped, or is `{STEPS}` missing?"
+                )));
+            };
+            let key = key.trim_end();
+            if known.contains(&key) {
+                return Err(line.error(format!("{key:?} is there twice; a trace says it once")));
             }
-            if in_steps && !in_cycle && trimmed == FOR_EVER {
-                in_cycle = true;
-            } else if in_cycle {
-                trace.cycle.push(trimmed.to_owned());
-            } else if in_steps {
-                trace.steps.push(trimmed.to_owned());
-            } else if trimmed == "steps:" {
-                in_steps = true;
-            } else {
-                let Some((key, value)) = trimmed.split_once(':') else {
-                    return Err(bad(at, format!("{trimmed:?} is not of the form `key: value`")));
-                };
-                if known.contains(&key) {
-                    return Err(bad(at, format!("{key:?} is there twice; a trace says it once")));
-                }
-                known.push(key);
-                trace.set(key, value.trim()).map_err(|why| bad(at, why))?;
-            }
+            known.push(key);
+            trace.set(key, value.trim()).map_err(|why| line.error(why))?;
         }
-        let last = text.lines().count().saturating_sub(1);
-        if !known.contains(&"scenario") || !known.contains(&"violates") {
-            return Err(bad(last, "a trace names its scenario and the property that it violates".into()));
+        let Some(heading) = heading else {
+            return Err(Malformed { line: all.len(), why: format!("the trace ends before the line `{STEPS}`") });
+        };
+        if let Some(missing) = ["scenario", "violates"].into_iter().find(|key| !known.contains(key)) {
+            return Err(lines[heading].error(format!("the line `{missing}: NAME` is missing before the steps")));
         }
-        if !in_steps {
-            return Err(bad(last, "a trace ends with a line `steps:` and the steps".into()));
-        }
+        let parts = lines[heading + 1..].splitn(2, |line| line.text == FOR_EVER);
+        let mut parts = parts.map(|part| part.iter().map(|line| unescape(line.text)).collect());
+        trace.steps = parts.next().unwrap_or_default();
+        trace.cycle = parts.next().unwrap_or_default();
         Ok(trace)
     }
 }
@@ -167,7 +149,7 @@ impl std::str::FromStr for Trace {
 impl Trace {
     /// Takes a line of the head.
     fn set(&mut self, key: &str, value: &str) -> Result<(), String> {
-        let text = || value.replace(NEWLINE, "\n");
+        let text = || unescape(value);
         match key {
             "title" => self.title = text(),
             "source" => self.source = text(),
@@ -184,20 +166,14 @@ impl Trace {
                 self.clients = match value.parse() {
                     Ok(0) => return Err("a world has at least 1 client".into()),
                     Ok(clients) => clients,
-                    Err(_) => return Err(format!("{value:?} is not a number of clients")),
+                    Err(_) => return Err(format!("{:?} is not a number of clients", excerpt(value))),
                 };
             }
             "faults" => self.faults = faults(value)?,
-            other => return Err(format!("there is no key {other:?} in a trace")),
+            other => return Err(format!("there is no key {:?} in a trace", excerpt(other))),
         }
         Ok(())
     }
-}
-
-/// A name as part of a file name, and as an anchor: letters and digits, the rest as single dashes.
-pub fn slug(name: &str) -> String {
-    let words: Vec<&str> = name.split(|c: char| !c.is_ascii_alphanumeric()).filter(|word| !word.is_empty()).collect();
-    if words.is_empty() { "scenario".into() } else { words.join("-").to_lowercase() }
 }
 
 /// The kinds of faults, as traces name them.
@@ -208,13 +184,16 @@ fn faults(text: &str) -> Result<Vec<(String, u8)>, String> {
         return Ok(Vec::new());
     }
     let fault = |part: &str| {
-        let (kind, number) = part.trim().split_once(' ').ok_or(format!("{part:?} is not of the form `kind number`"))?;
+        let (kind, number) = part
+            .trim()
+            .split_once(char::is_whitespace)
+            .ok_or_else(|| format!("{:?} is not of the form `kind number`", excerpt(part)))?;
         if !FAULTS.contains(&kind) {
-            return Err(format!("{kind:?} is no kind of fault; there are {}", FAULTS.join(", ")));
+            return Err(format!("{:?} is no kind of fault; there are {}", excerpt(kind), FAULTS.join(", ")));
         }
         match number.trim().parse() {
             Ok(n) if n <= 15 => Ok((kind.to_owned(), n)),
-            _ => Err(format!("{number:?} is not a number of faults from 0 to 15")),
+            _ => Err(format!("{:?} is not a number of faults from 0 to 15", excerpt(number))),
         }
     };
     let mut all: Vec<(String, u8)> = Vec::new();
@@ -231,12 +210,6 @@ fn faults(text: &str) -> Result<Vec<(String, u8)>, String> {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn slugs() {
-        assert_eq!(slug("O01: wake-up, taken for “my turn”!"), "o01-wake-up-taken-for-my-turn");
-        assert_eq!(slug("…"), "scenario");
-    }
 
     #[test]
     fn bad_lines_are_named() {

@@ -1,0 +1,276 @@
+//! Replays a stored trace in its scenario, whose names and wording may have changed since.
+
+use super::former::{self, Translated};
+use super::matching::{Matched, Tolerance, closest, equivalent};
+use super::replay::{Stale, Taken, judge};
+use super::shape::is_same_message;
+use super::trace::{Trace, excerpt};
+use crate::property::Property;
+use crate::scenario::Scenario;
+use overtake_sim::program::ProgramError;
+use overtake_sim::world::{Budget, Fault, MOST_CLIENTS, World};
+
+/// What became of a trace, with the run that it led to.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Replayed<R = Run> {
+    /// The steps violate the property for the reason that the trace gives.
+    Violates(R),
+    /// The steps violate the property for another reason, told here.
+    ForAnotherReason(R, String),
+    /// The steps can be taken and no longer violate the property.
+    ViolatesNothing(R),
+    /// A step cannot be taken any more.
+    Stale(Stale),
+    /// A program broke the rules on the way.
+    NotCheckable(String),
+}
+
+/// The steps of a trace in the world that they were taken in.
+#[derive(Debug)]
+pub struct Run {
+    /// The scenario with the trace's bounds.
+    pub scenario: Scenario,
+    /// The world.
+    pub world: World,
+    /// The steps.
+    pub taken: Vec<Taken>,
+    /// How many of the last steps repeat for ever.
+    pub cycle: usize,
+}
+
+/// The outcome of a replay, and what was adapted to get there.
+#[derive(Debug)]
+pub struct Replay<R> {
+    /// The outcome.
+    pub outcome: Replayed<R>,
+    /// Whether the run violates the trace's own property, for whatever reason.
+    pub reproduced: bool,
+    /// The trace with today's names and, if it was reproduced, today's steps.
+    pub trace: Trace,
+    /// One sentence for each adaptation.
+    pub notes: Vec<String>,
+}
+
+impl<R> Replay<R> {
+    /// The reason for the violation: today's if there is one, or else the recorded one.
+    pub fn reason(&self) -> &str {
+        match &self.outcome {
+            Replayed::ForAnotherReason(_, because) => because,
+            _ => &self.trace.because,
+        }
+    }
+
+    /// The outcome in a sentence.
+    pub fn summary(&self) -> String {
+        let property = excerpt(&self.trace.violates);
+        match &self.outcome {
+            Replayed::Violates(_) => self.trace.because.clone(),
+            Replayed::ForAnotherReason(_, because) if self.reproduced => format!(
+                "the steps violate {property:?}, but for another reason than the trace gives: {}, not {}",
+                excerpt(because),
+                excerpt(&self.trace.because)
+            ),
+            Replayed::ForAnotherReason(_, because) => {
+                format!("the steps no longer violate {property:?}, but {}", excerpt(because))
+            }
+            Replayed::ViolatesNothing(_) => {
+                format!("the steps can still be taken, but they no longer violate {property:?}")
+            }
+            Replayed::Stale(stale) => stale.to_string(),
+            Replayed::NotCheckable(why) => why.clone(),
+        }
+    }
+}
+
+/// Says how a run differs from the trace that it was matched with.
+pub fn matching_note(trace: &Trace, kept: usize, inserted: usize) -> String {
+    let recorded = trace.steps.len() + trace.cycle.len();
+    if kept == recorded && inserted == 0 {
+        return "some steps read differently today and were matched by their structure".into();
+    }
+    format!("the scenario has changed: the run takes {kept} of the {recorded} recorded steps, and {inserted} more")
+}
+
+/// Takes the steps of a trace in the world of its scenario, and judges where they lead by its property.
+///
+/// Steps are matched by their structure, and former names of built-in scenarios and properties are understood.
+///
+/// # Errors
+/// A sentence, when there is no such scenario, no such property, or no world with such bounds.
+pub fn replay(scenarios: &[Scenario], trace: &Trace) -> Result<Replayed, String> {
+    Ok(replay_stored(scenarios, trace)?.outcome)
+}
+
+/// Like [`replay`], and also returns the trace in today's words.
+///
+/// # Errors
+/// As [`replay`].
+pub fn replay_stored(scenarios: &[Scenario], trace: &Trace) -> Result<Replay<Run>, String> {
+    let declared = scenario_of(scenarios, trace)?;
+    let translated = translate(&declared, trace);
+    let replay = bounded_as(scenarios, trace).and_then(|scenario| replay_in(&scenario, &translated));
+    // A scenario that was rewritten may have gained or lost a client.
+    if translated.tolerance == Tolerance::Granularity
+        && trace.clients != declared.size()
+        && !replay.as_ref().is_ok_and(|replay| replay.reproduced)
+    {
+        let scenario = bounded_as(scenarios, &Trace { clients: 0, ..trace.clone() })?;
+        let mut other = replay_in(&scenario, &translated)?;
+        if other.reproduced {
+            other.notes.push(format!("the scenario has {} clients today, not {}", declared.size(), trace.clients));
+            other.trace.clients = declared.size();
+            return Ok(other);
+        }
+    }
+    replay
+}
+
+/// The trace with the names that the scenario uses today.
+pub(crate) fn translate(scenario: &Scenario, trace: &Trace) -> Translated {
+    let properties: Vec<&str> = scenario.all_properties().iter().map(|property| property.name).collect();
+    former::translate(trace, scenario.name(), &properties)
+}
+
+/// Replays a trace within the bounds that the scenario has.
+pub(crate) fn replay_in(scenario: &Scenario, translated: &Translated) -> Result<Replay<Run>, String> {
+    let property = property(scenario, &translated.trace.violates)?;
+    loop {
+        let world = scenario.world()?;
+        let matched = match_steps(&world, translated, property);
+        let because = matched.as_ref().ok().and_then(|run| judge(&world, &run.taken, run.cycle, property));
+        let outcome = match (world.error(), matched, because) {
+            (Some(ProgramError::LearntMore { .. }), ..) => continue,
+            (Some(error), ..) => Replayed::NotCheckable(error.to_string()),
+            (None, Err(stale), _) => Replayed::Stale(stale),
+            (None, Ok(Matched { taken, cycle, inserted }), because) => {
+                let run = Run { scenario: scenario.clone(), world, taken, cycle };
+                match because {
+                    Some(because) => return Ok(reproduced(translated, run, inserted, because)),
+                    None => Replayed::ViolatesNothing(run),
+                }
+            }
+        };
+        let (trace, notes) = (translated.trace.clone(), translated.notes.clone());
+        return Ok(Replay { outcome, reproduced: false, trace, notes });
+    }
+}
+
+/// The run of equivalent steps, unless only a more tolerant match shows the violation.
+fn match_steps(world: &World, translated: &Translated, property: &Property) -> Result<Matched, Stale> {
+    let Translated { trace, notes, tolerance } = translated;
+    let violates = |run: &Matched| judge(world, &run.taken, run.cycle, property).is_some();
+    let strict = equivalent(world, trace);
+    if strict.as_ref().is_ok_and(|run| (notes.is_empty() && is_verbatim(&run.taken, trace)) || violates(run)) {
+        return strict;
+    }
+    let mut found = closest(world, trace, Tolerance::Wording, &violates);
+    if found.is_none() && *tolerance == Tolerance::Granularity {
+        found = closest(world, trace, Tolerance::Granularity, &violates)
+            // The violation may now come before the first step.
+            .or_else(|| Some(Matched::default()).filter(violates))
+            // Old wording alone does not make a trace stale.
+            .or_else(|| closest(world, trace, Tolerance::Wording, &|_| true));
+    }
+    found.map_or(strict, Ok)
+}
+
+fn is_verbatim(taken: &[Taken], trace: &Trace) -> bool {
+    taken.iter().map(|step| &step.text).eq(trace.steps.iter().chain(&trace.cycle))
+}
+
+/// The replay of a run that violates the trace's property.
+fn reproduced(translated: &Translated, run: Run, inserted: usize, because: String) -> Replay<Run> {
+    let (mut trace, mut notes) = (translated.trace.clone(), translated.notes.clone());
+    let is_reworded = !is_verbatim(&run.taken, &trace);
+    if is_reworded {
+        notes.push(matching_note(&trace, run.taken.len() - inserted, inserted));
+        trace.steps = run.taken.iter().map(|step| step.text.clone()).collect();
+        trace.cycle = trace.steps.split_off(run.taken.len() - run.cycle);
+    }
+    // A reason that was recorded in other names and words cannot be compared with today's.
+    let is_comparable = !is_reworded && translated.tolerance == Tolerance::Wording;
+    let outcome = if is_comparable && !is_same_message(&because, &trace.because) {
+        Replayed::ForAnotherReason(run, because)
+    } else {
+        trace.because = because;
+        Replayed::Violates(run)
+    };
+    Replay { outcome, reproduced: true, trace, notes }
+}
+
+/// The scenario in which a trace replays, with its own bounds.
+pub(crate) fn scenario_of(scenarios: &[Scenario], trace: &Trace) -> Result<Scenario, String> {
+    let names: Vec<&str> = scenarios.iter().map(Scenario::name).collect();
+    if let Some(at) = former::scenario_of(&names, trace) {
+        let scenario = scenarios[at].clone();
+        return Ok(match dropped_property(scenarios, trace) {
+            Some(property) => scenario.with_only(property).expect_violation(property.name),
+            None => scenario,
+        });
+    }
+    let help = match former::lookup(&trace.scenario) {
+        Some(former) => former.notice(),
+        None => "run the test that has it (`overtake::traces::guard`), or look at `list`".into(),
+    };
+    Err(format!("the trace is of the scenario {:?}, which is not here: {help}", excerpt(&trace.scenario)))
+}
+
+/// The trace's property, if its built-in scenario once expected a violation of it and no longer checks it.
+fn dropped_property<'a>(scenarios: &'a [Scenario], trace: &Trace) -> Option<&'a Property> {
+    let lender = former::lookup(&trace.scenario)?.lender_of(&trace.violates)?;
+    let lender = scenarios.iter().find(|scenario| scenario.name() == lender)?;
+    property(lender, &translate(lender, trace).trace.violates).ok()
+}
+
+/// The scenario that a trace names, with the trace's clients and faults.
+///
+/// # Errors
+/// A sentence, when there is no such scenario, or no world with such bounds.
+pub fn bounded_as(scenarios: &[Scenario], trace: &Trace) -> Result<Scenario, String> {
+    let scenario = scenario_of(scenarios, trace)?;
+    let mut budget = Budget::default();
+    for (kind, number) in &trace.faults {
+        if *number > 15 {
+            return Err(format!("{number} {kind} are too many; a world takes 0 to 15"));
+        }
+        let Some(fault) = Fault::ALL.into_iter().find(|fault| fault.name() == kind) else {
+            return Err(format!("{kind:?} is no kind of fault"));
+        };
+        budget = budget.with(fault, *number);
+    }
+    let scenario = scenario.with_budget(budget);
+    match trace.clients {
+        0 => Ok(scenario),
+        clients => with_clients(scenario, clients),
+    }
+}
+
+/// The scenario with so many clients in all: the number in its largest group changes.
+///
+/// # Errors
+/// A sentence, when it cannot have so many.
+pub fn with_clients(scenario: Scenario, clients: usize) -> Result<Scenario, String> {
+    let others = scenario.clone().with_clients(0).size();
+    let fewest = others.max(1);
+    if !(fewest..=MOST_CLIENTS).contains(&clients) {
+        return Err(format!(
+            "{:?} cannot have {clients} clients: it takes {fewest} to {MOST_CLIENTS}",
+            scenario.name(),
+        ));
+    }
+    Ok(scenario.with_clients(clients - others))
+}
+
+/// The property of that name.
+pub(crate) fn property<'a>(scenario: &'a Scenario, name: &str) -> Result<&'a Property, String> {
+    let mut kept = scenario.all_properties().iter().filter(|p| !p.is_sometimes());
+    kept.clone().find(|p| p.name == name).ok_or_else(|| {
+        let names: Vec<String> = kept.by_ref().map(|p| format!("{:?}", p.name)).collect();
+        format!(
+            "the scenario {:?} has no property {:?} that a trace could violate; it has {}",
+            scenario.name(),
+            excerpt(name),
+            names.join(", ")
+        )
+    })
+}

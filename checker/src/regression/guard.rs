@@ -1,0 +1,155 @@
+//! The rule of a regression test, shared by scenarios, thread programs and the command line.
+
+use std::io::Write as _;
+
+use overtake_sim::world::Budget;
+
+use crate::check::{Options, Verdict, check};
+use crate::finding::stored::{
+    Replay, Replayed, Run, bounded_as, property, replay_in, scenario_of, translate, with_clients,
+};
+use crate::finding::trace::{Trace, excerpt};
+use crate::scenario::{Expected, Scenario};
+
+/// The result of a trace as a regression test.
+#[derive(Debug)]
+pub enum Guarded {
+    /// The scenario expects the violation, and the trace shows it.
+    Reproduced,
+    /// The scenario expects the violation and the trace does not show it, or the trace cannot be run at all.
+    NotReproduced,
+    /// The scenario should hold, and the trace shows a violation.
+    StillBreaks,
+    /// The scenario should hold and the trace shows nothing, so a search has decided.
+    Searched(Box<Search>),
+}
+
+/// The search that stands in for a trace.
+#[derive(Debug)]
+pub struct Search {
+    /// What was searched.
+    pub bounds: String,
+    /// Its verdict.
+    pub verdict: Verdict<Trace>,
+}
+
+impl Guarded {
+    /// Judges a replay, and calls `search` if the replay alone does not decide.
+    ///
+    /// # Errors
+    /// The error of `search`.
+    pub fn judge<R>(
+        replay: &Replay<R>,
+        expected: &Expected,
+        search: impl FnOnce() -> Result<Search, String>,
+    ) -> Result<Self, String> {
+        if expected.is_violated(&replay.trace.violates) {
+            return Ok(if replay.reproduced { Self::Reproduced } else { Self::NotReproduced });
+        }
+        Ok(match replay.outcome {
+            Replayed::NotCheckable(_) => Self::NotReproduced,
+            Replayed::Violates(_) | Replayed::ForAnotherReason(..) => Self::StillBreaks,
+            Replayed::ViolatesNothing(_) | Replayed::Stale(_) => {
+                let failed = |why| format!("{}, and the scenario cannot be searched: {why}", replay.summary());
+                Self::Searched(Box::new(search().map_err(failed)?))
+            }
+        })
+    }
+
+    /// Explains the result.
+    pub fn message<R>(&self, replay: &Replay<R>) -> String {
+        let summary = replay.summary();
+        match self {
+            Self::Reproduced => excerpt(replay.reason()),
+            Self::NotReproduced => summary,
+            Self::StillBreaks => format!("{:?} still breaks: {}", replay.trace.scenario, excerpt(replay.reason())),
+            Self::Searched(search) => {
+                let result = match &search.verdict {
+                    Verdict::Proved => "proved".into(),
+                    Verdict::Falsified(found) => {
+                        format!("it still breaks {:?}: {}", found.violates, excerpt(&found.because))
+                    }
+                    Verdict::Inconclusive(why) => format!("inconclusive: {why}"),
+                    Verdict::NotCheckable(why) => format!("not checkable: {why}"),
+                };
+                format!("{summary}; searched {:?} ({}) instead: {result}", replay.trace.scenario, search.bounds)
+            }
+        }
+    }
+
+    /// The result for use in a test.
+    ///
+    /// # Errors
+    /// If the test fails.
+    pub fn into_test_result<R>(self, replay: &Replay<R>) -> Result<(), String> {
+        let message = self.message(replay);
+        match self {
+            Self::Reproduced => Ok(()),
+            Self::NotReproduced | Self::StillBreaks => Err(message),
+            Self::Searched(search) => match search.verdict {
+                Verdict::Proved => {
+                    // The test harness would swallow `eprintln!` in a test that passes.
+                    let _ = writeln!(std::io::stderr(), "overtake: {message}");
+                    Ok(())
+                }
+                Verdict::Falsified(found) => Err(format!("{message}\nhelp: replace the trace by this one\n\n{found}")),
+                Verdict::Inconclusive(_) | Verdict::NotCheckable(_) => Err(message),
+            },
+        }
+    }
+}
+
+/// Judges the replay of a scenario's trace.
+///
+/// # Errors
+/// If a search is needed and cannot start.
+pub fn judge_scenario(scenarios: &[Scenario], replay: &Replay<Run>, options: &Options) -> Result<Guarded, String> {
+    let declared = scenario_of(scenarios, &replay.trace)?;
+    Guarded::judge(replay, declared.expected(), || search(&declared, &replay.trace, options))
+}
+
+fn search(declared: &Scenario, trace: &Trace, options: &Options) -> Result<Search, String> {
+    let declared = without_expected_violation(declared, trace)?;
+    let has_bounds = trace.clients > 0 || !trace.faults.is_empty();
+    let mut scenario = if has_bounds { bounded_as(std::slice::from_ref(&declared), trace)? } else { declared.clone() };
+    let budget = union(scenario.budget(), declared.budget());
+    // A trace that has lost its line `faults:` must not pass by a proof without faults.
+    if budget != scenario.budget() {
+        let wider = scenario.clone().with_budget(budget);
+        let replay = replay_in(&wider, &translate(&wider, trace))?;
+        if replay.reproduced {
+            scenario = wider;
+        }
+    }
+    let mut checked = check(&scenario, options)?;
+    // The bounds of a shrunk trace may be too small for anything but a vacuous result, such as a lock with one client.
+    if matches!(checked.verdict, Verdict::Inconclusive(_)) && checked.seen.stopped.is_none() {
+        let clients = scenario.size().max(declared.size());
+        if (clients, budget) != (scenario.size(), scenario.budget()) {
+            scenario = with_clients(declared.with_budget(budget), clients)?;
+            checked = check(&scenario, options)?;
+        }
+    }
+    let verdict = match checked.verdict {
+        Verdict::Proved => Verdict::Proved,
+        Verdict::Falsified(mut findings) => {
+            let same = findings.iter().position(|finding| finding.property == trace.violates);
+            Verdict::Falsified(findings.swap_remove(same.unwrap_or(0)).trace)
+        }
+        Verdict::Inconclusive(why) => Verdict::Inconclusive(why),
+        Verdict::NotCheckable(why) => Verdict::NotCheckable(why),
+    };
+    Ok(Search { bounds: scenario.bounds(), verdict })
+}
+
+/// A scenario that is known to violate another property must keep all the rest.
+fn without_expected_violation(scenario: &Scenario, trace: &Trace) -> Result<Scenario, String> {
+    let Expected::Falsified(expected) = *scenario.expected() else { return Ok(scenario.clone()) };
+    let guarded = property(scenario, &trace.violates)?;
+    let others = scenario.all_properties().iter().filter(|it| it.name != expected && !std::ptr::eq(*it, guarded));
+    Ok(scenario.with_only(guarded).properties(others.cloned()))
+}
+
+fn union(left: Budget, right: Budget) -> Budget {
+    right.iter().fold(left, |all, (fault, count)| all.with(fault, count.max(left.get(fault))))
+}
