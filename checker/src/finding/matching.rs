@@ -15,7 +15,7 @@ use super::trace::Trace;
 /// How many candidate runs are kept for each step of the trace.
 const BEAM_WIDTH: usize = 48;
 /// How many candidate runs are judged after the last step.
-const MAX_ENDINGS: usize = 1000;
+const MAX_ENDINGS: usize = 5000;
 /// Leaving out a recorded step costs more than any rewording of it.
 const SKIP_COST: usize = 2 * MAX_DISTANCE;
 const INSERT_COST: usize = MAX_DISTANCE;
