@@ -20,8 +20,10 @@ use tokio::time::MissedTickBehavior;
 
 #[cfg(feature = "mongodb")]
 use crate::mongodb;
-pub(crate) use crate::port::{Line, Pending, Server, in_turn};
+pub(crate) use crate::port::{Line, Server};
 use crate::port::{Lost, Writer};
+#[cfg(feature = "mongodb")]
+pub(crate) use crate::port::{Pending, in_turn};
 use crate::socket::Socket;
 use crate::{memcached, redis, zookeeper};
 
