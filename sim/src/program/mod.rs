@@ -73,7 +73,7 @@ pub struct Program {
     fails_over: bool,
     nodes: usize,
     /// A call may be sent again, since its answer was lost.
-    repeats: bool,
+    deployment: stores::Deployment,
     machine: Option<machine::Machine>,
     /// What was learnt of how to run it.
     learnt: Arc<machine::Learnt>,
@@ -100,7 +100,7 @@ impl Program {
             redis: 0,
             fails_over: false,
             nodes: 0,
-            repeats: false,
+            deployment: stores::Deployment::default(),
             machine: None,
             learnt: Arc::default(),
         }
@@ -116,11 +116,11 @@ impl Program {
     }
 
     /// Knows which stores there are, and whether calls to them may be sent again.
-    pub(crate) fn with_stores(mut self, stores: &Stores, repeats: bool) -> Self {
+    pub(crate) fn with_stores(mut self, stores: &Stores, repeats: bool, duplicates: bool) -> Self {
         self.redis = stores.redis.len();
         self.fails_over = stores.redis.iter().any(Redis::has_replica);
         self.nodes = stores.dht.as_ref().map_or(0, |table| table.nodes().len());
-        self.repeats = repeats;
+        self.deployment = stores::Deployment::new(stores, repeats, duplicates);
         self.without(Service::HashTable, stores.dht.is_none())
             .without(Service::Documents, stores.documents.is_none())
             .without(Service::Queues, stores.messages.is_none())

@@ -98,7 +98,7 @@ pub(super) struct Inner {
     /// How many nodes its hash table has.
     pub nodes: usize,
     /// Whether calls may be sent again.
-    pub repeats: bool,
+    pub deployment: super::stores::Deployment,
     /// The numbers of transactions that are in use, a bit each.
     pub transactions: u64,
     pub drawn: usize,

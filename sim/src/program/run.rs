@@ -207,7 +207,7 @@ fn run_loudly(
             redis: program.redis,
             fails_over: program.fails_over,
             nodes: program.nodes,
-            repeats: program.repeats,
+            deployment: program.deployment,
             starts: program.learnt.starts(),
             learnt: program.machine.map(|_| program.learnt.clone()),
             numbers: numbers(program, spec),

@@ -14,7 +14,7 @@ use super::node::Obs;
 use super::ops::Kind;
 use crate::heap;
 use crate::names::{LIMIT, Text};
-use crate::stores::{Answer, Call, inside, outside, redis};
+use crate::stores::{Answer, Call, Documents, Stores, inside, outside, redis};
 
 /// What a program may ask its world for.
 #[derive(Clone, Copy, Debug)]
@@ -25,6 +25,20 @@ pub(super) enum Service {
     Queues,
     Search,
     Redis,
+}
+
+/// What protocol code needs to know about the stores and the network of its world.
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct Deployment {
+    repeats: bool,
+    duplicates: bool,
+    document_replica: bool,
+}
+
+impl Deployment {
+    pub fn new(stores: &Stores, repeats: bool, duplicates: bool) -> Self {
+        Self { repeats, duplicates, document_replica: stores.documents.as_ref().is_some_and(Documents::has_replica) }
+    }
 }
 
 type ToAnswer = fn(Obs) -> Result<Answer, StoreError>;
@@ -83,7 +97,19 @@ impl Context {
 
     /// Whether a call to a store may be sent again, since its answer was lost.
     pub fn may_repeat_calls(&self) -> bool {
-        self.inner.borrow().repeats
+        self.inner.borrow().deployment.repeats
+    }
+
+    /// Whether the network may deliver a call twice without the caller's knowledge.
+    #[doc(hidden)]
+    pub fn may_duplicate_calls(&self) -> bool {
+        self.inner.borrow().deployment.duplicates
+    }
+
+    /// Whether the document store has a replica.
+    #[doc(hidden)]
+    pub fn has_document_replica(&self) -> bool {
+        self.inner.borrow().deployment.document_replica
     }
 
     /// Where the documents are, as production code wants to be told.

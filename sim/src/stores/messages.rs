@@ -62,6 +62,10 @@ struct Kept {
     session: Option<u32>,
     /// How often it was delivered.
     deliveries: u32,
+    /// Deliveries that ended because the receiver closed its session. They do not count towards dead-lettering.
+    uncounted: u32,
+    /// A message that was deferred stays deferred when its lock is released.
+    deferred: bool,
     place: Place,
     /// Who has it, unless that process is dead.
     holder: Option<OwnerId>,
@@ -79,8 +83,10 @@ struct Session {
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 struct Queue {
-    /// How many messages were ever sent to it: the number of the next one.
+    /// How many messages were ever sent to it.
     sent: u32,
+    /// The next sequence number. A scheduled message uses two: one when it is sent, one when it is due.
+    next: u32,
     kept: BTreeMap<u32, Kept>,
     /// In the order of their first messages.
     sessions: Vec<Session>,
@@ -95,6 +101,8 @@ struct Queue {
 pub struct Queues {
     /// Those to which something was ever sent.
     queues: BTreeMap<&'static str, Queue>,
+    /// Which of the available sessions `AcceptSession` locks. Set only while a step is computed.
+    offered: u8,
 }
 
 /// Messages of priority 0, by their queues.
@@ -155,6 +163,17 @@ impl Queues {
         }
     }
 
+    /// The number of sessions that the broker can choose from for this request.
+    pub(crate) fn session_choices(&self, request: &Request) -> usize {
+        let Request::AcceptSession(name) = request else { return 0 };
+        self.queues.get(name).map_or(0, |queue| queue.available_sessions().len())
+    }
+
+    /// Selects one of these sessions; 0 is the one with the oldest message.
+    pub(crate) fn offer_session(&mut self, choice: u8) {
+        self.offered = choice;
+    }
+
     pub(super) fn retain(&mut self, keep: &mut dyn FnMut(&mut Value) -> bool) {
         self.queues.values_mut().for_each(|queue| queue.kept.retain(|_, kept| keep(&mut kept.body)));
     }
@@ -182,8 +201,23 @@ impl Queue {
             })
         });
         let place = if how.scheduled { Place::Scheduled } else { Place::Ready };
-        self.kept.insert(self.sent, Kept { body, priority: how.priority, session, deliveries: 0, place, holder: None });
+        let priority = how.priority;
+        self.append(Kept {
+            body,
+            priority,
+            session,
+            deliveries: 0,
+            uncounted: 0,
+            deferred: false,
+            place,
+            holder: None,
+        });
         self.sent += 1;
+    }
+
+    fn append(&mut self, message: Kept) {
+        self.kept.insert(self.next, message);
+        self.next += 1;
     }
 
     fn session(&self, name: &Text) -> Option<u32> {
@@ -197,11 +231,20 @@ impl Queue {
         Some(kept.deliver(*id, holder))
     }
 
-    /// Locks the session with the oldest message among those that nobody has.
-    fn accept(&mut self, holder: OwnerId) -> Option<wire::Session<Text>> {
-        let free =
-            |kept: &Kept| kept.session.filter(|at| kept.place == Place::Ready && !self.sessions[*at as usize].locked);
-        let at = self.kept.values().find_map(free)?;
+    /// The unlocked sessions that have a message ready, ordered by their oldest message.
+    fn available_sessions(&self) -> Vec<u32> {
+        let mut available = Vec::new();
+        for at in self.kept.values().filter(|kept| kept.place == Place::Ready).filter_map(|kept| kept.session) {
+            if !self.sessions[at as usize].locked && !available.contains(&at) {
+                available.push(at);
+            }
+        }
+        available
+    }
+
+    /// Locks one of the available sessions. Service Bus promises no order among them.
+    fn accept(&mut self, holder: OwnerId, choice: u8) -> Option<wire::Session<Text>> {
+        let at = *self.available_sessions().get(usize::from(choice))?;
         let session = &mut self.sessions[at as usize];
         (session.locked, session.holder) = (true, Some(holder));
         session.locks += 1;
@@ -212,6 +255,13 @@ impl Queue {
     fn locked(&self, lock: &wire::Session<Text>) -> Option<u32> {
         let session = |at: &u32| &self.sessions[*at as usize];
         self.session(&lock.name).filter(|at| session(at).locked && session(at).locks == lock.receipt)
+    }
+
+    /// The receiver closes the session. Unlike an expired lock, this does not count against its unsettled messages.
+    fn close(&mut self, at: u32) {
+        let out = self.kept.values_mut().filter(|kept| kept.session == Some(at) && kept.place == Place::Out);
+        out.for_each(|kept| kept.uncounted += 1);
+        self.unlock(at);
     }
 
     /// Nobody has the session any more, nor what was delivered in it.
@@ -230,7 +280,10 @@ impl Queue {
         match how {
             Settle::Acknowledge => drop(self.kept.remove(&id)),
             Settle::GiveBack => kept.come_back(most),
-            Settle::Defer => kept.rests(Place::Deferred),
+            Settle::Defer => {
+                kept.deferred = true;
+                kept.rests(Place::Deferred);
+            }
             Settle::DeadLetter => kept.rests(Place::Dead),
             Settle::Renew => {}
         }
@@ -250,8 +303,9 @@ impl Kept {
     }
 
     fn come_back(&mut self, most: Option<u32>) {
-        let is_dead = most.is_some_and(|most| self.deliveries >= most);
-        self.rests(if is_dead { Place::Dead } else { Place::Ready });
+        let is_dead = most.is_some_and(|most| self.deliveries - self.uncounted >= most);
+        let origin = if self.deferred { Place::Deferred } else { Place::Ready };
+        self.rests(if is_dead { Place::Dead } else { origin });
     }
 
     fn rests(&mut self, place: Place) {
@@ -293,7 +347,7 @@ impl Service for Queues {
                 Response::Message(deferred.map(|kept| kept.deliver(*id, caller)))
             }
             Request::Settle(_, id, receipt, how) => Response::Was(queue.settle(*id, *receipt, *how)),
-            Request::AcceptSession(_) => match queue.accept(caller) {
+            Request::AcceptSession(_) => match queue.accept(caller, self.offered) {
                 Some(session) => Response::Session(session),
                 None => return Served::Waits,
             },
@@ -302,7 +356,7 @@ impl Service for Queues {
                 None => return Served::Done(Err(StoreError::LockLost)),
             },
             Request::CloseSession(_, session) => {
-                Response::Was(queue.locked(session).map(|at| queue.unlock(at)).is_some())
+                Response::Was(queue.locked(session).map(|at| queue.close(at)).is_some())
             }
         }))
     }
@@ -340,7 +394,10 @@ impl Service for Queues {
         match inner {
             Inner::LoseSession(..) => queue.unlock(at),
             Inner::Redeliver(..) => queue.kept.get_mut(&at).expect("it is out").come_back(most),
-            Inner::Due(..) => queue.kept.get_mut(&at).expect("it is scheduled").place = Place::Ready,
+            Inner::Due(..) => {
+                let message = queue.kept.remove(&at).expect("it is scheduled");
+                queue.append(Kept { place: Place::Ready, ..message });
+            }
         }
     }
 
@@ -348,7 +405,8 @@ impl Service for Queues {
         match inner {
             Inner::Redeliver(queue, id, is_held) => {
                 let why = if *is_held { "unacknowledged" } else { "its receiver is dead" };
-                format!("{queue} message {id} is ready again, {why}")
+                let state = if self.queues[queue].kept[id].deferred { "deferred" } else { "ready" };
+                format!("{queue} message {id} is {state} again, {why}")
             }
             Inner::LoseSession(queue, at, _) => {
                 format!(

@@ -17,8 +17,8 @@ pub(super) struct Called {
     pub client: Client,
     /// The answer, in the world's names; `None` while there is more to do.
     pub answer: Option<Result<Answer, StoreError>>,
-    /// Whether [the other way](World::call_in_way) leads somewhere else.
-    pub varies: bool,
+    /// How many [other ways](World::call_in_way) the call can go.
+    pub other_ways: u8,
 }
 
 /// The name under which stores know that life of the client at the slot.
@@ -65,22 +65,24 @@ impl World {
     /// A store takes the call of that number one step further; `None` when it has to wait. Where calls are steps it is taken to
     /// its end (or to where it has to wait), and the answer is with the program at once.
     pub(super) fn call(&self, services: &Services, client: &Client, slot: usize, at: u8) -> Option<Called> {
-        self.call_in_way(services, client, slot, at, false)
+        self.call_in_way(services, client, slot, at, 0)
     }
 
-    /// The same, or the `other` way where a real server promises no order: a new document gets an id below earlier ones, and Redis lists
-    /// members and keys in reverse.
+    /// The same, or another `way` where a real server promises no order: a new document gets an id below earlier ones, and Redis lists
+    /// members and keys in reverse. A queue has one way for each session that it can offer.
     pub(super) fn call_in_way(
         &self,
         before: &Services,
         client: &Client,
         slot: usize,
         at: u8,
-        other: bool,
+        way: u8,
     ) -> Option<Called> {
+        let other = way > 0;
         let (call, mut progress) = self.call_at(client, slot, at);
         let mut services = before.clone();
         services.stores.documents.iter_mut().for_each(|documents| documents.draw_low_ids(other));
+        services.stores.messages.iter_mut().for_each(|queues| queues.offer_session(way));
         let life = match at.checked_sub(LATE) {
             Some(late) => client.late_calls[usize::from(late)].life,
             None => client.lives,
@@ -117,6 +119,12 @@ impl World {
                 }
             });
         }
+        services.stores.messages.iter_mut().for_each(|queues| queues.offer_session(0));
+        let other_ways = match (&call, &before.stores.messages) {
+            (Call::Queues(request), Some(queues)) => u8::try_from(queues.session_choices(request).saturating_sub(1))
+                .unwrap_or_else(|_| panic!("{LIMIT}a queue has more than 256 available sessions")),
+            _ => varies.into(),
+        };
         let mut client = client.clone();
         let (mut own, mut going) = (answer.clone(), progress);
         if let Some(Ok(answer)) = &mut own {
@@ -134,7 +142,7 @@ impl World {
                 client.flights[usize::from(at)] = Flight::Going(going.expect("it has begun"));
             }
         }
-        Some(Called { services, client, answer, varies })
+        Some(Called { services, client, answer, other_ways })
     }
 }
 

@@ -129,7 +129,15 @@ impl World {
             *failed = requests.iter().map(ToString::to_string).collect();
         }
         let unpolled = step.kind == StepKind::Unpolled;
-        let order = if step.kind == StepKind::Reconnect { 0 } else { step.way() };
+        // The outcome of a call to a queue names the session that was chosen.
+        let is_named = step.kind == StepKind::Call && {
+            let slot = usize::from(step.slot);
+            matches!(
+                self.call_at(self.clients.get(words[2 + slot]), slot, step.arg as u8).0,
+                crate::stores::Call::Queues(_)
+            )
+        };
+        let order = if step.kind == StepKind::Reconnect || is_named { 0 } else { step.way() };
         Detail { client: client.into(), action, order, unpolled }
     }
 
@@ -239,8 +247,7 @@ impl World {
         let flight = || &client.flights[usize::from(at)];
         match step.kind {
             StepKind::Call => {
-                let outcome =
-                    self.call_in_way(services, client, slot, at, step.way() > 0).and_then(|called| called.answer);
+                let outcome = self.call_in_way(services, client, slot, at, step.way()).and_then(|called| called.answer);
                 Action::Call { call, late: at >= LATE, outcome: outcome.as_ref().map(told) }
             }
             StepKind::Answer => {

@@ -203,8 +203,10 @@ impl World {
         );
         let restarts = setup.budget.restarts > 0;
         let (dht, faults) = (setup.stores.dht.clone(), setup.observable_faults());
+        let duplicates = setup.budget.duplicates > 0;
         let repeats = setup.budget.timeouts + setup.budget.duplicates + setup.budget.node_losses > 0;
-        let programs = setup.programs.iter().map(|it| it.clone().with_stores(&setup.stores, repeats)).collect();
+        let programs =
+            setup.programs.iter().map(|it| it.clone().with_stores(&setup.stores, repeats, duplicates)).collect();
         let automaton = Automaton::new(programs, setup.naming, restarts, dht, faults);
         Self::with(setup, automaton)
     }

@@ -109,7 +109,12 @@ impl Step {
     /// reaches a server only at its second attempt, and what it has called while it was disconnected fails with the first; or the
     /// resource's answer is delayed; or a new document gets a low id; or Redis lists a set in reverse.
     pub(super) fn in_way(self, way: u8) -> Self {
-        Self { arg: self.arg | u16::from(way) << FIRST_OF_WAY, ..self }
+        Self { arg: self.arg | u16::from(way) << self.way_shift(), ..self }
+    }
+
+    /// The first bit of the way in `arg`. A call needs only the low byte for itself.
+    fn way_shift(self) -> u32 {
+        if self.kind == StepKind::Call { u8::BITS } else { FIRST_OF_WAY }
     }
 
     /// In which way it happens; 0 is the usual one.
@@ -117,7 +122,7 @@ impl Step {
         use StepKind::{Accept, Apply, Call, Commit, Expire, Lapse, Reconnect, Serve, Write};
         let has_several =
             matches!(self.kind, Serve | Reconnect | Accept | Commit | Apply | Expire | Lapse | Write | Call);
-        if has_several { (self.arg >> FIRST_OF_WAY) as u8 } else { 0 }
+        if has_several { (self.arg >> self.way_shift()) as u8 } else { 0 }
     }
 
     /// Whether it happens in another way than the usual one, which a world with moments does not take.
@@ -162,7 +167,7 @@ impl Step {
         if self.kind == StepKind::Unpolled {
             return Self::arrival(self.slot.into(), self.arrives());
         }
-        if self.way() > 0 { Self { arg: self.arg & !WAY, ..self } } else { self }
+        if self.way() > 0 { Self { arg: self.arg & !(u16::MAX << self.way_shift()), ..self } } else { self }
     }
 
     /// Whether it is a fault, which nothing forces to happen.
@@ -221,7 +226,7 @@ impl Step {
             StepKind::Accept if self.slot != LEADER => 6,
             StepKind::Commit => 7,
             // Each call by itself: others of the client, again and again, do not keep one from being served.
-            StepKind::Call if (self.arg as u8) < LATE => OF_CALLS | (self.arg & !WAY).min(31),
+            StepKind::Call if (self.arg as u8) < LATE => OF_CALLS | (self.arg & 0xFF).min(31),
             StepKind::Answer => OF_ANSWERS | self.arg.min(31),
             StepKind::Ring => 10,
             StepKind::Store => 11,

@@ -28,7 +28,7 @@ pub struct Sending<T = String> {
     pub session: Option<T>,
     /// A message with an id that the queue has seen before is dropped.
     pub id: Option<T>,
-    /// The queue has it at some later time.
+    /// The queue has it at some later time, at its end and with a new number.
     pub scheduled: bool,
 }
 
@@ -64,7 +64,7 @@ pub struct Session<T = String> {
 pub enum Settle {
     /// It is handled and goes away.
     Acknowledge,
-    /// Anyone may take it.
+    /// Anyone may take it. A deferred message stays deferred.
     GiveBack,
     /// It stays aside until somebody asks for it by its number.
     Defer,
@@ -87,7 +87,7 @@ pub enum Request<T = String> {
     ReceiveDeferred(&'static str, u32),
     /// What becomes of a message, by number and receipt.
     Settle(&'static str, u32, u32, Settle),
-    /// Locks the session with the oldest message among those that nobody has. Waits until there is one.
+    /// Locks any unlocked session that has a message. Waits until there is one.
     AcceptSession(&'static str),
     /// Takes the next message of a session, if there is one.
     ReceiveIn(&'static str, Session<T>),
@@ -149,7 +149,7 @@ pub trait QueuesClient: Clone {
         self.settle(queue, message, Settle::GiveBack).await
     }
 
-    /// Locks the next session with messages; waits until there is one.
+    /// Locks any session with messages; waits until there is one.
     async fn accept_session(&self, queue: &'static str) -> Result<Session, StoreError> {
         match self.request(Request::AcceptSession(queue)).await? {
             Response::Session(session) => Ok(session),

@@ -296,6 +296,11 @@ impl Documents {
         self.all(collection).iter().find(|document| document.at(field).and_then(Value::as_text) == Some(&text))
     }
 
+    /// Whether the store has a replica.
+    pub fn has_replica(&self) -> bool {
+        self.replica.is_some()
+    }
+
     /// The documents as the replica has them.
     pub fn at_replica(&self, collection: &str) -> &[Value] {
         looks::collection(collection);

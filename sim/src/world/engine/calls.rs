@@ -14,8 +14,8 @@ use crate::world::step::{Step, StepKind};
 pub(super) struct Called {
     pub service: u32,
     pub client: u32,
-    /// The call has another way to go.
-    varies: bool,
+    /// How many other ways the call can go.
+    other_ways: u8,
 }
 
 /// In a step that a caller is not answered: what becomes of the call.
@@ -37,8 +37,8 @@ impl Engine<'_> {
             self.stats.computed += 1;
             let world = self.world;
             let called = world.call(world.services.get(zid), world.clients.get(cid), slot, at);
-            let called = called.map_or(Called { service: UNKNOWN, client: UNKNOWN, varies: false }, |called| Called {
-                varies: called.varies,
+            let called = called.map_or(Called { service: UNKNOWN, client: UNKNOWN, other_ways: 0 }, |called| Called {
+                other_ways: called.other_ways,
                 service: world.services.intern(called.services),
                 client: world.clients.intern(called.client),
             });
@@ -143,8 +143,8 @@ impl Engine<'_> {
         let Some(called) = self.called(words[1], words[2 + slot], slot, at) else { return false };
         let step = Step::new(StepKind::Call, slot, at.into());
         visit(self, step);
-        if called.varies {
-            visit(self, step.in_way(1));
+        for way in 1..=called.other_ways {
+            visit(self, step.in_way(way));
         }
         true
     }
@@ -209,8 +209,13 @@ impl Engine<'_> {
         match step.kind {
             StepKind::Call if step.way() > 0 => {
                 let world = self.world;
-                let called =
-                    world.call_in_way(world.services.get(next[1]), world.clients.get(next[place]), slot, at, true);
+                let called = world.call_in_way(
+                    world.services.get(next[1]),
+                    world.clients.get(next[place]),
+                    slot,
+                    at,
+                    step.way(),
+                );
                 let called = called.expect("the step is enabled");
                 (next[1], next[place]) = (world.services.intern(called.services), world.clients.intern(called.client));
             }
