@@ -1,310 +1,197 @@
-//! Commands, and their answers.
+//! Dispatches commands and completes their replies.
 
 use std::cell::RefCell;
-use std::collections::BTreeSet;
-use std::rc::Rc;
-use std::sync::{Mutex, PoisonError};
+use std::panic::AssertUnwindSafe;
 
 use bson::{Bson, Document, doc};
-use overtake_recipes::StoreError;
-use overtake_recipes::client::stores::Value;
-use overtake_recipes::client::stores::documents::{Filter, Op, Response, Sort};
-use overtake_sim::names::LIMIT;
-use overtake_sim::stores::documents::language::{Refused, filter};
-use overtake_sim::stores::documents::pipeline;
+use futures_util::FutureExt;
+use overtake_recipes::client::stores::documents::Op;
+use overtake_sim::stores::documents::limits::MAX_SIZE;
 
-use super::client::{Client, Rest, Sender, call};
-use super::{PORT, writes};
+use super::client::Client;
+use super::concerns::Access;
+use super::error::{Code, Error, Result};
+use super::fields::Fields;
+use super::operation::Operation;
+use super::wire::MAX_MESSAGE_SIZE;
+use super::writes::{Kind, MAX_BATCH_SIZE};
+use super::{catalog, reads, updates, writes};
 
-/// Why a command is answered with an error, or not at all.
-#[derive(Debug)]
-pub enum Failed {
-    Store(StoreError),
-    Malformed(String),
-}
+/// Options that cannot change a result.
+const WITHOUT_EFFECT: &[&str] = &[
+    // Only logged.
+    "comment",
+    // Only sharded clusters act on these.
+    "$clusterTime",
+    "recoveryToken",
+    // Version 1 of the API has no deprecated commands.
+    "apiDeprecationErrors",
+    // Sorts have no memory limit, and cursors never time out.
+    "allowDiskUse",
+    "noCursorTimeout",
+    // Validators are refused, so there is none to bypass.
+    "bypassDocumentValidation",
+];
 
-impl From<StoreError> for Failed {
-    fn from(error: StoreError) -> Self {
-        Self::Store(error)
-    }
-}
-
-impl From<Refused> for Failed {
-    fn from(refused: Refused) -> Self {
-        match refused {
-            Refused::Malformed(why) => Self::Malformed(why),
-            Refused::Unknown(what) => unknown(&what),
-        }
-    }
-}
-
-/// Ends the check with a sentence: a real server would know what to do.
-pub fn unknown(what: &str) -> ! {
-    panic!(
-        "{LIMIT}the simulated MongoDB does not know {what}: express it in another way, or keep it out of what is checked"
-    )
-}
-
-impl Failed {
-    /// The error as the server tells it; `None` where the connection breaks instead.
-    pub fn told(&self) -> Option<Document> {
-        let (code, name, text) = match self {
-            Self::Store(StoreError::Unknown | StoreError::Unavailable | StoreError::HalfDone) => return None,
-            Self::Store(StoreError::DuplicateKey) => (11000, "DuplicateKey", "E11000 duplicate key error"),
-            Self::Store(StoreError::WriteConflict) => {
-                (112, "WriteConflict", "another transaction has written the same")
-            }
-            Self::Store(StoreError::NoTransaction) => (251, "NoSuchTransaction", "the transaction is over"),
-            Self::Store(StoreError::NotANumber) => (14, "TypeMismatch", "the value is no number"),
-            Self::Store(_) => (2, "BadValue", "the store refuses it"),
-            Self::Malformed(why) => (9, "FailedToParse", why.as_str()),
-        };
-        Some(doc! { "code": code, "codeName": name, "errmsg": text })
-    }
-}
-
-/// A command that is being read: what is not taken out of it was not understood.
-pub struct Command {
-    pub name: String,
-    /// What stands behind the name.
-    of: Bson,
-    pub fields: Document,
-    /// The collection with its database.
-    pub collection: &'static str,
-}
-
-/// What has no meaning for one server whose clock stands still, or is said to the server alone.
-const IGNORED: &str = "$clusterTime $readPreference readConcern writeConcern comment maxTimeMS hint apiVersion \
-     apiStrict apiDeprecationErrors recoveryToken allowDiskUse noCursorTimeout bypassDocumentValidation";
-
-impl Command {
-    /// Reads `{find: "items", $db: "shop", …}`.
-    fn new(mut fields: Document) -> Self {
-        let database = fields.remove("$db").and_then(|name| Some(name.as_str()?.to_owned())).unwrap_or_default();
-        let name = fields.keys().next().cloned().unwrap_or_default();
-        let of = fields.remove(&name).unwrap_or_default();
-        let collection = of.as_str().map_or(database.clone(), |collection| format!("{database}.{collection}"));
-        Self { name, collection: lasting(&collection), of, fields }
-    }
-
-    pub fn take(&mut self, field: &str) -> Option<Bson> {
-        self.fields.remove(field).filter(|value| *value != Bson::Null)
-    }
-
-    pub fn is(&mut self, field: &str) -> bool {
-        self.take(field).is_some_and(|value| value.as_bool() == Some(true) || number(&value).is_some_and(|it| it != 0))
-    }
-
-    fn count(&mut self, field: &str) -> Option<i64> {
-        self.take(field).as_ref().and_then(number)
-    }
-
-    /// Nothing may be left.
-    pub fn end(&self) {
-        if let Some(field) = self.fields.keys().find(|field| IGNORED.split(' ').all(|known| known != *field)) {
-            unknown(&format!("{field} in the command {}", self.name));
-        }
-    }
-}
-
-fn number(value: &Bson) -> Option<i64> {
-    value.as_i64().or(value.as_i32().map(i64::from)).or(value.as_f64().map(|number| number as i64))
-}
-
-/// Names of collections and fields are few, and are kept for ever.
-pub fn lasting(name: &str) -> &'static str {
-    static NAMES: Mutex<BTreeSet<&'static str>> = Mutex::new(BTreeSet::new());
-    let mut names = NAMES.lock().unwrap_or_else(PoisonError::into_inner);
-    if let Some(known) = names.get(name) {
-        return known;
-    }
-    let name: &'static str = Box::leak(name.to_owned().into_boxed_str());
-    names.insert(name);
-    name
-}
-
-/// Answers a command; `None` where the connection breaks instead: the answer is lost, late, or never comes.
-pub async fn answer(client: Rc<RefCell<Client>>, mut fields: Document) -> Option<Document> {
-    let sender = client.borrow_mut().sender(&mut fields);
-    let failed = match run(&client, &sender, Command::new(fields)).await {
-        Ok(mut reply) => {
-            reply.entry("ok").or_insert(Bson::Double(1.0));
-            return Some(reply);
-        }
-        Err(failed) => failed,
-    };
-    let mut told = failed.told()?;
-    if sender.in_transaction && matches!(failed, Failed::Store(StoreError::WriteConflict | StoreError::NoTransaction)) {
-        told.insert("errorLabels", vec!["TransientTransactionError"]);
-    }
-    told.insert("ok", 0.0);
-    Some(told)
-}
-
-/// Whether a command is a greeting, a heartbeat or the end of something, and no request of a program.
-pub fn is_aside(name: &str) -> bool {
+/// Whether a command is the driver's own housekeeping, and not a request of the program.
+pub fn is_aside(command: &Document) -> bool {
+    let name = command.keys().next().map_or("", String::as_str);
     matches!(name, "hello" | "isMaster" | "ismaster" | "ping" | "endSessions" | "refreshSessions" | "killCursors")
 }
 
-fn hello() -> Document {
-    let me = format!("127.0.0.1:{PORT}");
+/// The reply to a command; `None` if the connection breaks instead.
+pub async fn answer(client: &RefCell<Client>, command: Result<Document>) -> Option<Document> {
+    let mut operation = Operation::new(client);
+    let result = match command {
+        Ok(command) if operation.setup.is_search => run(&mut operation, command).await,
+        // The simulator reports its own limits by panicking. A driver would take a closed connection for a fault.
+        Ok(command) => AssertUnwindSafe(run(&mut operation, command)).catch_unwind().await.unwrap_or_else(|panic| {
+            Err(Error::new(Code::InternalError, panic.downcast_ref().map_or("internal error", String::as_str)))
+        }),
+        Err(error) => Err(error),
+    };
+    let mut reply = match result {
+        Ok(mut reply) => {
+            if let Some(error) = operation.write_concern_error() {
+                reply.insert("writeConcernError", error);
+            }
+            reply.insert("ok", 1.0);
+            reply
+        }
+        Err(error) => error_reply(&mut operation, error).await?,
+    };
+    if let Some(time) = operation.operation_time() {
+        reply.insert("operationTime", time);
+    }
+    Some(reply)
+}
+
+async fn error_reply(operation: &mut Operation<'_>, error: Error) -> Option<Document> {
+    let (is_transient, is_rejection) = (error.is_transient(), error.is_rejection());
+    let mut reply = error.into_document(operation.setup)?;
+    if !is_rejection {
+        operation.fail_transaction().await.ok()?;
+    }
+    if is_transient && operation.in_transaction() {
+        reply.insert("errorLabels", vec!["TransientTransactionError"]);
+    }
+    reply.insert("ok", 0.0);
+    Some(reply)
+}
+
+fn hello(port: u16) -> Document {
+    let me = format!("127.0.0.1:{port}");
     doc! {
-        "helloOk": true, "isWritablePrimary": true, "ismaster": true, "setName": "world", "setVersion": 1, "hosts": [&me], "primary": &me,
-        "me": &me, "maxBsonObjectSize": 16 << 20, "maxMessageSizeBytes": 48_000_000, "maxWriteBatchSize": 100_000,
-        "logicalSessionTimeoutMinutes": 30, "minWireVersion": 0, "maxWireVersion": 25, "readOnly": false,
+        "helloOk": true, "isWritablePrimary": true, "ismaster": true, "readOnly": false,
+        "setName": "world", "setVersion": 1, "hosts": [&me], "primary": &me, "me": &me,
+        "maxBsonObjectSize": MAX_SIZE as i32,
+        "maxMessageSizeBytes": MAX_MESSAGE_SIZE as i32,
+        "maxWriteBatchSize": MAX_BATCH_SIZE as i32,
+        "logicalSessionTimeoutMinutes": 30, "minWireVersion": 0, "maxWireVersion": 25,
     }
 }
 
-async fn run(client: &RefCell<Client>, sender: &Sender, mut command: Command) -> Result<Document, Failed> {
-    match command.name.as_str() {
-        "hello" | "isMaster" | "ismaster" => Ok(hello()),
-        "ping" | "endSessions" | "refreshSessions" => Ok(doc! {}),
-        "create" => {
-            command.end();
+/// Describes the release that has wire version 25.
+fn build_info() -> Document {
+    doc! {
+        "version": "8.0.0", "versionArray": [8, 0, 0, 0], "modules": [], "bits": 64, "debug": false,
+        "maxBsonObjectSize": MAX_SIZE as i32,
+    }
+}
+
+fn access(name: &str) -> Access {
+    match name {
+        "insert" | "update" | "delete" | "bulkWrite" | "findAndModify" | "findandmodify" => Access::Write,
+        "create" | "createIndexes" | "drop" | "dropIndexes" | "dropDatabase" => Access::Write,
+        "commitTransaction" | "abortTransaction" => Access::EndsTransaction,
+        _ => Access::Read,
+    }
+}
+
+fn check_api(name: &str, fields: &mut Fields) -> Result<()> {
+    if let Some(version) = fields.string("apiVersion")?.filter(|version| version != "1") {
+        return Err(Error::unsupported(format!("apiVersion {version}")));
+    }
+    if fields.flag("apiStrict")? && matches!(name, "distinct" | "buildInfo" | "buildinfo") {
+        return Err(Error::new(Code::APIStrictError, format!("the command {name} is not in API Version 1")));
+    }
+    Ok(())
+}
+
+fn check_allowed_in_transaction(name: &str) -> Result<()> {
+    match name {
+        "count" | "drop" | "dropDatabase" | "dropIndexes" | "listCollections" | "listIndexes" => {
+            let message = format!("Cannot run '{name}' in a multi-document transaction");
+            Err(Error::new(Code::OperationNotSupportedInTransaction, message))
+        }
+        "create" | "createIndexes" => Err(Error::unsupported(format!("the command {name} in a transaction"))),
+        _ => Ok(()),
+    }
+}
+
+async fn run(operation: &mut Operation<'_>, command: Document) -> Result<Document> {
+    let name = command.keys().next().cloned().unwrap_or_default();
+    match name.as_str() {
+        // The fields of a handshake are offers, which the reply declines by leaving them out.
+        "hello" | "isMaster" | "ismaster" => return Ok(hello(operation.client.borrow().port)),
+        "ping" | "refreshSessions" => return Ok(doc! {}),
+        _ => {}
+    }
+    let mut fields = Fields::new(format!("the command {name}"), command);
+    let target = fields.take(&name).unwrap_or_default();
+    let database = fields.string("$db")?.unwrap_or_default();
+    match (name.as_str(), &target) {
+        ("listCollections" | "dropDatabase", _) => operation.set_namespace(&database)?,
+        ("getMore", _) => {
+            operation.set_namespace(&format!("{database}.{}", fields.required("collection", Fields::string)?))?;
+        }
+        (_, Bson::String(collection)) => operation.set_namespace(&format!("{database}.{collection}"))?,
+        _ => {}
+    }
+    fields.without_effect(WITHOUT_EFFECT);
+    check_api(&name, &mut fields)?;
+    operation.prepare(&mut fields, access(&name)).await?;
+    if operation.in_transaction() {
+        check_allowed_in_transaction(&name)?;
+    }
+    match name.as_str() {
+        "buildInfo" | "buildinfo" => fields.finish().map(|()| build_info()),
+        "bulkWrite" => writes::bulk(operation, fields).await,
+        "getMore" => reads::get_more(operation, &target, fields).await,
+        "listCollections" => catalog::list_collections(operation, fields).await,
+        "dropDatabase" => catalog::drop_database(operation, fields).await,
+        "commitTransaction" | "abortTransaction" => {
+            fields.finish()?;
+            operation.call(if name == "commitTransaction" { Op::Commit } else { Op::Abort }).await?;
             Ok(doc! {})
         }
-        "killCursors" => {
-            let cursors = command.take("cursors").and_then(|all| all.as_array().cloned()).unwrap_or_default();
-            cursors.iter().filter_map(Bson::as_i64).for_each(|cursor| drop(client.borrow_mut().take(cursor)));
-            Ok(doc! {})
-        }
-        "insert" | "update" | "delete" => writes::batch(client, sender, command).await,
-        "bulkWrite" => writes::bulk(client, sender, command).await,
-        "findAndModify" | "findandmodify" => writes::find_and_modify(client, sender, command).await,
-        "find" => find(client, sender, command).await,
-        "aggregate" => {
-            let stages = command.take("pipeline").unwrap_or_default();
-            let Value::List(stages) = client.borrow_mut().inside(stages) else {
-                return Err(Failed::Malformed("a pipeline is a list".into()));
-            };
-            pipeline::check(&stages)?;
-            let size =
-                command.take("cursor").and_then(|cursor| cursor.as_document()?.get("batchSize").and_then(number));
-            command.end();
-            let found = call(client, sender, (command.collection, 0), Op::Aggregate(stages)).await?.documents();
-            Ok(cursor(client, command.collection, (0, "firstBatch"), size, found, None))
-        }
-        "count" => {
-            let of = read_filter(client, command.take("query"))?;
-            command.end();
-            let count = call(client, sender, (command.collection, 0), Op::Count(of)).await?.count();
-            Ok(doc! { "n": count as i32 })
-        }
-        "getMore" => more(client, sender, command).await,
-        "createIndexes" => {
-            for index in command.take("indexes").and_then(|all| all.as_array().cloned()).unwrap_or_default() {
-                let Bson::Document(mut index) = index else { continue };
-                let keys = index.remove("key").and_then(|keys| keys.as_document().cloned()).unwrap_or_default();
-                let is_unique = index.remove("unique") == Some(Bson::Boolean(true));
-                // By a clock that stands still no document is ever too old.
-                let known = ["name", "v", "background", "expireAfterSeconds"];
-                if let Some(other) = index.keys().find(|field| !known.contains(&field.as_str())) {
-                    unknown(&format!("{other} of an index"));
-                }
-                if is_unique {
-                    let fields = keys.keys().map(|field| lasting(field)).collect();
-                    call(client, sender, (command.collection, 0), Op::CreateIndex(fields)).await?;
-                }
+        "endSessions" => {
+            for id in target.as_array().into_iter().flatten() {
+                operation.end_session(id).await?;
             }
             Ok(doc! {})
         }
-        "commitTransaction" => call(client, sender, ("", 0), Op::Commit).await.map(|_| doc! {}).map_err(Into::into),
-        "abortTransaction" => call(client, sender, ("", 0), Op::Abort).await.map(|_| doc! {}).map_err(Into::into),
-        other => unknown(&format!("the command {other}")),
+        _ if target.as_str().is_some() => run_on_collection(operation, &name, fields).await,
+        _ => Err(Error::unsupported(format!("the command {name} ({target})"))),
     }
 }
 
-/// The filter of a command.
-pub fn read_filter(client: &RefCell<Client>, value: Option<Bson>) -> Result<Filter, Failed> {
-    let value = client.borrow_mut().inside(value.unwrap_or_else(|| doc! {}.into()));
-    Ok(filter(value)?)
-}
-
-/// The order that a command asks for.
-pub fn read_sort(value: Option<Bson>) -> Option<Sort> {
-    let by = value?.as_document().cloned().unwrap_or_default();
-    let field = |(field, way): (String, Bson)| match number(&way) {
-        Some(1) => (field.into(), false),
-        Some(-1) => (field.into(), true),
-        _ => unknown(&format!("an order by {way}")),
-    };
-    Some(Sort(by.into_iter().map(field).collect())).filter(|sort| !sort.0.is_empty())
-}
-
-async fn find(client: &RefCell<Client>, sender: &Sender, mut command: Command) -> Result<Document, Failed> {
-    let asked = command.take("filter");
-    let of = read_filter(client, asked.clone())?;
-    let (sort, skip, limit) = (command.take("sort"), command.count("skip"), command.count("limit"));
-    let (size, single) = (command.count("batchSize"), command.is("singleBatch"));
-    let projection = command.take("projection").filter(|fields| fields.as_document().is_some_and(|it| !it.is_empty()));
-    command.end();
-    let order = read_sort(sort.clone());
-    let limit = limit.map(i64::abs).filter(|limit| *limit > 0);
-    let skip = skip.filter(|skip| *skip > 0);
-    let plain = skip.is_none() && projection.is_none();
-    let (op, again) = match (limit, order) {
-        (Some(1), None) if plain => (Op::FindOne(of), None),
-        (None, None) if plain => (Op::Find(of.clone(), None), Some(of)),
-        (None, order) if plain => (Op::Find(of, order), None),
-        (_, order) => {
-            let mut stages = vec![doc! { "$match": asked.unwrap_or_else(|| doc! {}.into()) }];
-            stages.extend(order.and(sort).map(|by| doc! { "$sort": by }));
-            stages.extend(skip.map(|skip| doc! { "$skip": skip }));
-            stages.extend(limit.map(|limit| doc! { "$limit": limit }));
-            stages.extend(projection.map(|fields| doc! { "$project": fields }));
-            let Value::List(stages) = client.borrow_mut().inside(stages) else { unreachable!("a list stays one") };
-            pipeline::check(&stages)?;
-            (Op::Aggregate(stages), None)
-        }
-    };
-    let found = match call(client, sender, (command.collection, 0), op).await? {
-        Response::Document(found) => found.into_iter().collect(),
-        other => other.documents(),
-    };
-    let rest = again.filter(|_| !single).map(|of| (of, Vec::new()));
-    Ok(cursor(client, command.collection, (0, "firstBatch"), size, found, rest))
-}
-
-/// Documents in a first batch if nothing else is asked for.
-const FIRST_BATCH: usize = 101;
-
-/// A batch of a cursor.
-fn cursor(
-    client: &RefCell<Client>,
-    collection: &str,
-    (number, batch): (i64, &str),
-    size: Option<i64>,
-    mut found: Vec<Value>,
-    again: Option<(Filter, Vec<Value>)>,
-) -> Document {
-    let client = &mut *client.borrow_mut();
-    let size = size.map_or(if number == 0 { FIRST_BATCH } else { usize::MAX }, |size| size as usize);
-    let rest = found.split_off(size.min(found.len()));
-    let number = match again {
-        Some((of, mut told)) if !rest.is_empty() => {
-            told.extend(found.iter().filter_map(|document| document.at("_id").cloned()));
-            client.keep(number, Rest::Found(of, told))
-        }
-        _ => client.keep(number, Rest::Documents(rest)),
-    };
-    let found: Vec<Bson> = found.into_iter().map(|document| client.ids.outside(document)).collect();
-    doc! { "cursor": { batch: found, "id": number, "ns": collection } }
-}
-
-async fn more(client: &RefCell<Client>, sender: &Sender, mut command: Command) -> Result<Document, Failed> {
-    let (number, size) = (number(&command.of).unwrap_or_default(), command.count("batchSize"));
-    let name = command.take("collection").unwrap_or_default();
-    let collection = lasting(&format!("{}.{}", command.collection, name.as_str().unwrap_or_default()));
-    command.end();
-    let rest = client.borrow_mut().take(number);
-    let (found, again) = match rest {
-        None => return Err(Failed::Malformed(format!("cursor id {number} not found"))),
-        Some(Rest::Documents(documents)) => (documents, None),
-        Some(Rest::Found(of, told)) => {
-            let others = Filter::Not(Box::new(Filter::In("_id".into(), told.clone())));
-            let op = Op::Find(Filter::And(vec![of.clone(), others]), None);
-            (call(client, sender, (collection, 0), op).await?.documents(), Some((of, told)))
-        }
-    };
-    Ok(cursor(client, collection, (number, "nextBatch"), size, found, again))
+async fn run_on_collection(operation: &mut Operation<'_>, name: &str, fields: Fields) -> Result<Document> {
+    match name {
+        "insert" => writes::batch(operation, Kind::Insert, fields).await,
+        "update" => writes::batch(operation, Kind::Update, fields).await,
+        "delete" => writes::batch(operation, Kind::Delete, fields).await,
+        "findAndModify" | "findandmodify" => updates::find_and_modify(operation, fields).await,
+        "find" => reads::find(operation, fields).await,
+        "aggregate" => reads::aggregate(operation, fields).await,
+        "count" => reads::count(operation, fields).await,
+        "distinct" => reads::distinct(operation, fields).await,
+        "killCursors" => reads::kill_cursors(operation, fields),
+        "create" => catalog::create(operation, fields).await,
+        "drop" => catalog::drop_collection(operation, fields).await,
+        "createIndexes" => catalog::create_indexes(operation, fields).await,
+        "dropIndexes" => catalog::drop_indexes(operation, fields).await,
+        "listIndexes" => catalog::list_indexes(operation, fields).await,
+        _ => Err(Error::unsupported(format!("the command {name}"))),
+    }
 }

@@ -1,42 +1,71 @@
 //! The simulated server by itself: on a port, and for whoever compares it with a real one.
 
-use std::cell::RefCell;
-use std::future::{Future, poll_fn};
-use std::pin::{Pin, pin};
+use std::cell::{Cell, RefCell};
+use std::future::poll_fn;
+use std::pin::pin;
 use std::rc::Rc;
 use std::task::Poll;
 
 use bson::Document;
 use overtake_recipes::StoreError;
 use overtake_recipes::client::stores::documents::{Request, Response};
+use overtake_sim::stores::documents::Inner;
+use overtake_sim::stores::documents::options::Options;
 use overtake_sim::stores::{Documents, Served, Service, inside, outside};
 
-use super::client::{Client, Store};
+use super::client::Client;
 use super::commands;
-use super::{message, next};
+use super::connection::Connection;
+use super::store::{self, Setup, Store, intern};
 use crate::machine::look;
 use crate::serve::{self, Line, Pending, in_turn};
 
 /// Documents without a world: each call is served at once.
+#[derive(Default)]
 struct Alone {
-    documents: Rc<RefCell<Documents>>,
+    documents: RefCell<Documents>,
+    /// Milliseconds since 1970.
+    now: Cell<i64>,
     /// Numbers of those that are open.
     transactions: RefCell<Vec<u8>>,
 }
 
-impl Store for Alone {
-    fn request(&self, request: Request) -> Pin<Box<dyn Future<Output = Result<Response, StoreError>>>> {
-        let (request, documents, mut progress) = (inside(request), self.documents.clone(), None);
+impl Store for Rc<Alone> {
+    fn setup(&self) -> Setup {
+        let has_replica = self.documents.borrow().has_replica();
+        Setup { is_search: false, has_replica, may_retry: true, may_duplicate: false }
+    }
+
+    fn request(
+        &self,
+        request: Request,
+        mut options: Options,
+        max_time: Option<i64>,
+    ) -> store::Pending<Result<Response, StoreError>> {
+        let deadline = max_time.map(|limit| self.now.get().saturating_add(limit));
+        let collection = request.collection;
+        let (mut request, store, mut progress) = (inside(request), self.clone(), None);
         Box::pin(poll_fn(move |_| {
+            options.times_out = deadline.is_some_and(|deadline| store.now.get() >= deadline);
+            request.collection = intern(&options.attach(collection));
+            let mut documents = store.documents.borrow_mut();
             loop {
-                match documents.borrow_mut().serve(0, &request, progress.as_ref()) {
+                match documents.serve(0, &request, progress.as_ref()) {
                     Served::Done(answer) => return Poll::Ready(answer.map(outside)),
                     Served::Going(going) => progress = Some(going),
-                    // For another transaction. Whoever looks again asks again.
-                    Served::Waits => return Poll::Pending,
+                    Served::Waits => match documents.inner().into_iter().find(|step| *step != Inner::Stop) {
+                        // A replica catches up only when a call waits.
+                        Some(step) => documents.take(&step),
+                        // The call waits for a transaction, and tries again when it is next polled.
+                        None => return Poll::Pending,
+                    },
                 }
             }
         }))
+    }
+
+    fn choose(&self) -> store::Pending<bool> {
+        Box::pin(async { false })
     }
 
     fn reserve(&self) -> u8 {
@@ -53,26 +82,24 @@ impl Store for Alone {
     fn name(&self) -> Option<String> {
         None
     }
-
-    fn may_repeat(&self) -> bool {
-        true
-    }
 }
 
 /// A simulated MongoDB.
-pub struct Server(Rc<RefCell<Client>>);
+pub struct Server {
+    client: Rc<RefCell<Client>>,
+    store: Rc<Alone>,
+}
 
 impl Server {
     /// With these documents.
     pub fn new(documents: Documents) -> Self {
-        let store =
-            Alone { documents: Rc::new(RefCell::new(documents.for_machines())), transactions: RefCell::default() };
-        Self(Rc::new(RefCell::new(Client::new(store))))
+        let store = Rc::new(Alone { documents: RefCell::new(documents.for_machines()), ..Alone::default() });
+        Self { client: Rc::new(RefCell::new(Client::new(store.clone()))), store }
     }
 
     /// Its answer to a command; `None` where it waits for another transaction.
     pub fn answer(&self, command: Document) -> Option<Document> {
-        look(pin!(commands::answer(self.0.clone(), command))).flatten()
+        look(pin!(commands::answer(&self.client, Ok(command)))).flatten()
     }
 }
 
@@ -83,14 +110,15 @@ impl Default for Server {
 }
 
 impl serve::Server for Server {
-    type Connection = Pending;
+    type Connection = (Connection, Pending);
 
-    fn work(&mut self, line: &mut Line, open: &mut Pending) -> bool {
-        in_turn(line, open, |input| {
-            let (asked, command) = next(input)?;
-            let is_aside = command.keys().next().is_some_and(|name| commands::is_aside(name));
-            let answer = commands::answer(self.0.clone(), command);
-            Some((Box::pin(async move { answer.await.map(|reply| message(asked, &reply)) }), is_aside))
-        })
+    fn work(&mut self, line: &mut Line, (connection, open): &mut Self::Connection) -> bool {
+        self.client.borrow_mut().port = line.to.port();
+        in_turn(line, open, |input| connection.next_reply(&self.client, input))
+    }
+
+    fn pass(&mut self, now: i64) {
+        self.store.now.set(now);
+        self.store.documents.borrow_mut().set_time(now);
     }
 }

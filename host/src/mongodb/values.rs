@@ -6,10 +6,11 @@
 use bson::spec::BinarySubtype;
 use bson::{Binary, Bson, DateTime, Document, oid::ObjectId};
 use overtake_recipes::client::stores::{Doc, Real, Value};
-use overtake_sim::names::LIMIT;
 use overtake_sim::program::machine::{STILL, days_ahead};
+use overtake_sim::stores::documents::limits::MAX_DEPTH;
 
-use super::client::Store;
+use super::error::{Code, Error, Result};
+use super::store::Store;
 
 /// Seconds of the machine's clock, at which no real server existed: an id of then was drawn by a program that is checked.
 const DRAWN: std::ops::Range<u32> = STILL as u32..STILL as u32 + 150_000_000;
@@ -18,7 +19,7 @@ const DAY: i64 = 24 * 60 * 60 * 1000;
 
 /// A moment by another clock, so many days ahead. What is not near to the time of the first is a date in itself.
 fn shifted(at: i64, from: i64, to: i64) -> i64 {
-    let is_near = (at - from * DAY - 1000 * STILL).abs() < 50 * DAY;
+    let is_near = at.abs_diff(from * DAY + 1000 * STILL) < 50 * DAY as u64;
     if is_near { at + (to - from) * DAY } else { at }
 }
 
@@ -111,8 +112,8 @@ impl Ids {
     }
 
     /// What a program sends.
-    pub fn inside(&mut self, store: &dyn Store, value: Bson) -> Value {
-        match value {
+    pub fn inside(&mut self, store: &dyn Store, value: Bson) -> Result<Value> {
+        Ok(match value {
             Bson::Null | Bson::Undefined => Value::Null,
             Bson::Boolean(truth) => truth.into(),
             Bson::Int32(number) => Value::Int(number.into()),
@@ -121,8 +122,10 @@ impl Ids {
             Bson::DateTime(at) => Value::Date(shifted(at.timestamp_millis(), days_ahead(), 0)),
             Bson::String(text) => Value::Text(self.text(store, text)),
             Bson::ObjectId(id) => Value::Id(self.name(store, id)),
-            Bson::Array(list) => Value::List(list.into_iter().map(|value| self.inside(store, value)).collect()),
-            Bson::Document(document) => self.document(store, document),
+            Bson::Array(list) => {
+                Value::List(list.into_iter().map(|value| self.inside(store, value)).collect::<Result<_>>()?)
+            }
+            Bson::Document(document) => self.document(store, document)?,
             Bson::Binary(Binary { subtype, bytes }) => {
                 let mut text: String = bytes.iter().map(|byte| format!("{byte:02x}")).collect();
                 if subtype == BinarySubtype::Uuid && bytes.len() == 16 {
@@ -130,16 +133,22 @@ impl Ids {
                 }
                 Value::Binary(subtype.into(), text)
             }
-            other => panic!(
-                "{LIMIT}{other} in a document, of a type that the simulated MongoDB does not have: take a number, a text or a date"
-            ),
-        }
+            other => {
+                let what = format!("the BSON type {:?} ({other})", other.element_type());
+                return Err(Error::Unsupported { what, help: "use a number, a string or a date" });
+            }
+        })
     }
 
-    /// A document that a program sends.
-    pub fn document(&mut self, store: &dyn Store, document: Document) -> Value {
-        let field = |(name, value): (String, Bson)| (name.into(), self.inside(store, value));
-        Value::Doc(document.into_iter().map(field).collect::<Doc>())
+    fn document(&mut self, store: &dyn Store, document: Document) -> Result<Value> {
+        let mut fields = Doc::new();
+        for (name, value) in document {
+            if name.split('.').count() > MAX_DEPTH {
+                return Err(Code::Overflow.into());
+            }
+            fields.insert(name, self.inside(store, value)?);
+        }
+        Ok(Value::Doc(fields))
     }
 
     /// What a program is told.

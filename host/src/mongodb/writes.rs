@@ -1,73 +1,133 @@
-//! Inserts, updates and deletes: one call to the store for each statement.
-
-use std::cell::RefCell;
+//! Batches of inserts, updates and deletes: one call to the store for each statement.
 
 use bson::{Bson, Document, doc};
-use overtake_recipes::StoreError;
-use overtake_recipes::client::stores::documents::{Change, Op, Response, Returning};
-use overtake_recipes::client::stores::{Doc, Value};
-use overtake_sim::stores::documents::{language, pipeline};
-use overtake_sim::stores::{inside, outside};
+use overtake_recipes::client::stores::documents::{Op, Response};
 
-use super::client::{Client, Sender, call};
-use super::commands::{Command, Failed, lasting, read_filter, read_sort, unknown};
+use super::error::{Code, Error, Result};
+use super::fields::Fields;
+use super::operation::Operation;
+use super::query;
+use super::updates::{Update, take_update};
 
-/// What an update does: changes, or another document.
-enum What {
-    Change(Vec<Change>),
-    Replace(Value),
+/// The most statements in a batch, as in MongoDB.
+pub const MAX_BATCH_SIZE: usize = 100_000;
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Kind {
+    Insert,
+    Update,
+    Delete,
 }
 
-fn what(client: &RefCell<Client>, update: Option<Bson>) -> Result<What, Failed> {
-    let value = client.borrow_mut().inside(update.ok_or_else(|| Failed::Malformed("an update is missing".into()))?);
-    let is_plain = value.as_doc().is_some_and(|doc| doc.fields().next().is_none_or(|field| !field.starts_with('$')));
-    Ok(if is_plain { What::Replace(value) } else { What::Change(language::changes(value)?) })
+/// The result of one statement.
+enum Outcome {
+    Written { n: i32, modified: i32, upserted: Option<Bson> },
+    Failed(Document),
 }
 
-/// Statements of one kind: `{insert: …, documents: […]}`, `{update: …, updates: […]}`, `{delete: …, deletes: […]}`.
-pub async fn batch(client: &RefCell<Client>, sender: &Sender, mut command: Command) -> Result<Document, Failed> {
-    let (kind, list) = match command.name.as_str() {
-        "insert" => ("insert", "documents"),
-        "update" => ("update", "updates"),
-        _ => ("delete", "deletes"),
-    };
-    let statements = match command.take(list) {
-        Some(Bson::Array(statements)) => statements,
-        _ => return Err(Failed::Malformed(format!("{list} are missing"))),
-    };
-    let ordered = command.take("ordered") != Some(Bson::Boolean(false));
-    command.end();
-    let (mut n, mut modified, mut upserted, mut errors) = (0, 0, Vec::new(), Vec::new());
-    for (index, statement) in statements.into_iter().enumerate() {
-        let index = index as i32;
-        let Bson::Document(statement) = statement else { continue };
-        match one(client, sender, (command.collection, index as u32), kind, statement).await {
-            Ok(Response::Inserted(_)) => n += 1,
-            Ok(Response::Updated(result)) => {
-                n += (result.matched + u32::from(result.upserted.is_some())) as i32;
-                modified += result.modified as i32;
-                upserted.extend(
-                    result.upserted.map(|id| doc! { "index": index, "_id": client.borrow_mut().ids.outside(id) }),
-                );
+fn take_statements(fields: &mut Fields, name: &str) -> Result<Vec<Document>> {
+    let statements = fields.required(name, Fields::documents)?;
+    if !(1..=MAX_BATCH_SIZE).contains(&statements.len()) {
+        return Err(Error::new(Code::InvalidLength, format!("a batch must have 1 to {MAX_BATCH_SIZE} statements")));
+    }
+    Ok(statements)
+}
+
+/// Reads an update statement, whose filter and update are in the fields with these names.
+fn read_update(operation: &mut Operation<'_>, mut fields: Fields, filter: &str, update: &str) -> Result<Op> {
+    let filter = query::filter(operation, Some(fields.required(filter, Fields::document)?))?;
+    let (many, upsert) = (fields.flag("multi")?, fields.flag("upsert")?);
+    let update = take_update(operation, &mut fields, update)?;
+    query::take_hint(operation, &mut fields)?;
+    fields.finish()?;
+    match update {
+        Update::Replace(_) if many => {
+            Err(Error::malformed("multi update is not supported for replacement-style update"))
+        }
+        Update::Replace(document) => Ok(Op::Replace(filter, document, upsert)),
+        Update::Modify(changes) if !many => Ok(Op::UpdateOne(filter, changes, upsert)),
+        Update::Modify(_) if upsert => Err(Error::unsupported("an update of many with upsert")),
+        Update::Modify(changes) => Ok(Op::UpdateMany(filter, changes)),
+    }
+}
+
+fn read_delete(operation: &mut Operation<'_>, mut fields: Fields, filter: &str, many: bool) -> Result<Op> {
+    let filter = query::filter(operation, Some(fields.required(filter, Fields::document)?))?;
+    query::take_hint(operation, &mut fields)?;
+    fields.finish()?;
+    Ok(if many { Op::DeleteMany(filter) } else { Op::DeleteOne(filter) })
+}
+
+fn read_statement(operation: &mut Operation<'_>, kind: Kind, statement: Document) -> Result<Op> {
+    match kind {
+        Kind::Insert => operation.inside(statement).map(Op::Insert),
+        Kind::Update => read_update(operation, Fields::new("the command update", statement), "q", "u"),
+        Kind::Delete => {
+            let mut fields = Fields::new("the command delete", statement);
+            match fields.required("limit", Fields::count)? {
+                limit @ (0 | 1) => read_delete(operation, fields, "q", limit == 0),
+                _ => Err(Error::malformed("the limit of a delete must be 0 or 1")),
             }
-            Ok(other) => n += other.count() as i32,
-            Err(failed @ Failed::Store(StoreError::WriteConflict | StoreError::NoTransaction)) => return Err(failed),
-            Err(failed) => {
-                let Some(mut told) = failed.told() else { return Err(failed) };
-                told.insert("index", index);
-                errors.push(told);
-                // An error ends a transaction.
-                if ordered || sender.in_transaction {
+        }
+    }
+}
+
+async fn execute(operation: &mut Operation<'_>, index: i32, op: Result<Op>) -> Result<Outcome> {
+    operation.statement = index as u32;
+    let result = match op {
+        Ok(op) => operation.call(op).await,
+        Err(error) => Err(error),
+    };
+    Ok(match result {
+        Ok(Response::Inserted(_)) => Outcome::Written { n: 1, modified: 0, upserted: None },
+        Ok(Response::Updated(result)) => Outcome::Written {
+            n: result.matched as i32 + i32::from(result.upserted.is_some()),
+            modified: result.modified as i32,
+            upserted: result.upserted.map(|id| operation.outside(id)),
+        },
+        Ok(deleted) => Outcome::Written { n: deleted.count() as i32, modified: 0, upserted: None },
+        Err(error) if error.fails_batch() => return Err(error),
+        Err(error) => {
+            let error = error.into_document(operation.setup).ok_or(Error::Disconnected)?;
+            operation.fail_transaction().await?;
+            Outcome::Failed(error)
+        }
+    })
+}
+
+/// `insert`, `update` and `delete`.
+pub async fn batch(operation: &mut Operation<'_>, kind: Kind, mut fields: Fields) -> Result<Document> {
+    let list = match kind {
+        Kind::Insert => "documents",
+        Kind::Update => "updates",
+        Kind::Delete => "deletes",
+    };
+    let statements = take_statements(&mut fields, list)?;
+    let stops_at_error = fields.boolean("ordered")?.unwrap_or(true) || operation.in_transaction();
+    fields.finish()?;
+    let (mut total, mut total_modified, mut upserts, mut errors) = (0, 0, Vec::new(), Vec::new());
+    for (index, statement) in (0..).zip(statements) {
+        let op = read_statement(operation, kind, statement);
+        match execute(operation, index, op).await? {
+            Outcome::Written { n, modified, upserted } => {
+                total += n;
+                total_modified += modified;
+                upserts.extend(upserted.map(|id| doc! { "index": index, "_id": id }));
+            }
+            Outcome::Failed(mut error) => {
+                error.insert("index", index);
+                errors.push(error);
+                if stops_at_error {
                     break;
                 }
             }
         }
     }
-    let mut reply = doc! { "n": n };
-    if kind == "update" {
-        reply.insert("nModified", modified);
+    let mut reply = doc! { "n": total };
+    if kind == Kind::Update {
+        reply.insert("nModified", total_modified);
     }
-    for (name, list) in [("upserted", upserted), ("writeErrors", errors)] {
+    for (name, list) in [("upserted", upserts), ("writeErrors", errors)] {
         if !list.is_empty() {
             reply.insert(name, list);
         }
@@ -75,153 +135,74 @@ pub async fn batch(client: &RefCell<Client>, sender: &Sender, mut command: Comma
     Ok(reply)
 }
 
-/// Statements of several kinds, to several collections: `{bulkWrite: 1, ops: […], nsInfo: […]}`.
-pub async fn bulk(client: &RefCell<Client>, sender: &Sender, mut command: Command) -> Result<Document, Failed> {
-    let mut list = |name| match command.take(name) {
-        Some(Bson::Array(list)) => {
-            Ok(list.into_iter().filter_map(|one| one.as_document().cloned()).collect::<Vec<_>>())
+/// Reads an entry of `ops`, and points the operation at its namespace.
+fn read_bulk_statement(operation: &mut Operation<'_>, namespaces: &[String], statement: Document) -> Result<Op> {
+    let kind = statement.keys().next().cloned().unwrap_or_default();
+    let mut fields = Fields::new("the command bulkWrite", statement);
+    let namespace = namespaces.get(fields.required(&kind, Fields::count)? as usize);
+    operation.set_namespace(namespace.ok_or_else(|| Error::malformed("an index into nsInfo is out of range"))?)?;
+    match kind.as_str() {
+        "insert" => {
+            let document = fields.required("document", Fields::document)?;
+            fields.finish()?;
+            operation.concerns.options.hint = None;
+            operation.inside(document).map(Op::Insert)
         }
-        _ => Err(Failed::Malformed(format!("{name} are missing"))),
-    };
-    let (statements, places) = (list("ops")?, list("nsInfo")?);
-    let ordered = command.take("ordered") != Some(Bson::Boolean(false));
-    let errors_only = command.is("errorsOnly");
-    command.end();
-    let mut counts =
-        [("nErrors", 0), ("nInserted", 0), ("nMatched", 0), ("nModified", 0), ("nUpserted", 0), ("nDeleted", 0)];
+        "update" => read_update(operation, fields, "filter", "updateMods"),
+        "delete" => {
+            let many = fields.flag("multi")?;
+            read_delete(operation, fields, "filter", many)
+        }
+        other => Err(Error::malformed(format!("{other} is not an operation of bulkWrite"))),
+    }
+}
+
+/// `bulkWrite`: statements of several kinds, for several collections.
+pub async fn bulk(operation: &mut Operation<'_>, mut fields: Fields) -> Result<Document> {
+    let statements = take_statements(&mut fields, "ops")?;
+    let mut namespaces = Vec::new();
+    for entry in fields.required("nsInfo", Fields::documents)? {
+        let mut entry = Fields::new("nsInfo", entry);
+        namespaces.push(entry.required("ns", Fields::string)?);
+        entry.finish()?;
+    }
+    let stops_at_error = fields.boolean("ordered")?.unwrap_or(true) || operation.in_transaction();
+    let errors_only = fields.flag("errorsOnly")?;
+    fields.finish()?;
+    let mut reply = doc! { "nErrors": 0, "nInserted": 0, "nMatched": 0, "nModified": 0, "nUpserted": 0, "nDeleted": 0 };
+    let mut add = |counter: &str, n: i32| *reply.get_i32_mut(counter).expect("a counter") += n;
     let mut results = Vec::new();
-    for (index, mut statement) in statements.into_iter().enumerate() {
-        let kind = statement.keys().next().cloned().unwrap_or_default();
-        let place = statement.remove(&kind).and_then(|place| places.get(usize::try_from(place.as_i32()?).ok()?));
-        let place = place.and_then(|place| place.get_str("ns").ok()).unwrap_or_default();
-        let many = statement.get_bool("multi").unwrap_or_default();
-        let statement = match statement.remove("document") {
-            Some(Bson::Document(document)) => document,
-            _ => {
-                let names = [("filter", "q"), ("updateMods", "u")];
-                let mut renamed = Document::new();
-                for (field, value) in statement {
-                    let name = names.iter().find(|(name, _)| *name == field).map_or(field.as_str(), |(_, name)| *name);
-                    renamed.insert(name, value);
-                }
-                if kind == "delete" {
-                    renamed.remove("multi");
-                    renamed.insert("limit", i32::from(!many));
-                }
-                renamed
-            }
+    for (index, statement) in (0..).zip(statements) {
+        let is_update = statement.contains_key("update");
+        let op = read_bulk_statement(operation, &namespaces, statement);
+        let counter = match op {
+            _ if is_update => "nMatched",
+            Ok(Op::Insert(_)) => "nInserted",
+            _ => "nDeleted",
         };
-        let answer = one(client, sender, (lasting(place), index as u32), &kind, statement).await;
-        let mut result = doc! { "ok": 1.0, "idx": index as i32 };
-        let mut add = |name, by: u32| counts.iter_mut().filter(|it| it.0 == name).for_each(|it| it.1 += by as i32);
-        match answer {
-            Ok(Response::Inserted(_)) => {
-                add("nInserted", 1);
-                result.insert("n", 1);
-            }
-            Ok(Response::Updated(updated)) => {
-                add("nMatched", updated.matched);
-                add("nModified", updated.modified);
-                add("nUpserted", updated.upserted.is_some().into());
-                result.insert("n", (updated.matched + u32::from(updated.upserted.is_some())) as i32);
-                result.insert("nModified", updated.modified as i32);
-                if let Some(id) = updated.upserted {
-                    result.insert("upserted", doc! { "_id": client.borrow_mut().ids.outside(id) });
+        match execute(operation, index, op).await? {
+            Outcome::Written { n, modified, upserted } => {
+                add(if upserted.is_some() { "nUpserted" } else { counter }, n);
+                add("nModified", modified);
+                let mut result = doc! { "ok": 1.0, "idx": index, "n": n };
+                if is_update {
+                    result.insert("nModified", modified);
                 }
+                if let Some(id) = upserted {
+                    result.insert("upserted", doc! { "_id": id });
+                }
+                results.extend((!errors_only).then_some(result));
             }
-            Ok(other) => {
-                let count = other.count();
-                add("nDeleted", count);
-                result.insert("n", count as i32);
-            }
-            Err(failed @ Failed::Store(StoreError::WriteConflict | StoreError::NoTransaction)) => return Err(failed),
-            Err(failed) => {
-                let Some(told) = failed.told() else { return Err(failed) };
+            Outcome::Failed(mut error) => {
                 add("nErrors", 1);
-                result.extend(told);
-                result.insert("ok", 0.0);
-                results.push(Bson::from(result));
-                if ordered || sender.in_transaction {
+                error.extend(doc! { "ok": 0.0, "idx": index });
+                results.push(error);
+                if stops_at_error {
                     break;
                 }
-                continue;
             }
         }
-        if !errors_only {
-            results.push(result.into());
-        }
     }
-    let mut reply = doc! { "cursor": { "firstBatch": results, "id": 0_i64, "ns": "admin.$cmd.bulkWrite" } };
-    reply.extend(counts.map(|(name, count)| (name.to_owned(), Bson::Int32(count))));
+    reply.insert("cursor", doc! { "firstBatch": results, "id": 0_i64, "ns": "admin.$cmd.bulkWrite" });
     Ok(reply)
-}
-
-/// One statement.
-async fn one(
-    client: &RefCell<Client>,
-    sender: &Sender,
-    place: (&'static str, u32),
-    kind: &str,
-    mut statement: Document,
-) -> Result<Response, Failed> {
-    let op = if kind == "insert" {
-        Op::Insert(client.borrow_mut().inside(statement))
-    } else {
-        let filter = read_filter(client, statement.remove("q"))?;
-        let many = statement.remove("multi") == Some(Bson::Boolean(true));
-        let upsert = statement.remove("upsert") == Some(Bson::Boolean(true));
-        let (update, limit) = (statement.remove("u"), statement.remove("limit"));
-        if let Some(other) = statement.keys().find(|field| *field != "hint") {
-            unknown(&format!("{other} in the command {kind}"));
-        }
-        match kind {
-            "delete" if matches!(limit, Some(Bson::Int32(1) | Bson::Int64(1))) => Op::DeleteOne(filter),
-            "delete" => Op::DeleteMany(filter),
-            _ => match what(client, update)? {
-                What::Replace(_) if many => {
-                    return Err(Failed::Malformed("multi update is not supported for replacement-style update".into()));
-                }
-                What::Replace(document) => Op::Replace(filter, document, upsert),
-                What::Change(changes) if !many => Op::UpdateOne(filter, changes, upsert),
-                What::Change(_) if upsert => unknown("an update of many with upsert"),
-                What::Change(changes) => Op::UpdateMany(filter, changes),
-            },
-        }
-    };
-    Ok(call(client, sender, place, op).await?)
-}
-
-/// `{findAndModify: …, query: …, update: …}` or `{…, remove: true}`.
-pub async fn find_and_modify(
-    client: &RefCell<Client>,
-    sender: &Sender,
-    mut command: Command,
-) -> Result<Document, Failed> {
-    let filter = read_filter(client, command.take("query"))?;
-    let sort = read_sort(command.take("sort"));
-    let returning = if command.is("new") { Returning::After } else { Returning::Before };
-    let (upsert, removes, update) = (command.is("upsert"), command.is("remove"), command.take("update"));
-    let fields = command.take("fields").map(|fields| client.borrow_mut().inside(fields));
-    command.end();
-    let op = match removes {
-        true => Op::FindAndDelete(filter, sort),
-        false => {
-            let changes = match what(client, update)? {
-                What::Change(changes) => changes,
-                What::Replace(by) => {
-                    let plain = Value::Doc([("$literal".into(), by)].into_iter().collect::<Doc>());
-                    vec![Change::Operator("$replaceWith".into(), "".into(), plain)]
-                }
-            };
-            Op::FindAndModify(filter, sort, changes, returning, upsert)
-        }
-    };
-    let mut found = call(client, sender, (command.collection, 0), op).await?.document();
-    if let (Some(document), Some(fields)) = (&found, fields) {
-        let stage = Value::Doc([("$project".into(), fields)].into_iter().collect::<Doc>());
-        pipeline::check(std::slice::from_ref(&stage))?;
-        found = pipeline::run(vec![inside(document.clone())], &[inside(stage)], 0)?.pop().map(outside);
-    }
-    let value = found.map_or(Bson::Null, |document| client.borrow_mut().ids.outside(document));
-    Ok(doc! { "value": value })
 }

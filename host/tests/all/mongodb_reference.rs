@@ -1,33 +1,32 @@
 //! The simulated MongoDB beside a real one: the same random commands, the same replies.
 //!
-//! Not compared: transactions and concurrent calls, codes and words of errors but for duplicate keys, what depends on the server's optimiser (which
-//! index it takes, which equality of a filter an upsert writes first), numbers of 16 bytes.
+//! Not compared: the text of errors, what depends on the server's optimiser (which index it takes, which equality of a
+//! filter an upsert writes first), decimals, time and replication. Only `sessions` and `rules` compare all error codes.
 
 mod draw;
+mod refusals;
+mod rules;
+mod sessions;
 
 use std::collections::HashMap;
 use std::io::{Read, Write};
 use std::net::{TcpStream, ToSocketAddrs};
+use std::time::Duration;
 
 use bson::oid::ObjectId;
 use bson::{Bson, Document, doc};
 use overtake_host::mongodb::{Asked, Server, message, next};
-use overtake_sim::stores::Documents;
 use overtake_sim::time::Rng;
 
-use super::real::{compare, connect};
+use super::real::{compare, connect, simulated};
 
 /// Commands in a sequence, after which both servers are emptied.
 const LENGTH: usize = 40;
 
 #[test]
+#[ignore = "needs mongod --replSet at MONGODB_URI"]
 fn the_simulated_server_answers_as_a_real_one() {
-    let Ok(url) = std::env::var("MONGODB_URI") else {
-        return eprintln!("MONGODB_URI names no real server: the simulated one was not compared with it");
-    };
-    let place = url.trim_start_matches("mongodb://").split(['/', '?']).next().expect("a host with its port");
-    let address = place.to_socket_addrs().ok().and_then(|mut all| all.next()).expect("a host with its port");
-    let mut real = Real { stream: connect(address), read: Vec::new() };
+    let mut real = Real::from_environment();
     compare("MONGODB", 20_000, LENGTH, |seed| sequence(&mut real, seed));
 }
 
@@ -78,7 +77,7 @@ fn database() -> String {
 
 /// Sends commands until the two differ.
 fn sequence(real: &mut Real, seed: u64) -> Result<(), String> {
-    let (mut rng, simulated) = (Rng::new(seed), Server::new(Documents::new().leaves_indexes()));
+    let (mut rng, simulated) = (Rng::new(seed), Server::default());
     let (mut story, mut found) = (Vec::new(), Document::new());
     real.answer(&doc! { "drop": "c", "$db": database() });
     let (mut there, mut here) = (Names::default(), Names::default());
@@ -90,6 +89,10 @@ fn sequence(real: &mut Real, seed: u64) -> Result<(), String> {
                 command.insert("$db", database());
             }
             story.push(command.to_string());
+            if !["find", "count", "aggregate"].iter().any(|read| command.contains_key(read)) {
+                // By default a replica set flushes its journal for each write.
+                command.insert("writeConcern", doc! { "w": 1 });
+            }
             let answers = (real.answer(&command), simulated.answer(command.clone()).expect("nobody is in the way"));
             let (a, b) = (there.plain(answers.0.clone()), here.plain(answers.1.clone()));
             // Documents are equal in whichever order their fields are, their texts are not.
@@ -108,14 +111,48 @@ fn sequence(real: &mut Real, seed: u64) -> Result<(), String> {
     Ok(())
 }
 
+/// The code of a failed command or of its first failed statement; 0 for success.
+fn code(reply: &Document) -> i32 {
+    let statement = reply.get_array("writeErrors").ok().and_then(|errors| errors[0].as_document());
+    statement.unwrap_or(reply).get_i32("code").unwrap_or(0)
+}
+
 pub struct Real {
     pub stream: TcpStream,
     pub read: Vec<u8>,
 }
 
 impl Real {
+    fn simulated() -> Self {
+        Self { stream: connect(simulated("mongodb", 0)), read: Vec::new() }
+    }
+
+    /// Connects to `MONGODB_URI`, and initiates a replica set of one there if necessary.
+    fn from_environment() -> Self {
+        const ALREADY_INITIALIZED: i32 = 23;
+        static INITIATE: std::sync::Once = std::sync::Once::new();
+        let url = std::env::var("MONGODB_URI").expect("MONGODB_URI names a mongod that was started with --replSet");
+        let place = url.trim_start_matches("mongodb://").split(['/', '?']).next().expect("a host with its port");
+        let address = place.to_socket_addrs().ok().and_then(|mut all| all.next()).expect("a host with its port");
+        let mut real = Self { stream: connect(address), read: Vec::new() };
+        INITIATE.call_once(|| {
+            let reply = real.answer(&doc! { "replSetInitiate": {}, "$db": "admin" });
+            assert!([0, ALREADY_INITIALIZED].contains(&code(&reply)), "{reply}");
+            let is_primary = |_| {
+                std::thread::sleep(Duration::from_millis(100));
+                real.answer(&doc! { "hello": 1, "$db": "admin" }).get_bool("isWritablePrimary").unwrap()
+            };
+            assert!((0..600).any(is_primary), "{url} does not become primary");
+        });
+        real
+    }
+
     pub fn answer(&mut self, command: &Document) -> Document {
-        self.stream.write_all(&message(Asked::default(), command)).expect("the server listens");
+        self.exchange(&message(Asked::default(), command))
+    }
+
+    fn exchange(&mut self, request: &[u8]) -> Document {
+        self.stream.write_all(request).expect("the server listens");
         let mut buffer = [0; 4096];
         loop {
             if let Some((_, reply)) = next(&mut self.read) {
@@ -135,7 +172,8 @@ struct Names(HashMap<ObjectId, i32>);
 impl Names {
     /// The reply without what each server says in its own way.
     fn plain(&mut self, reply: Document) -> Document {
-        const KEPT: [&str; 12] = [
+        const KEPT: [&str; 13] = [
+            "lastErrorObject",
             "ok",
             "n",
             "nModified",

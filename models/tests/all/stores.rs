@@ -129,3 +129,26 @@ fn what_goes_up_without_end_is_named() {
     };
     assert!(why.contains("the version of beat goes up without end"), "{why}");
 }
+
+#[test]
+fn a_receiver_may_get_any_session() {
+    use overtake_recipes::client::stores::messages::Sending;
+    const SESSIONS: [&str; 6] = ["a", "b", "c", "d", "e", "f"];
+    for unwanted in SESSIONS {
+        let client = move |ctx: Context| async move {
+            for session in SESSIONS {
+                ctx.queues().send("q", 0.into(), Sending::in_session(session)).await?;
+            }
+            if ctx.queues().accept_session("q").await?.name == unwanted {
+                ctx.mark("got it");
+            }
+            Ok::<_, StoreError>(())
+        };
+        let world = scenario("sessions").queues([("other", 0)]).client("ann", client);
+        let never = world.always("never", |view| match view.clients().any(|client| client.is_marked("got it")) {
+            true => Err("the session was offered".into()),
+            false => Ok(()),
+        });
+        never.falsify("never");
+    }
+}

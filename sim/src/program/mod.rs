@@ -72,7 +72,6 @@ pub struct Program {
     redis: usize,
     fails_over: bool,
     nodes: usize,
-    /// A call may be sent again, since its answer was lost.
     deployment: stores::Deployment,
     machine: Option<machine::Machine>,
     /// What was learnt of how to run it.

@@ -97,7 +97,6 @@ pub(super) struct Inner {
     pub fails_over: bool,
     /// How many nodes its hash table has.
     pub nodes: usize,
-    /// Whether calls may be sent again.
     pub deployment: super::stores::Deployment,
     /// The numbers of transactions that are in use, a bit each.
     pub transactions: u64,

@@ -20,7 +20,7 @@ use overtake_recipes::client::stores::messages::Settle;
 
 use super::value::inside;
 use super::{Served, Service, Value};
-use crate::names::{Id, OwnerId, Text, VisitIds};
+use crate::names::{Id, LIMIT, OwnerId, Text, VisitIds};
 use crate::world::Fault;
 use crate::world::looks;
 
@@ -244,7 +244,9 @@ impl Queue {
 
     /// Locks one of the available sessions. Service Bus promises no order among them.
     fn accept(&mut self, holder: OwnerId, choice: u8) -> Option<wire::Session<Text>> {
-        let at = *self.available_sessions().get(usize::from(choice))?;
+        let available = self.available_sessions();
+        assert!(available.len() <= 1 << u8::BITS, "{LIMIT}a queue has more than 256 available sessions");
+        let at = *available.get(usize::from(choice))?;
         let session = &mut self.sessions[at as usize];
         (session.locked, session.holder) = (true, Some(holder));
         session.locks += 1;

@@ -284,11 +284,21 @@ impl Stores {
 }
 
 impl Call {
+    /// The call as properties see it, without the options of a wire protocol.
+    pub(crate) fn without_options(self) -> Self {
+        match self {
+            Self::Documents(request) => {
+                Self::Documents(documents::options::Command::new(&request).request.into_owned())
+            }
+            other => other,
+        }
+    }
+
     /// Whether it goes on when nobody waits for its answer: one that only reads, or waits for a message, does not matter then.
     pub fn outlives_its_caller(&self) -> bool {
         match self {
             Self::HashTable(request) => !matches!(request, dht::Request::Get(..) | dht::Request::GetMany(..)),
-            Self::Documents(request) => documents_write(request),
+            Self::Documents(request) => documents::options::Command::new(request).is_write(),
             Self::Queues(request) => {
                 use overtake_recipes::client::stores::messages::Request::*;
                 !matches!(request, Receive(_) | AcceptSession(_))
@@ -297,11 +307,6 @@ impl Call {
             Self::Redis(request) => request.outlives_its_caller(),
         }
     }
-}
-
-fn documents_write(request: &documents::Request) -> bool {
-    use overtake_recipes::client::stores::documents::Op::*;
-    !matches!(request.op, Find(..) | FindOne(_) | FindForUpdate(_) | Count(_) | Aggregate(_) | Begin(_))
 }
 
 impl Inner {
@@ -369,7 +374,7 @@ impl fmt::Display for Call {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::HashTable(request) => f.write_str(&short(request)),
-            Self::Documents(request) => f.write_str(&short(request)),
+            Self::Documents(request) => f.write_str(&documents::describe::request(request)),
             Self::Queues(request) => f.write_str(&short(request)),
             Self::Search(text) => write!(f, "search {}", text.short()),
             Self::Redis(request) => write!(f, "{request}"),
@@ -382,7 +387,7 @@ impl fmt::Display for Answer {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::HashTable(response) => f.write_str(&short(response)),
-            Self::Documents(response) => f.write_str(&short(response)),
+            Self::Documents(response) => f.write_str(&documents::describe::response(response)),
             Self::Queues(response) => f.write_str(&short(response)),
             Self::Search(text) => write!(f, "results of {}", text.short()),
             Self::Redis(replies) => redis::list(f, replies),

@@ -102,7 +102,7 @@ impl World {
                 Served::Done(result) => break Some(result),
             }
             begun = true;
-            if !self.setup.calls_are_steps {
+            if !self.setup.calls_are_steps || matches!(&progress, Some(Progress::Documents(at)) if at.yields()) {
                 break None;
             }
         };
@@ -121,8 +121,7 @@ impl World {
         }
         services.stores.messages.iter_mut().for_each(|queues| queues.offer_session(0));
         let other_ways = match (&call, &before.stores.messages) {
-            (Call::Queues(request), Some(queues)) => u8::try_from(queues.session_choices(request).saturating_sub(1))
-                .unwrap_or_else(|_| panic!("{LIMIT}a queue has more than 256 available sessions")),
+            (Call::Queues(request), Some(queues)) => queues.session_choices(request).saturating_sub(1) as u8,
             _ => varies.into(),
         };
         let mut client = client.clone();

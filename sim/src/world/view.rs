@@ -365,7 +365,8 @@ impl<'a> ClientView<'a> {
     /// The open calls of the client to stores, in words, the oldest first.
     pub fn calls(&self) -> Vec<String> {
         looks::details();
-        let calls = (0..self.client.flights.len()).map(|at| self.world.call_at(self.client, self.slot, at as u8).0);
+        let calls = (0..self.client.flights.len())
+            .map(|at| self.world.call_at(self.client, self.slot, at as u8).0.without_options());
         calls.map(|call| call.to_string()).collect()
     }
 
@@ -374,13 +375,14 @@ impl<'a> ClientView<'a> {
         looks::details();
         let open = |(_, flight): &(usize, &Flight)| !matches!(flight, Flight::Answered(_));
         let calls = self.client.flights.iter().enumerate().filter(open);
-        calls.map(|(at, _)| self.world.call_at(self.client, self.slot, at as u8).0)
+        calls.map(|(at, _)| self.world.call_at(self.client, self.slot, at as u8).0.without_options())
     }
 
     /// The open call of that number, in the world's names, and how far a store has come with it.
     pub fn call(&self, at: usize) -> Option<(Call, Option<Progress>)> {
         looks::details();
-        (at < self.client.flights.len()).then(|| self.world.call_at(self.client, self.slot, at as u8))
+        let open = (at < self.client.flights.len()).then(|| self.world.call_at(self.client, self.slot, at as u8));
+        open.map(|(call, progress)| (call.without_options(), progress))
     }
 
     /// How far the calls of the client to stores have come, the oldest first.

@@ -35,6 +35,23 @@ pub fn field(change: &Change) -> &Field {
     }
 }
 
+/// The same change of another field.
+pub fn with_field(mut change: Change, path: Field) -> Change {
+    let (Change::Set(field, _)
+    | Change::Inc(field, _)
+    | Change::Unset(field)
+    | Change::Push(field, _)
+    | Change::AddToSet(field, _)
+    | Change::Pull(field, _)
+    | Change::SetOnInsert(field, _)
+    | Change::CurrentDate(field)
+    | Change::Min(field, _)
+    | Change::Max(field, _)
+    | Change::Operator(_, field, _)) = &mut change;
+    *field = path;
+    change
+}
+
 /// Whether one of the paths leads to the other's place, or into it. The empty one leads to the whole document.
 pub fn overlap(a: &str, b: &str) -> bool {
     let inside = |a: &str, b: &str| {

@@ -17,7 +17,8 @@ type Result = std::result::Result<Option<Value>, StoreError>;
 
 /// The operators that are known.
 const KNOWN: &str = "$literal $add $subtract $multiply $divide $mod $abs $cond $ifNull $eq $ne $lt $lte $gt $gte $cmp \
-     $and $or $not $in $size $concatArrays $arrayElemAt $min $max $sum $mergeObjects $concat $dateAdd";
+     $and $or $not $in $size $concatArrays $arrayElemAt $min $max $sum $mergeObjects $concat $dateAdd $dateSubtract \
+     $floor $ceil $filter $switch";
 
 /// Units of time that are always as long, in milliseconds.
 const UNITS: [(&str, i64); 6] = [
@@ -31,18 +32,32 @@ const UNITS: [(&str, i64); 6] = [
 
 /// Refuses what is not known here.
 pub fn check<T: Display>(expression: &Of<T>) -> std::result::Result<(), Refused> {
+    check_in(expression, &["ROOT", "CURRENT", "NOW", "REMOVE"])
+}
+
+/// The variable that `$filter` binds to each element.
+fn element_name<T: Display>(arguments: &Of<T>) -> String {
+    arguments.at("as").map_or("this".into(), ToString::to_string)
+}
+
+fn check_in<T: Display>(expression: &Of<T>, variables: &[&str]) -> std::result::Result<(), Refused> {
+    let check = |expression| check_in(expression, variables);
     match expression {
         Of::Text(text) => match text.to_string() {
-            text if !text.starts_with("$$") || variable(&text).is_some() => Ok(()),
+            text if variable(&text).is_none_or(|(name, _)| variables.contains(&name)) => Ok(()),
             text => Err(Refused::Unknown(format!("the variable {text}"))),
         },
         Of::List(list) => list.iter().try_for_each(check),
         Of::Doc(doc) => doc.iter().try_for_each(|(field, value)| match field.as_ref() {
             "$literal" => Ok(()),
-            "$dateAdd" if value.at("timezone").is_some() => Err(Refused::Unknown("a timezone of $dateAdd".into())),
-            "$dateAdd" => match value.at("unit").map(ToString::to_string) {
+            "$filter" if value.at("limit").is_some() => Err(Refused::Unknown("limit in $filter".into())),
+            "$filter" => check_in(value, &[variables, &[element_name(value).as_str()]].concat()),
+            "$dateAdd" | "$dateSubtract" if value.at("timezone").is_some() => {
+                Err(Refused::Unknown(format!("a timezone of {field}")))
+            }
+            "$dateAdd" | "$dateSubtract" => match value.at("unit").map(ToString::to_string) {
                 Some(unit) if !UNITS.iter().any(|(known, _)| *known == unit) => {
-                    Err(Refused::Unknown(format!("the unit {unit} of $dateAdd")))
+                    Err(Refused::Unknown(format!("the unit {unit} of {field}")))
                 }
                 _ => check(value),
             },
@@ -55,8 +70,7 @@ pub fn check<T: Display>(expression: &Of<T>) -> std::result::Result<(), Refused>
 
 /// The name of a variable, and the path behind it.
 fn variable(text: &str) -> Option<(&str, Option<&str>)> {
-    let (name, rest) = first_part(text.strip_prefix("$$")?);
-    matches!(name, "ROOT" | "CURRENT" | "NOW" | "REMOVE").then_some((name, rest))
+    text.strip_prefix("$$").map(first_part)
 }
 
 /// What stands under a path; of a list, what its documents have there.
@@ -86,15 +100,42 @@ pub fn is_true(value: Option<&Value>) -> bool {
 
 /// What the expression comes to for the document.
 pub fn value(expression: &Value, document: &Value, now: i64) -> Result {
-    let of = |expression: &Value| value(expression, document, now);
+    evaluate(expression, document, &[("ROOT", document), ("CURRENT", document), ("NOW", &Value::Date(now))])
+}
+
+/// The variables in scope, the innermost last.
+type Scope<'a> = [(&'a str, &'a Value)];
+
+fn filter_array(arguments: &Value, document: &Value, scope: &Scope<'_>) -> Result {
+    let part = |name| arguments.at(name).ok_or(StoreError::BadRequest);
+    let elements = match evaluate(part("input")?, document, scope)? {
+        None | Some(Value::Null) => return Ok(Some(Value::Null)),
+        Some(Value::List(elements)) => elements,
+        Some(_) => return Err(StoreError::BadRequest),
+    };
+    let name = element_name(arguments);
+    let mut kept = Vec::new();
+    for element in &elements {
+        let scope = [scope, &[(name.as_str(), element)]].concat();
+        if is_true(evaluate(part("cond")?, document, &scope)?.as_ref()) {
+            kept.push(element.clone());
+        }
+    }
+    Ok(Some(Value::List(kept)))
+}
+
+fn evaluate(expression: &Value, document: &Value, scope: &Scope<'_>) -> Result {
+    let of = |expression: &Value| evaluate(expression, document, scope);
     Ok(match expression {
         Value::Text(text) => {
             let text = text.full();
             match (variable(&text), text.strip_prefix('$')) {
-                (Some(("NOW", _)), _) => Some(Value::Date(now)),
                 (Some(("REMOVE", _)), _) => None,
-                (Some((_, None)), _) => Some(document.clone()),
-                (Some((_, Some(path))), _) | (None, Some(path)) => look(document, path),
+                (Some((name, path)), _) => {
+                    let (_, value) = *scope.iter().rfind(|(bound, _)| *bound == name).ok_or(StoreError::BadRequest)?;
+                    path.map_or_else(|| Some(value.clone()), |path| look(value, path))
+                }
+                (None, Some(path)) => look(document, path),
                 (None, None) => Some(expression.clone()),
             }
         }
@@ -103,6 +144,7 @@ pub fn value(expression: &Value, document: &Value, now: i64) -> Result {
             Some(Value::List(values.collect::<std::result::Result<_, _>>()?))
         }
         Value::Doc(doc) => match doc.iter().next() {
+            Some((name, arguments)) if name == "$filter" => return filter_array(arguments, document, scope),
             Some((name, arguments)) if name.starts_with('$') => {
                 return operator(name, arguments, &of);
             }
@@ -135,17 +177,27 @@ fn operator(name: &str, arguments: &Value, of: &dyn Fn(&Value) -> Result) -> Res
             let chosen = if is_true(of(condition.ok_or(BAD)?)?.as_ref()) { yes } else { no };
             return of(chosen.ok_or(BAD)?);
         }
-        "$dateAdd" => {
+        "$dateAdd" | "$dateSubtract" => {
             let part = |name| arguments.at(name).ok_or(BAD).and_then(of).map(Option::unwrap_or_default);
             return match (part("startDate")?, part("unit")?, part("amount")?) {
                 (Value::Null, ..) | (_, Value::Null, _) | (.., Value::Null) => Ok(Some(Value::Null)),
                 (Value::Date(at), Value::Text(unit), by) => {
                     let (_, length) = UNITS.iter().find(|(name, _)| unit.full() == *name).ok_or(BAD)?;
                     let by = number(&by).map(Number::as_f64).filter(|by| by.fract() == 0.0).ok_or(BAD)?;
-                    Ok(Some(Value::Date(at + by as i64 * length)))
+                    let by = if name == "$dateAdd" { by } else { -by };
+                    let shifted = (by as i64).checked_mul(*length).and_then(|by| at.checked_add(by));
+                    Ok(Some(Value::Date(shifted.ok_or(BAD)?)))
                 }
                 _ => Err(BAD),
             };
+        }
+        "$switch" => {
+            for branch in arguments.at("branches").and_then(Value::as_list).ok_or(BAD)? {
+                if is_true(of(branch.at("case").ok_or(BAD)?)?.as_ref()) {
+                    return of(branch.at("then").ok_or(BAD)?);
+                }
+            }
+            return of(arguments.at("default").ok_or(BAD)?);
         }
         "$and" | "$or" => {
             for argument in plain() {
@@ -210,6 +262,10 @@ fn operator(name: &str, arguments: &Value, of: &dyn Fn(&Value) -> Result) -> Res
             Number::Long(it) => Ok(Some(Value::Long(it.checked_abs().ok_or(BAD)?))),
             Number::Double(it) => Ok(Some(Value::Double(Real(it.abs())))),
         },
+        "$floor" | "$ceil" => match values.first().and_then(|value| number(value.as_ref()?)).ok_or(BAD)? {
+            Number::Double(it) => Ok(Some(Value::Double(Real(if name == "$floor" { it.floor() } else { it.ceil() })))),
+            whole => Ok(Some(whole.into())),
+        },
         "$concatArrays" => {
             let lists = values.iter().map(|value| value.as_ref()?.as_list().map(<[_]>::to_vec));
             Ok(Some(Value::List(lists.collect::<Option<Vec<_>>>().ok_or(BAD)?.concat())))
@@ -243,11 +299,11 @@ fn arithmetic(name: &str, values: &[Option<Value>]) -> Option<Option<Value>> {
     let of_date = |value: &Option<Value>| if let Some(Value::Date(at)) = value { Some(*at) } else { None };
     if let Some(date) = values.iter().find_map(of_date) {
         let others = || values.iter().filter(|value| of_date(value).is_none());
-        let by: i64 = others().map(|value| number(value.as_ref()?).map(|by| by.as_f64() as i64)).sum::<Option<_>>()?;
+        let by = others().try_fold(0_i64, |sum, by| sum.checked_add(number(by.as_ref()?)?.as_f64() as i64))?;
         return Some(Some(match (name, values) {
-            ("$add", _) if others().count() + 1 == values.len() => Value::Date(date + by),
-            ("$subtract", [Some(Value::Date(a)), Some(Value::Date(b))]) => Value::Long(a - b),
-            ("$subtract", [Some(Value::Date(a)), _]) => Value::Date(a - by),
+            ("$add", _) if others().count() + 1 == values.len() => Value::Date(date.checked_add(by)?),
+            ("$subtract", [Some(Value::Date(a)), Some(Value::Date(b))]) => Value::Long(a.checked_sub(*b)?),
+            ("$subtract", [Some(Value::Date(a)), _]) => Value::Date(a.checked_sub(by)?),
             _ => return None,
         }));
     }

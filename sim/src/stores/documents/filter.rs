@@ -8,6 +8,7 @@ use overtake_recipes::client::stores::{Field, first_part, list_index};
 use super::super::Value;
 use super::change::NOW;
 use super::expressions::{self, Number};
+use super::pattern;
 use crate::names::{Id, LIMIT, Text, VisitIds};
 
 /// A filter with the names in its texts kept apart.
@@ -154,6 +155,11 @@ pub(super) fn is_malformed(op: &Op<Text>) -> bool {
 
 /// Whether the document matches.
 pub fn matches(filter: &Filter, document: &Value) -> bool {
+    matches_at(filter, document, NOW)
+}
+
+/// The same with `now` as the value of `$$NOW`.
+pub(super) fn matches_at(filter: &Filter, document: &Value, now: i64) -> bool {
     use Ordering::{Equal, Greater, Less};
     match filter {
         Filter::All => true,
@@ -166,15 +172,44 @@ pub fn matches(filter: &Filter, document: &Value) -> bool {
         Filter::In(field, all) => any(document, field, &|value| all.iter().any(|to| same(value, to))),
         Filter::Exists(field, there) => under(document, field).iter().any(|found| found.value.is_some()) == *there,
         Filter::ElemMatch(field, filter) => any_element(document, field, filter),
-        Filter::Not(filter) => !matches(filter, document),
-        Filter::And(filters) => filters.iter().all(|filter| matches(filter, document)),
-        Filter::Or(filters) => filters.iter().any(|filter| matches(filter, document)),
+        Filter::Not(filter) => !matches_at(filter, document, now),
+        Filter::And(filters) => filters.iter().all(|filter| matches_at(filter, document, now)),
+        Filter::Or(filters) => filters.iter().any(|filter| matches_at(filter, document, now)),
         Filter::Operator(name, _, expression) if name == "$expr" => {
-            expressions::value(expression, document, NOW).is_ok_and(|value| expressions::is_true(value.as_ref()))
+            expressions::value(expression, document, now).is_ok_and(|value| expressions::is_true(value.as_ref()))
+        }
+        Filter::Operator(name, field, regex) if name == "$regex" => {
+            let Ok(regex) = pattern::Pattern::new(regex) else { return false };
+            any(document, field, &|value| value.as_text().is_some_and(|text| regex.is_match(&text.full())))
+        }
+        Filter::Operator(name, field, Value::Text(alias)) if name == "$type" => {
+            let alias = alias.full();
+            let has_type = |value: &Value| type_name(value) == alias || (alias == "number" && number(value).is_some());
+            under(document, field).iter().any(|found| found.value.is_some()) && any(document, field, &has_type)
         }
         Filter::Operator(_, field, size) => under(document, field).iter().any(|found| {
             found.value.and_then(Value::as_list).is_some_and(|list| Some(list.len() as i64) == size.as_int())
         }),
+    }
+}
+
+/// The aliases that `$type` accepts.
+pub(super) const TYPES: &[&str] =
+    &["null", "int", "long", "double", "number", "string", "object", "array", "binData", "objectId", "bool", "date"];
+
+fn type_name(value: &Value) -> &'static str {
+    match value {
+        Value::Null => "null",
+        Value::Int(_) => "int",
+        Value::Long(_) => "long",
+        Value::Double(_) => "double",
+        Value::Text(_) => "string",
+        Value::Doc(_) => "object",
+        Value::List(_) => "array",
+        Value::Binary(..) => "binData",
+        Value::Id(_) => "objectId",
+        Value::Bool(_) => "bool",
+        Value::Date(_) => "date",
     }
 }
 

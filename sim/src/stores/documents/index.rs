@@ -5,39 +5,122 @@ use std::cmp::Ordering;
 
 use overtake_recipes::StoreError;
 use overtake_recipes::client::stores::documents::Sort;
-use overtake_recipes::client::stores::{first_part, list_index};
+use overtake_recipes::client::stores::{Doc, first_part, list_index};
 
 use super::super::Value;
-use super::filter::{Filter, asked, order, same};
+use super::filter::{Filter, asked, matches, order, same};
+use super::reply::Detail;
+use super::{Halt, language, pipeline};
+use crate::names::Text;
 
-/// A unique index. `_id` always has one.
+/// An index. `_id` always has a unique one.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Index {
     pub collection: &'static str,
-    pub fields: Vec<&'static str>,
+    pub key: Sort,
+    pub unique: bool,
+    /// `None` for an index that was not created through the protocol.
+    pub name: Option<String>,
+    /// `expireAfterSeconds`.
+    pub ttl: Option<Value>,
+    sparse: bool,
+    /// `partialFilterExpression`, as written and as parsed.
+    partial: Option<(Value, Filter)>,
 }
 
 impl Index {
+    pub fn unique(collection: &'static str, fields: &[&'static str]) -> Self {
+        let key = Sort(fields.iter().map(|field| ((*field).into(), false)).collect());
+        Self { collection, key, unique: true, name: None, ttl: None, sparse: false, partial: None }
+    }
+
+    pub fn of_ids(collection: &'static str) -> Self {
+        Self::unique(collection, &["_id"])
+    }
+
+    /// Reads an entry of `createIndexes`.
+    pub fn from_specification(collection: &'static str, specification: &Value) -> Option<Self> {
+        let partial = match specification.at("partialFilterExpression") {
+            Some(filter) => Some((filter.clone(), language::filter(filter.clone()).ok()?)),
+            None => None,
+        };
+        Some(Self {
+            collection,
+            key: pipeline::sorting(specification.at("key")?.as_doc()?).filter(|key| !key.0.is_empty())?,
+            unique: specification.at("unique").is_some_and(Value::is_true),
+            name: Some(specification.at("name")?.as_text()?.full()),
+            ttl: specification.at("expireAfterSeconds").cloned(),
+            sparse: specification.at("sparse").is_some_and(Value::is_true),
+            partial,
+        })
+    }
+
+    /// The entry of `listIndexes`.
+    pub fn specification(&self) -> Value {
+        let key = self.key.0.iter().map(|(field, down)| (field.clone(), Value::Int(if *down { -1 } else { 1 })));
+        let mut doc = Doc::new();
+        doc.insert("v", Value::Int(2));
+        doc.insert("key", Value::Doc(key.collect()));
+        doc.insert("name", Value::Text(Text::new(&self.name())));
+        doc.extend((self.unique && !self.is_of_ids()).then(|| ("unique".into(), Value::Bool(true))));
+        doc.extend(self.sparse.then(|| ("sparse".into(), Value::Bool(true))));
+        doc.extend(self.partial.clone().map(|(filter, _)| ("partialFilterExpression".into(), filter)));
+        doc.extend(self.ttl.clone().map(|seconds| ("expireAfterSeconds".into(), seconds)));
+        Value::Doc(doc)
+    }
+
+    pub fn is_of_ids(&self) -> bool {
+        self.fields() == ["_id"]
+    }
+
+    pub fn fields(&self) -> Vec<&str> {
+        self.key.0.iter().map(|(field, _)| field.as_ref()).collect()
+    }
+
+    pub fn default_name(&self) -> String {
+        pipeline::index_name(&self.key)
+    }
+
+    pub fn name(&self) -> String {
+        self.name.clone().unwrap_or_else(|| if self.is_of_ids() { "_id_".into() } else { self.default_name() })
+    }
+
+    pub fn is_equivalent(&self, other: &Self) -> bool {
+        (&self.key, self.unique, self.sparse, &self.partial) == (&other.key, other.unique, other.sparse, &other.partial)
+    }
+
+    /// Whether the document is in the index. Sparse and partial indexes leave some out.
+    pub fn covers(&self, document: &Value) -> bool {
+        let has_field = || self.key.0.iter().any(|(field, _)| matches(&Filter::Exists(field.clone(), true), document));
+        (!self.sparse || has_field()) && self.partial.as_ref().is_none_or(|(_, filter)| matches(filter, document))
+    }
+
+    /// The entries that the document has in the index.
+    pub fn keys<'a>(&'a self, document: &'a Value) -> Result<Vec<Key<'a>>, StoreError> {
+        if self.covers(document) { keys(document, &self.fields()) } else { Ok(Vec::new()) }
+    }
+
+    /// The duplicate key error for one of its keys.
+    pub fn clash(&self, key: &Key<'_>) -> Halt {
+        Halt::Clash(Detail::Duplicate(self.specification(), self.key_value(key)))
+    }
+
+    /// A key as a document of the indexed fields.
+    pub fn key_value(&self, key: &Key<'_>) -> Value {
+        let fields = self.key.0.iter().zip(key);
+        let key = fields.map(|((field, _), value)| (field.clone(), value.cloned().unwrap_or_default()));
+        Value::Doc(key.collect())
+    }
+
     /// Whether a search goes along the index: the filter asks for the first of its fields.
-    fn leads(&self, filter: &Filter) -> bool {
+    pub fn leads(&self, filter: &Filter) -> bool {
         match filter {
             Filter::Not(filter) => self.leads(filter),
             Filter::And(filters) => filters.iter().any(|filter| self.leads(filter)),
             Filter::Or(filters) => filters.iter().all(|filter| self.leads(filter)),
             Filter::Operator(..) => false,
-            one => asked(one).is_some_and(|asked| self.fields.first().is_some_and(|first| **asked == **first)),
+            one => asked(one).is_some_and(|asked| self.key.0.first().is_some_and(|(first, _)| asked == first)),
         }
-    }
-}
-
-/// Puts documents into the order in which a search meets them: that of an index which leads there, otherwise that of their making.
-pub(super) fn as_met(indexes: &[Index], filter: &Filter, documents: &mut Vec<Value>) {
-    if documents.len() > 1
-        && let Some(index) = indexes.iter().rfind(|index| index.leads(filter))
-    {
-        let by = Sort(index.fields.iter().map(|field| ((*field).into(), false)).collect());
-        // What was there before the index may have no key; then the order stays.
-        _ = sort(documents, &by);
     }
 }
 
@@ -126,8 +209,13 @@ pub(super) fn order_parts(a: Option<&Value>, b: Option<&Value>) -> Ordering {
     }
 }
 
+/// The first of `own` that is also among `others`.
+pub(super) fn common_key<'k, 'v>(own: &'k [Key<'v>], others: &[Key<'_>]) -> Option<&'k Key<'v>> {
+    own.iter().find(|key| others.iter().any(|other| same_key(key, other)))
+}
+
 /// Whether two keys are one to a unique index.
-pub(super) fn same_key(a: &Key<'_>, b: &Key<'_>) -> bool {
+fn same_key(a: &Key<'_>, b: &Key<'_>) -> bool {
     a.iter().zip(b).all(|(a, b)| match (a, b) {
         (Some(a), Some(b)) => same(a, b),
         (a, b) => a.is_none() && b.is_none(),

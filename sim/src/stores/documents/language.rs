@@ -7,6 +7,13 @@ use overtake_recipes::client::stores::{Doc, Field, Value};
 
 use super::change::overlap;
 use super::expressions;
+use super::filter::TYPES;
+use super::limits::MAX_DEPTH;
+use super::pattern::Pattern;
+
+/// The pseudo-operator that carries an entry of `arrayFilters` among the changes. Its field is `$[name]`.
+#[doc(hidden)]
+pub const ARRAY_FILTER: &str = "$arrayFilter";
 
 /// Why a document is not taken.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -78,7 +85,14 @@ fn one<T: Display>(field: Field, value: Value<T>) -> Read<Vec<Filter<T>>> {
     }
     match value {
         value if !has_operators(&value) => Ok(vec![Filter::Eq(field, value)]),
-        value => doc(value)?.into_iter().map(|(name, value)| operator(&name, field.clone(), value)).collect(),
+        value => {
+            let mut operators = doc(value)?;
+            if let Some(pattern) = operators.remove("$regex") {
+                let arguments = [pattern].into_iter().chain(operators.remove("$options")).collect();
+                operators.insert("$regex", Value::List(arguments));
+            }
+            operators.into_iter().map(|(name, value)| operator(&name, field.clone(), value)).collect()
+        }
     }
 }
 
@@ -97,8 +111,8 @@ fn operator<T: Display>(name: &str, field: Field, value: Value<T>) -> Read<Filte
         "$lte" => Filter::Lte(field, value),
         "$gt" => Filter::Gt(field, value),
         "$gte" => Filter::Gte(field, value),
-        "$in" => Filter::In(field, list(value)?),
-        "$nin" => Filter::Not(Box::new(Filter::In(field, list(value)?))),
+        "$in" => any_of(field, value)?,
+        "$nin" => Filter::Not(Box::new(any_of(field, value)?)),
         "$exists" => Filter::Exists(field, !matches!(value, Value::Bool(false) | Value::Null | Value::Int(0))),
         "$not" if has_operators(&value) => Filter::Not(Box::new(all(one(field, value)?))),
         "$not" => return malformed("$not needs operators"),
@@ -113,10 +127,39 @@ fn operator<T: Display>(name: &str, field: Field, value: Value<T>) -> Read<Filte
                 all => Filter::And(all),
             }
         }
+        "$regex" => {
+            Pattern::new(&value)?;
+            Filter::Operator("$regex".into(), field, value)
+        }
+        "$options" => return malformed("$options needs a $regex"),
+        "$type" if value.as_text().is_some_and(|alias| TYPES.contains(&alias.to_string().as_str())) => {
+            Filter::Operator("$type".into(), field, value)
+        }
+        "$type" => return Err(Refused::Unknown(format!("$type: {value}"))),
         "$size" if value.as_int().is_some_and(|size| size >= 0) => Filter::Operator("$size".into(), field, value),
         "$size" => return malformed("$size needs a whole number"),
         other => return Err(Refused::Unknown(format!("the operator {other} of filters"))),
     })
+}
+
+/// `$in`, whose list may mix values and regular expressions.
+fn any_of<T: Display>(field: Field, value: Value<T>) -> Read<Filter<T>> {
+    let (patterns, values): (Vec<_>, _) = list(value)?.into_iter().partition(|value| value.at("$regex").is_some());
+    let mut alternatives = vec![Filter::In(field.clone(), values)];
+    for pattern in patterns {
+        alternatives.push(all(one(field.clone(), pattern)?));
+    }
+    Ok(if alternatives.len() == 1 { alternatives.remove(0) } else { Filter::Or(alternatives) })
+}
+
+/// A copy of the parts of a condition that decide whether it is valid.
+fn copy<T: Display>(value: &Value<T>) -> Value {
+    match value {
+        Value::Doc(doc) => Value::Doc(doc.iter().map(|(field, value)| (field.clone(), copy(value))).collect()),
+        Value::List(list) => Value::List(list.iter().map(copy).collect()),
+        Value::Text(text) => Value::Text(text.to_string()),
+        other => other.as_int().map_or(Value::Null, Value::Int),
+    }
 }
 
 /// What `$elemMatch` asks of an element: operators are for the element itself.
@@ -139,7 +182,7 @@ pub fn changes<T: Display>(value: Value<T>) -> Read<Vec<Change<T>>> {
                 "$set" | "$addFields" | "$unset" | "$project" | "$replaceWith" | "$replaceRoot" => {}
                 other => return Err(Refused::Unknown(format!("the stage {other} of updates"))),
             }
-            expressions::check(&value)?;
+            super::pipeline::check_reshaping(&name, &value)?;
             all.push(Change::Operator(name, "".into(), value));
         }
         return Ok(all);
@@ -153,6 +196,9 @@ pub fn changes<T: Display>(value: Value<T>) -> Read<Vec<Change<T>>> {
 }
 
 fn change<T: Display>(operator: &str, field: Field, value: Value<T>) -> Read<Change<T>> {
+    if field.starts_with('$') || field.split('.').any(str::is_empty) {
+        return malformed(format!("{field:?} is not a valid path for {operator}"));
+    }
     let is_number = matches!(value, Value::Int(_) | Value::Long(_) | Value::Double(_));
     let other = |value| Ok(Change::Operator(operator.to_owned().into(), field.clone(), value));
     Ok(match (operator, value) {
@@ -173,7 +219,10 @@ fn change<T: Display>(operator: &str, field: Field, value: Value<T>) -> Read<Cha
         }
         ("$push", value) => Change::Push(field, value),
         ("$addToSet", value) => Change::AddToSet(field, value),
-        ("$pull", value @ Value::Doc(_)) => return other(value),
+        ("$pull", value @ Value::Doc(_)) => {
+            element(copy(&value))?;
+            return other(value);
+        }
         ("$pull", value) => Change::Pull(field, value),
         ("$setOnInsert", value) => Change::SetOnInsert(field, value),
         ("$currentDate", Value::Bool(_)) => Change::CurrentDate(field),
@@ -183,6 +232,9 @@ fn change<T: Display>(operator: &str, field: Field, value: Value<T>) -> Read<Cha
         },
         ("$min", value) => Change::Min(field, value),
         ("$max", value) => Change::Max(field, value),
+        ("$rename", Value::Text(to)) if to.to_string().split('.').count() > MAX_DEPTH => {
+            return malformed(format!("a path has more than {MAX_DEPTH} parts"));
+        }
         ("$rename", Value::Text(to)) => match overlap(&to.to_string(), &field) {
             true => return malformed("$rename needs two fields, neither in the other"),
             false => return other(Value::Text(to)),

@@ -4,8 +4,7 @@ use overtake_recipes::StoreError;
 use overtake_recipes::client::stores::documents::{Op, UpdateResult};
 
 use super::change;
-use super::filter::matches;
-use super::{At, Change, Documents, Filter, Halt, Request, Response, Step, Value, What};
+use super::{At, Change, Command, Documents, Filter, Halt, Request, Response, Step, Value};
 use crate::names::OwnerId;
 
 impl Documents {
@@ -13,7 +12,7 @@ impl Documents {
     pub(super) fn write_many(
         &mut self,
         me: (OwnerId, Option<usize>),
-        request: &Request,
+        request: &Command<'_>,
         (filter, changes): (&Filter, Option<&[Change]>),
         at: Option<&At>,
     ) -> Result<Step, Halt> {
@@ -29,13 +28,13 @@ impl Documents {
         self.looks(by, collection, filter);
         let mut next = None;
         let mut ahead = Vec::new();
-        for document in self.scan(by, collection, filter) {
+        for document in self.scan(by, request, filter) {
             let id = document.at("_id").expect("documents have an _id").clone();
             if passed.contains(&id) {
                 continue;
             }
             ahead.push(id);
-            if matches(filter, &document) {
+            if self.matches(filter, &document) {
                 next = Some(document);
                 break;
             }
@@ -47,16 +46,14 @@ impl Documents {
             return Ok(Step::Done(answer));
         };
         passed.append(&mut ahead);
-        let new = match changes {
-            Some(changes) => Some(change::apply(&old, changes, false, self.now())?),
-            None => None,
-        };
+        let updated = changes.map(|changes| self.updated(&old, filter, changes)).transpose()?;
         let id: Value = passed.last().expect("it was passed").clone();
-        let done = match (&new, changes) {
-            (Some(new), Some(changes)) => change::is_modified(&old, new, &What::Change(changes), self.now()),
-            _ => true,
-        };
-        self.put(me, request, id, Some(&old), new, Response::Done)?;
+        let done = updated.as_ref().is_none_or(|(_, modified)| *modified);
+        if done {
+            self.put(me, request, id, Some(&old), updated.map(|(new, _)| new), Response::Done)?;
+        } else {
+            self.match_unchanged(by, collection, &id)?;
+        }
         matched += 1;
         modified += u32::from(done);
         Ok(Step::Going(At::Many { passed, matched, modified }))

@@ -6,18 +6,31 @@
 //! so it may miss a document before it that has come to match since, and match none although one did at every moment.
 //! [`Documents::looks_first`] takes the two steps apart and has these outcomes too.
 
+mod catalog;
 mod change;
+pub(super) mod describe;
 mod expressions;
 mod filter;
 mod index;
 pub mod language;
+#[doc(hidden)]
+pub mod limits;
 mod many;
 mod one;
 mod operators;
+#[doc(hidden)]
+pub mod options;
+mod pattern;
 pub mod pipeline;
+mod positional;
 mod replica;
+#[doc(hidden)]
+pub mod reply;
+mod retries;
 mod service;
+mod stamps;
 mod transactions;
+mod unique;
 mod upsert;
 
 use std::collections::BTreeMap;
@@ -26,11 +39,12 @@ use overtake_recipes::StoreError;
 use overtake_recipes::client::stores::documents as wire;
 
 use self::index::Index;
+use self::options::{Command, Turn};
 use self::replica::Replica;
+use self::reply::{Code, Detail};
 use self::transactions::Transaction;
 use super::Value;
 use super::value::inside;
-use crate::heap::STILL;
 use crate::names::{OwnerId, Text};
 use crate::world::looks;
 
@@ -45,7 +59,7 @@ pub type Response = wire::Response<Text>;
 /// What stays as it is.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 struct Settings {
-    unique: Vec<Index>,
+    indexes: Vec<Index>,
     looks_first: bool,
     leaves_indexes: bool,
     majority: bool,
@@ -59,6 +73,8 @@ struct Settings {
 struct Collection {
     documents: Vec<Value>,
     next: i64,
+    /// A dropped collection keeps its counter, so that no id is generated twice.
+    dropped: bool,
 }
 
 /// A document as it is from now on; `None`: it is gone.
@@ -73,8 +89,10 @@ struct Write {
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 struct Answered {
     caller: OwnerId,
+    session: Option<u32>,
     operation: u32,
     response: Response,
+    upserted: Option<Value>,
 }
 
 /// All that is committed.
@@ -96,7 +114,8 @@ impl Data {
     }
 
     fn apply(&mut self, write: &Write) {
-        let documents = &mut self.collections.entry(write.collection).or_default().documents;
+        let Collection { documents, dropped, .. } = self.collections.entry(write.collection).or_default();
+        *dropped = false;
         let at = documents.iter().position(|document| document.at("_id") == Some(&write.id));
         match (at, &write.new) {
             (Some(at), Some(new)) => documents[at] = new.clone(),
@@ -120,9 +139,17 @@ pub struct Progress {
     at: At,
 }
 
+impl Progress {
+    /// Whether other steps must get a turn before the call continues, even where calls are single steps.
+    pub(crate) fn yields(&self) -> bool {
+        self.at == At::Begun
+    }
+}
+
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 enum At {
     /// The transaction has fixed what it sees; the call waits for a row before it does anything.
+    /// Or the first read of the secondary has arrived.
     Begun,
     /// The upsert has looked and found nothing.
     Absent,
@@ -157,7 +184,9 @@ enum Halt {
     /// Another transaction holds the document.
     Waits((OwnerId, u8)),
     /// A unique index holds the values already.
-    Clash,
+    Clash(Detail<Text>),
+    /// An error that only the protocol tells apart from other bad requests.
+    Code(Code),
     /// Anything else.
     Error(StoreError),
 }
@@ -171,7 +200,18 @@ impl From<StoreError> for Halt {
 /// What becomes of a step.
 enum Step {
     Done(Response),
+    /// A find-and-modify has inserted the document with this `_id`.
+    Upserted(Response, Value),
     Going(At),
+}
+
+impl Step {
+    fn written(response: Response, upserted: Option<Value>) -> Self {
+        match upserted {
+            Some(id) => Self::Upserted(response, id),
+            None => Self::Done(response),
+        }
+    }
 }
 
 /// The store.
@@ -185,6 +225,10 @@ pub struct Documents {
     /// Those without writes that were committed. They are kept nowhere else, so the next life does not know them.
     read_only: Vec<(OwnerId, u8)>,
     replica: Option<Replica>,
+    /// The newest turn of each session.
+    turns: Vec<(OwnerId, Turn)>,
+    /// The time, once it has moved.
+    time: Option<i64>,
     /// Which life of the server this is: calls do not go on in the next.
     life: u8,
 }
@@ -218,7 +262,7 @@ impl Documents {
     /// A unique index on these fields.
     #[must_use]
     pub fn unique(mut self, collection: &'static str, fields: &[&'static str]) -> Self {
-        self.settings.unique.push(Index { collection, fields: fields.to_vec() });
+        self.settings.indexes.push(Index::unique(collection, fields));
         self
     }
 
@@ -247,6 +291,8 @@ impl Documents {
     /// Writes are answered once the replica has all that is written by then, and reads outside of transactions see only what it
     /// has: nothing of that is ever rolled back. A write without effect, one that fails, and one that is sent again wait as well,
     /// since what they are answered tells of writes before them.
+    ///
+    /// For production code this is the default of the cluster: a read or write concern in a command overrides it.
     #[must_use]
     pub fn majority(mut self) -> Self {
         self.settings.majority = true;
@@ -314,7 +360,7 @@ impl Documents {
 
     /// The transaction for which the call would wait now.
     pub fn blocked_by(&self, caller: OwnerId, request: &Request) -> Option<(OwnerId, u8)> {
-        match self.clone().step(caller, request, None) {
+        match self.clone().step(caller, &Command::new(request), None) {
             Err(Halt::Waits(holder)) => Some(holder),
             _ => None,
         }
@@ -356,44 +402,5 @@ impl Documents {
             doc.insert_first("_id", id);
         }
         Value::Doc(doc)
-    }
-
-    /// The server's clock.
-    fn now(&self) -> i64 {
-        if self.settings.for_machines { 1000 * STILL } else { NOW }
-    }
-
-    /// Makes a unique index, unless documents stand against it.
-    fn create_index(&mut self, collection: &'static str, fields: &[&'static str]) -> Result<Step, Halt> {
-        let index = Index { collection, fields: fields.to_vec() };
-        if !self.indexes(collection).contains(&index) {
-            let keys = self.data.documents(collection).iter().map(|document| index::keys(document, fields));
-            let mut before: Vec<index::Key<'_>> = Vec::new();
-            for own in keys.collect::<Result<Vec<_>, _>>()? {
-                if own.iter().any(|key| before.iter().any(|other| index::same_key(other, key))) {
-                    return Err(Halt::Clash);
-                }
-                before.extend(own);
-            }
-            self.settings.unique.push(index);
-        }
-        Ok(Step::Done(Response::Done))
-    }
-
-    fn index_of_ids(collection: &'static str) -> Index {
-        Index { collection, fields: vec!["_id"] }
-    }
-
-    /// Puts documents into the order in which a search with the filter meets them.
-    fn as_met(&self, collection: &'static str, filter: &Filter, documents: &mut Vec<Value>) {
-        if !self.settings.leaves_indexes {
-            index::as_met(&self.indexes(collection), filter, documents);
-        }
-    }
-
-    /// The unique indexes of a collection.
-    fn indexes(&self, collection: &'static str) -> Vec<Index> {
-        let declared = self.settings.unique.iter().filter(|index| index.collection == collection).cloned();
-        std::iter::once(Self::index_of_ids(collection)).chain(declared).collect()
     }
 }

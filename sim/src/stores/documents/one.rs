@@ -4,10 +4,9 @@ use overtake_recipes::StoreError;
 use overtake_recipes::client::stores::documents::{Op, Returning, Sort, UpdateResult};
 
 use super::change;
-use super::filter::matches;
-use super::index::sort;
+use super::index::{Index, sort};
 use super::replica::Entry;
-use super::{Answered, At, Documents, Filter, Halt, Request, Response, Step, Value, What, Write, upsert};
+use super::{Answered, At, Command, Documents, Filter, Halt, Response, Step, Value, What, Write, limits, upsert};
 use crate::names::OwnerId;
 
 /// A write to the first document that matches.
@@ -46,14 +45,13 @@ impl<'a> One<'a> {
         })
     }
 
-    fn answer(&self, before: Option<Value>, after: Option<Value>, now: i64) -> Response {
+    fn answer(&self, before: Option<Value>, after: Option<Value>, modified: bool) -> Response {
         match self.returning {
             Some(Returning::Before) => Response::Document(before),
             Some(Returning::After) => Response::Document(after),
             None if matches!(self.what, What::Delete) => Response::Count(before.is_some().into()),
             None => {
-                let both = before.as_ref().zip(after.as_ref());
-                let modified = both.is_some_and(|(old, new)| change::is_modified(old, new, &self.what, now)).into();
+                let modified = modified.into();
                 let inserted = after.filter(|_| before.is_none());
                 let upserted = inserted.and_then(|document| document.at("_id").cloned());
                 Response::Updated(UpdateResult { matched: u32::from(before.is_some()), modified, upserted })
@@ -71,13 +69,13 @@ impl Documents {
     pub(super) fn first(
         &self,
         by: Option<usize>,
-        collection: &'static str,
+        request: &Command<'_>,
         filter: &Filter,
         order: Option<&Sort>,
     ) -> Result<Option<Value>, StoreError> {
-        let mut found = self.visible(by, collection);
-        found.retain(|document| matches(filter, document));
-        self.as_met(collection, filter, &mut found);
+        let mut found = self.visible(by, request.collection);
+        found.retain(|document| self.matches(filter, document));
+        self.as_met(request, filter, &mut found);
         order.map_or(Ok(()), |order| sort(&mut found, order))?;
         Ok(found.into_iter().next())
     }
@@ -91,7 +89,7 @@ impl Documents {
     pub(super) fn write_one(
         &mut self,
         (caller, by): (OwnerId, Option<usize>),
-        request: &Request,
+        request: &Command<'_>,
         one: &One<'_>,
         at: Option<&At>,
     ) -> Result<Step, Halt> {
@@ -99,10 +97,10 @@ impl Documents {
         self.looks(by, collection, one.filter);
         let document = match at {
             Some(At::Absent) => None,
-            Some(At::Found(id, passed)) => self.still_matching(by, collection, one, (id, passed))?,
+            Some(At::Found(id, passed)) => self.still_matching(by, request, one, (id, passed))?,
             _ => {
-                let found = self.first(by, collection, one.filter, one.sort)?;
-                match found.as_ref().and_then(|old| self.taken_apart(by, collection, one, old)) {
+                let found = self.first(by, request, one.filter, one.sort)?;
+                match found.as_ref().and_then(|old| self.taken_apart(by, request, one, old)) {
                     Some(step) => return Ok(Step::Going(step)),
                     None => found,
                 }
@@ -110,8 +108,8 @@ impl Documents {
         };
         match document {
             Some(old) => self.change((caller, by), request, one, old),
-            None if !one.upsert => Ok(Step::Done(one.answer(None, None, self.now()))),
-            None if !matches!(at, Some(At::Absent)) && self.inserts_later(by, collection, one) => {
+            None if !one.upsert => Ok(Step::Done(one.answer(None, None, false))),
+            None if !matches!(at, Some(At::Absent)) && self.inserts_later(by, request, one) => {
                 Ok(Step::Going(At::Absent))
             }
             None => self.make((caller, by), request, one),
@@ -123,27 +121,27 @@ impl Documents {
     fn still_matching(
         &self,
         by: Option<usize>,
-        collection: &'static str,
+        request: &Command<'_>,
         one: &One<'_>,
         (id, passed): (&Value, &[Value]),
     ) -> Result<Option<Value>, StoreError> {
         if one.sort.is_some() {
-            let found = self.by_id(by, collection, id).filter(|document| matches(one.filter, document));
-            return found.map_or_else(|| self.first(by, collection, one.filter, one.sort), |found| Ok(Some(found)));
+            let found = self.by_id(by, request.collection, id).filter(|document| self.matches(one.filter, document));
+            return found.map_or_else(|| self.first(by, request, one.filter, one.sort), |found| Ok(Some(found)));
         }
         // It stands first behind those that have been passed, unless it is gone.
         let ahead =
-            self.scan(by, collection, one.filter).into_iter().skip_while(|document| passed.contains(&id_of(document)));
-        Ok(ahead.into_iter().find(|document| matches(one.filter, document)))
+            self.scan(by, request, one.filter).into_iter().skip_while(|document| passed.contains(&id_of(document)));
+        Ok(ahead.into_iter().find(|document| self.matches(one.filter, document)))
     }
 
     /// The second step that the write to a document needs in this store.
-    fn taken_apart(&self, by: Option<usize>, collection: &'static str, one: &One<'_>, old: &Value) -> Option<At> {
+    fn taken_apart(&self, by: Option<usize>, request: &Command<'_>, one: &One<'_>, old: &Value) -> Option<At> {
         if !self.settings.looks_first || !self.sees_the_newest(by) {
             return None;
         }
         let id = id_of(old);
-        let before = self.scan(by, collection, one.filter).into_iter().map(|document| id_of(&document));
+        let before = self.scan(by, request, one.filter).into_iter().map(|document| id_of(&document));
         let passed = if one.sort.is_some() { Vec::new() } else { before.take_while(|other| *other != id).collect() };
         Some(At::Found(id, passed))
     }
@@ -155,32 +153,47 @@ impl Documents {
 
     /// Whether an upsert that has found nothing inserts in a second step. With a unique index on what it looks for, the clash makes
     /// the server start over, which is as if all were one step; a snapshot does not change in between.
-    fn inserts_later(&self, by: Option<usize>, collection: &'static str, one: &One<'_>) -> bool {
-        let guarded = self.indexes(collection).iter().any(|index| upsert::starts_over(index, one.filter, &one.what));
+    fn inserts_later(&self, by: Option<usize>, request: &Command<'_>, one: &One<'_>) -> bool {
+        let is_covered = |index: &Index| match upsert::document(one.filter, &one.what, self.now()) {
+            Ok(document) => index.covers(&document),
+            Err(_) => true,
+        };
+        let guards = |index: &Index| upsert::starts_over(index, one.filter, &one.what) && is_covered(index);
+        let guarded = self.indexes(request.collection).iter().any(guards);
         !guarded && self.sees_the_newest(by)
     }
 
     fn change(
         &mut self,
         me: (OwnerId, Option<usize>),
-        request: &Request,
+        request: &Command<'_>,
         one: &One<'_>,
         old: Value,
     ) -> Result<Step, Halt> {
-        let new = match &one.what {
-            What::Change(changes) => Some(change::apply(&old, changes, false, self.now())?),
-            What::Replace(by) => Some(change::replace(old.at("_id").cloned(), by)?),
-            What::Delete => None,
+        let (new, modified) = match &one.what {
+            What::Change(changes) => {
+                let (new, modified) = self.updated(&old, one.filter, changes)?;
+                (Some(new), modified)
+            }
+            What::Replace(by) => {
+                let new = change::replace(old.at("_id").cloned(), by)?;
+                let modified = change::is_modified(&old, &new, &one.what, self.now());
+                (Some(new), modified)
+            }
+            What::Delete => (None, true),
         };
-        let answer = one.answer(Some(old.clone()), new.clone(), self.now());
+        let answer = one.answer(Some(old.clone()), new.clone(), modified);
+        if !modified {
+            self.match_unchanged(me.1, request.collection, &id_of(&old))?;
+            return Ok(Step::Done(answer));
+        }
         self.put(me, request, id_of(&old), Some(&old), new, answer)
     }
 
-    fn make(&mut self, me: (OwnerId, Option<usize>), request: &Request, one: &One<'_>) -> Result<Step, Halt> {
+    fn make(&mut self, me: (OwnerId, Option<usize>), request: &Command<'_>, one: &One<'_>) -> Result<Step, Halt> {
         let document = upsert::document(one.filter, &one.what, self.now())?;
         let document = self.identified(request.collection, document);
-        self.check_unique(me.1, request.collection, &document, true)?;
-        let answer = one.answer(None, Some(document.clone()), self.now());
+        let answer = one.answer(None, Some(document.clone()), false);
         self.put(me, request, id_of(&document), None, Some(document), answer)
     }
 
@@ -188,13 +201,12 @@ impl Documents {
     pub(super) fn insert(
         &mut self,
         me: (OwnerId, Option<usize>),
-        request: &Request,
+        request: &Command<'_>,
         new: &Value,
     ) -> Result<Step, Halt> {
         change::check_replacement(new)?;
         self.looks(me.1, request.collection, &Filter::In("_id".into(), Vec::new()));
         let document = self.identified(request.collection, new.clone());
-        self.check_unique(me.1, request.collection, &document, true)?;
         let id = id_of(&document);
         self.put(me, request, id.clone(), None, Some(document), Response::Inserted(id))
     }
@@ -203,22 +215,21 @@ impl Documents {
     pub(super) fn put(
         &mut self,
         (caller, by): (OwnerId, Option<usize>),
-        request: &Request,
+        request: &Command<'_>,
         id: Value,
         old: Option<&Value>,
         new: Option<Value>,
         answer: Response,
     ) -> Result<Step, Halt> {
         let collection = request.collection;
-        self.acquire(by, collection, &id)?;
-        if let (Some(_), Some(new)) = (old, &new) {
-            self.check_unique(by, collection, new, false)?;
+        match &new {
+            Some(new) => self.claim_keys(by, collection, old, new)?,
+            None => self.acquire(by, collection, &id)?,
         }
-        if old == new.as_ref() {
-            // Nothing is written, but a transaction with row locks holds what it has matched.
-            self.lock(by.filter(|at| self.open[*at].snapshot.is_none()), collection, &id)?;
-            return Ok(Step::Done(answer));
+        if request.is_protocol {
+            new.iter().try_for_each(limits::check).map_err(Halt::Code)?;
         }
+        let upserted = (old.is_none() && matches!(request.op, Op::FindAndModify(..))).then(|| id.clone());
         let write = Write { collection, id, new };
         match by {
             Some(at) => {
@@ -229,14 +240,18 @@ impl Documents {
                     Some(before) if before.new.is_some() || write.new.is_none() => before.new = write.new,
                     _ => writes.push(write),
                 }
-                Ok(Step::Done(answer))
             }
             None => {
-                let known = |operation| Answered { caller, operation, response: answer.clone() };
-                let answered = request.operation.map(known);
+                let answered = request.operation.map(|operation| Answered {
+                    caller,
+                    session: request.options.turn.map(|turn| turn.session),
+                    operation,
+                    response: answer.clone(),
+                    upserted: upserted.clone(),
+                });
                 self.commit(Entry { writes: vec![write], answered, committed: None });
-                Ok(Step::Done(answer))
             }
         }
+        Ok(Step::written(answer, upserted))
     }
 }

@@ -8,7 +8,7 @@ use super::super::Value;
 use super::change::{add, list, place, there};
 use super::expressions::{self, Number};
 use super::filter::{matches, number, same};
-use super::language;
+use super::{language, limits};
 
 type Result<T = ()> = std::result::Result<T, StoreError>;
 
@@ -111,14 +111,29 @@ pub fn stage(document: &Value, name: &str, value: &Value, now: i64) -> Result<Va
                 set(&mut new, &field.as_text().ok_or(BAD)?.full(), None, false);
             }
         }
-        "$project" => return project(document, value.as_doc().ok_or(BAD)?, now),
+        "$project" => new = project(document, &flatten(value.as_doc().ok_or(BAD)?), now)?,
         "$replaceWith" | "$replaceRoot" => {
             let expression = if name == "$replaceRoot" { value.at("newRoot").ok_or(BAD)? } else { value };
             new = expressions::value(expression, document, now)?.filter(|value| value.as_doc().is_some()).ok_or(BAD)?;
         }
         _ => return Err(BAD),
     }
+    limits::check(&new).map_err(|_| BAD)?;
     Ok(new)
+}
+
+/// Rewrites the nested form of a projection, `{a: {b: 1}}`, as `{"a.b": 1}`.
+fn flatten(fields: &Doc<crate::names::Text>) -> Doc<crate::names::Text> {
+    let mut flat = Doc::new();
+    for (field, value) in fields.iter() {
+        match value {
+            Value::Doc(nested) if nested.fields().next().is_some_and(|first| !first.starts_with('$')) => {
+                flat.extend(flatten(nested).into_iter().map(|(rest, value)| (format!("{field}.{rest}").into(), value)));
+            }
+            _ => drop(flat.insert(field.clone(), value.clone())),
+        }
+    }
+    flat
 }
 
 /// Sets the field under a path, or takes it away; in each document of a list on the way. `makes`: what is missing on the way, or no document,

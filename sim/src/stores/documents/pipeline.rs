@@ -7,7 +7,7 @@ use overtake_recipes::client::stores::{Doc, Field, Value as Of};
 use super::super::Value;
 use super::change;
 use super::expressions::{self, Number};
-use super::filter::{matches, number, order, same};
+use super::filter::{matches_at, number, order, same};
 use super::index::sort;
 use super::language::{self, Refused};
 use super::operators;
@@ -40,9 +40,12 @@ pub fn check<T: std::fmt::Display + Clone>(stages: &[Of<T>]) -> std::result::Res
             "$sort" if value.as_doc().and_then(sorting).is_none() => {
                 return Err(Refused::Unknown("a $sort by other than 1 and -1".into()));
             }
+            "$unwind" if value.at("includeArrayIndex").is_some() => {
+                return Err(Refused::Unknown("includeArrayIndex in $unwind".into()));
+            }
             "$sort" | "$skip" | "$limit" | "$count" | "$unwind" => {}
             "$set" | "$addFields" | "$unset" | "$project" | "$replaceWith" | "$replaceRoot" => {
-                expressions::check(value)?
+                check_reshaping(name, value)?
             }
             "$group" => {
                 for (field, sum) in value.as_doc().into_iter().flat_map(Doc::iter) {
@@ -63,6 +66,23 @@ pub fn check<T: std::fmt::Display + Clone>(stages: &[Of<T>]) -> std::result::Res
     Ok(())
 }
 
+/// Checks a stage that reshapes each document.
+pub(super) fn check_reshaping<T: std::fmt::Display>(name: &str, value: &Of<T>) -> std::result::Result<(), Refused> {
+    if let ("$project", Of::Doc(fields)) = (name, value)
+        && let Some(field) = fields.fields().find(|field| field.ends_with(".$"))
+    {
+        return Err(Refused::Unknown(format!("the positional projection {field}")));
+    }
+    expressions::check(value)
+}
+
+/// The default name of an index with this key.
+#[doc(hidden)]
+pub fn index_name(key: &Sort) -> String {
+    let parts = key.0.iter().map(|(field, descending)| format!("{field}_{}", if *descending { -1 } else { 1 }));
+    parts.collect::<Vec<_>>().join("_")
+}
+
 /// What a group may be asked for.
 const GROUPS: &[&str] = &["$sum", "$avg", "$min", "$max", "$first", "$last", "$push", "$addToSet", "$count"];
 
@@ -74,7 +94,7 @@ pub fn run(mut documents: Vec<Value>, stages: &[Value], now: i64) -> Result<Vec<
         match name.as_ref() {
             "$match" => {
                 let filter = language::filter(value.clone()).map_err(|_| BAD)?;
-                documents.retain(|document| matches(&filter, document));
+                documents.retain(|document| matches_at(&filter, document, now));
             }
             // Of two orders in a row the server takes the last alone.
             "$sort" if stages.get(at + 1).is_some_and(|next| next.at("$sort").is_some()) => {}

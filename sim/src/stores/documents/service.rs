@@ -4,10 +4,13 @@ use overtake_recipes::StoreError;
 use overtake_recipes::client::stores::Texts;
 use overtake_recipes::client::stores::documents::Op;
 
-use super::super::{Served, Service, documents_write};
-use super::filter::{is_malformed, matches};
-use super::index::sort;
+use super::super::{Served, Service};
+use super::filter::is_malformed;
+use super::index::{Index, sort};
 use super::one::One;
+use super::options::Command;
+use super::replica::APPLY;
+use super::reply::{Code, Detail, Reply};
 use super::{
     At, Data, Documents, Filter, Halt, Inner, Progress, Request, Response, Step, Value, Write, language, pipeline,
 };
@@ -15,7 +18,7 @@ use crate::names::{Id, OwnerId, Text, VisitIds, slot_of};
 use crate::world::Fault;
 
 impl Documents {
-    pub(super) fn step(&mut self, caller: OwnerId, request: &Request, at: Option<&At>) -> Result<Step, Halt> {
+    pub(super) fn step(&mut self, caller: OwnerId, request: &Command<'_>, at: Option<&At>) -> Result<Step, Halt> {
         if is_malformed(&request.op) {
             return Err(StoreError::BadRequest.into());
         }
@@ -33,16 +36,14 @@ impl Documents {
             (_, Some(number)) => Some(self.transaction(caller, number).ok_or(StoreError::NoTransaction)?),
             (_, None) => None,
         };
-        // A write to one document is known again when it is sent again. Judged before each step: another copy may have
-        // come to its end since the last.
-        let writes_many = matches!(request.op, Op::UpdateMany(..) | Op::DeleteMany(_) | Op::CreateIndex(_));
-        if let (None, Some(operation)) = (by, request.operation.filter(|_| documents_write(request) && !writes_many)) {
-            self.take_turn(caller, operation)?;
-            let known = |answered: &&super::Answered| (answered.caller, answered.operation) == (caller, operation);
-            if let Some(answered) = self.data.answered.iter().find(known) {
-                return Ok(Step::Done(answered.response.clone()));
-            }
+        if let Some(step) = self.repeated(caller, request)? {
+            return Ok(step);
         }
+        if let (Some(command), Op::Aggregate(arguments)) = (request.options.catalog, &request.op) {
+            let argument = arguments.first().unwrap_or(&Value::Null);
+            return self.run_catalog(command, request.collection, argument).map(Step::Done);
+        }
+        self.hinted(request)?;
         let me = (caller, by);
         match &request.op {
             Op::Find(filter, order) => {
@@ -62,11 +63,14 @@ impl Documents {
                 let found = self.read(by, request, &filter);
                 Ok(Step::Done(Response::Documents(pipeline::run(found, stages, self.now())?)))
             }
-            Op::CreateIndex(fields) => self.create_index(request.collection, fields),
+            Op::CreateIndex(fields) => {
+                self.create_index(Index::unique(request.collection, fields))?;
+                Ok(Step::Done(Response::Done))
+            }
             Op::Count(filter) => Ok(Step::Done(Response::Count(self.read(by, request, filter).len() as u32))),
             Op::FindForUpdate(filter) => {
                 self.looks(by, request.collection, filter);
-                let found = self.first(by, request.collection, filter, None)?;
+                let found = self.first(by, request, filter, None)?;
                 if let Some(id) = found.as_ref().and_then(|found| found.at("_id")) {
                     self.lock(by, request.collection, id)?;
                 }
@@ -80,9 +84,17 @@ impl Documents {
     }
 
     /// The answer, where it does not have to wait for the replica.
-    fn answer(&self, request: &Request, result: Result<Response, StoreError>) -> Served<Response, Progress> {
-        let tells = matches!(request.op, Op::Commit) || request.transaction.is_none() && documents_write(request);
-        match self.to_replicate().filter(|_| tells) {
+    fn answer(
+        &self,
+        request: &Command<'_>,
+        result: Result<Response, StoreError>,
+        detail: Option<Detail<Text>>,
+    ) -> Served<Response, Progress> {
+        let missing = self.to_replicate(request).filter(|_| detail != Some(Detail::Error(Code::MaxTimeMSExpired)));
+        let unreplicated = missing.is_some() && request.options.majority_times_out;
+        let reply = Reply { result, detail, position: self.position(request), unreplicated };
+        let result = if request.is_protocol { reply.encode() } else { reply.result };
+        match missing.filter(|_| !unreplicated) {
             Some(entries) => Served::Going(Progress { life: self.life, at: At::Replicating(entries, result) }),
             None => Served::Done(result),
         }
@@ -102,15 +114,14 @@ impl Documents {
     }
 
     /// The documents that match, where the request reads.
-    fn read(&mut self, by: Option<usize>, request: &Request, filter: &Filter) -> Vec<Value> {
+    fn read(&mut self, by: Option<usize>, request: &Command<'_>, filter: &Filter) -> Vec<Value> {
         self.looks(by, request.collection, filter);
-        let behind = by.is_none() && (request.secondary || self.settings.majority);
-        let mut found = match self.replica.as_ref().filter(|_| behind) {
-            Some(replica) => replica.data.documents(request.collection).to_vec(),
+        let mut found = match self.read_replica(request) {
+            Some((data, _)) => data.documents(request.collection).to_vec(),
             None => self.visible(by, request.collection),
         };
-        found.retain(|document| matches(filter, document));
-        self.as_met(request.collection, filter, &mut found);
+        found.retain(|document| self.matches(filter, document));
+        self.as_met(request, filter, &mut found);
         found
     }
 }
@@ -129,27 +140,46 @@ impl Service for Documents {
         if let Some(At::Replicating(entries, result)) = at {
             return if self.replicated(*entries) { Served::Done(result.clone()) } else { Served::Waits };
         }
+        let request = &Command::new(request);
+        if self.track_secondary(request) {
+            return Served::Going(Progress { life: self.life, at: At::Begun });
+        }
+        let lags = self.read_replica(request).is_some() && request.options.after > self.position(request);
+        if lags && !request.options.times_out {
+            return Served::Waits;
+        }
+        // The session moves on even if the command fails.
+        let admitted = match request.options.turn {
+            _ if lags => Err(Halt::Code(Code::MaxTimeMSExpired)),
+            Some(turn) => self.enter_turn(caller, turn),
+            None => Ok(()),
+        };
         let mut next = self.clone();
-        let error = match next.step(caller, request, at) {
+        let coded = |code| (StoreError::BadRequest, Some(Detail::Error(code)));
+        let (error, detail) = match admitted.and_then(|()| next.step(caller, request, at)) {
             Ok(step) => {
                 *self = next;
                 return match step {
-                    Step::Done(response) => self.answer(request, Ok(response)),
+                    Step::Done(response) => self.answer(request, Ok(response), None),
+                    Step::Upserted(response, id) => self.answer(request, Ok(response), Some(Detail::Upserted(id))),
                     Step::Going(at) => Served::Going(Progress { life: self.life, at }),
                 };
             }
+            // A call that waits and succeeds in time is equivalent to one that arrives later, which the search tries.
+            Err(Halt::Waits(_)) if request.options.times_out => coded(Code::MaxTimeMSExpired),
             Err(Halt::Waits(_)) if self.keeps_snapshot(&next) => {
                 return Served::Going(Progress { life: self.life, at: At::Begun });
             }
             Err(Halt::Waits(_)) => return Served::Waits,
-            Err(Halt::Clash) => StoreError::DuplicateKey,
-            Err(Halt::Error(error)) => error,
+            Err(Halt::Clash(detail)) => (StoreError::DuplicateKey, Some(detail)),
+            Err(Halt::Code(code)) => coded(code),
+            Err(Halt::Error(error)) => (error, None),
         };
         // An error ends the transaction in which it occurs.
         if let Some(number) = request.transaction {
             self.abort(caller, number);
         }
-        self.answer(request, Err(error))
+        self.answer(request, Err(error), detail)
     }
 
     fn inner(&self) -> Vec<Inner> {
@@ -157,7 +187,7 @@ impl Service for Documents {
         let replicate = lags.then_some(Inner::Replicate);
         let orphans = self.open.iter().filter(|open| open.orphan);
         let aborts = orphans.map(|open| Inner::AbortOrphan(open.caller, open.number));
-        replicate.into_iter().chain(aborts).chain([Inner::Stop]).collect()
+        replicate.into_iter().chain(self.can_apply().then_some(APPLY)).chain(aborts).chain([Inner::Stop]).collect()
     }
 
     fn fault(inner: &Inner) -> Option<Fault> {
@@ -167,6 +197,7 @@ impl Service for Documents {
     fn take(&mut self, inner: &Inner) {
         match inner {
             Inner::Replicate => self.replicate(),
+            &APPLY => self.apply_backlog(),
             Inner::Stop => self.stop(),
             Inner::AbortOrphan(caller, number) => self.abort(*caller, *number),
         }
@@ -175,6 +206,7 @@ impl Service for Documents {
     fn describe(&self, inner: &Inner) -> String {
         match inner {
             Inner::Replicate => "the replica applies the next write".to_owned(),
+            &APPLY => "the next write becomes visible on the secondary".to_owned(),
             Inner::Stop if self.replica.is_some() => "the primary is lost; its replica takes over".to_owned(),
             Inner::Stop => "the document store stops and starts again".to_owned(),
             Inner::AbortOrphan(caller, number) => {
@@ -199,6 +231,7 @@ impl VisitIds for super::Answered {
     fn names(&mut self, visit: &mut dyn FnMut(Id<'_>)) {
         visit(Id::Owner(&mut self.caller));
         texts(&mut self.response, visit);
+        self.upserted.names(visit);
     }
 }
 
@@ -219,6 +252,7 @@ impl VisitIds for super::Transaction {
         self.changed.iter_mut().for_each(|(_, id)| texts(id, visit));
         self.writes.names(visit);
         self.locks.iter_mut().for_each(|(_, id)| texts(id, visit));
+        self.claims.iter_mut().chain(&mut self.claimed_by_others).for_each(|(_, key)| key.names(visit));
         self.looked.iter_mut().for_each(|(_, filter)| texts(filter, visit));
         self.others.iter_mut().for_each(|(_, document)| texts(document, visit));
     }
@@ -228,9 +262,14 @@ impl VisitIds for Documents {
     fn names(&mut self, visit: &mut dyn FnMut(Id<'_>)) {
         self.data.names(visit);
         self.open.names(visit);
+        self.turns.iter_mut().for_each(|(caller, _)| visit(Id::Owner(caller)));
         self.read_only.iter_mut().for_each(|(caller, _)| visit(Id::Owner(caller)));
         if let Some(replica) = &mut self.replica {
             replica.data.names(visit);
+            if let Some(secondary) = &mut replica.secondary {
+                secondary.data.names(visit);
+                secondary.backlog.names(visit);
+            }
             for entry in &mut replica.log {
                 entry.writes.names(visit);
                 entry.answered.names(visit);

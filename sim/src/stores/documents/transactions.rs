@@ -4,9 +4,9 @@ use overtake_recipes::StoreError;
 use overtake_recipes::client::stores::Isolation;
 
 use super::filter::matches;
-use super::index::{keys, same_key};
 use super::replica::Entry;
-use super::{Data, Documents, Filter, Halt, Response, Step, Value, Write};
+use super::unique::Claim;
+use super::{Command, Data, Documents, Filter, Halt, Response, Step, Value, Write};
 use crate::names::OwnerId;
 
 /// A row: a collection and an `_id`.
@@ -28,6 +28,9 @@ pub(super) struct Transaction {
     pub writes: Vec<Write>,
     /// Rows that it has locked without writing them.
     pub locks: Vec<Row>,
+    /// The unique keys that it has added, and those that others have committed since its snapshot.
+    pub claims: Vec<Claim>,
+    pub claimed_by_others: Vec<Claim>,
     /// Serialisable: what it has looked for, and the documents that others have written since its beginning, as they were and are.
     pub looked: Vec<(&'static str, Filter)>,
     pub others: Vec<(&'static str, Value)>,
@@ -43,6 +46,10 @@ impl Transaction {
 
     fn locked(&self, collection: &str, id: &Value) -> bool {
         self.locks.iter().any(|(of, row)| *of == collection && row == id)
+    }
+
+    pub fn locks_by_writing(&self, collection: &str, id: &Value) -> bool {
+        self.isolation == Isolation::ReadCommitted && self.written(collection, id).is_some()
     }
 
     fn judge(&mut self) {
@@ -82,6 +89,8 @@ impl Documents {
             changed: Vec::new(),
             writes: Vec::new(),
             locks: Vec::new(),
+            claims: Vec::new(),
+            claimed_by_others: Vec::new(),
             looked: Vec::new(),
             others: Vec::new(),
             doomed: false,
@@ -102,6 +111,7 @@ impl Documents {
             return Err(StoreError::WriteConflict.into());
         }
         let transaction = self.open.remove(at);
+        self.publish_claims(&transaction.claims);
         if transaction.writes.is_empty() {
             self.read_only.push((caller, number));
         } else {
@@ -119,9 +129,9 @@ impl Documents {
     }
 
     /// What the transaction sees, in the order in which a search with the filter meets it.
-    pub(super) fn scan(&self, by: Option<usize>, collection: &'static str, filter: &Filter) -> Vec<Value> {
-        let mut seen = self.visible(by, collection);
-        self.as_met(collection, filter, &mut seen);
+    pub(super) fn scan(&self, by: Option<usize>, command: &Command<'_>, filter: &Filter) -> Vec<Value> {
+        let mut seen = self.visible(by, command.collection);
+        self.as_met(command, filter, &mut seen);
         seen
     }
 
@@ -138,7 +148,7 @@ impl Documents {
     }
 
     /// The transactions that are open, but for that one.
-    fn others(&self, by: Option<usize>) -> impl Iterator<Item = &Transaction> {
+    pub(super) fn others(&self, by: Option<usize>) -> impl Iterator<Item = &Transaction> {
         self.open.iter().enumerate().filter(move |(at, _)| Some(*at) != by).map(|(_, other)| other)
     }
 
@@ -159,7 +169,7 @@ impl Documents {
     }
 
     /// What a row means that another transaction has written: waiting for its end, or the end of this one (first writer wins).
-    fn held(&self, by: Option<usize>, holder: (OwnerId, u8)) -> Halt {
+    pub(super) fn held(&self, by: Option<usize>, holder: (OwnerId, u8)) -> Halt {
         match by.map(|at| self.open[at].isolation) {
             None | Some(Isolation::ReadCommitted) => Halt::Waits(holder),
             Some(Isolation::Snapshot | Isolation::Serialisable) => Halt::Error(StoreError::WriteConflict),
@@ -173,54 +183,20 @@ impl Documents {
         Ok(())
     }
 
-    /// Whether the document may be made, or become so, for the unique indexes.
-    pub(super) fn check_unique(
-        &self,
+    /// An update has matched a document and changes nothing. In MongoDB that is only a read: it neither waits nor
+    /// conflicts. Row locks, which MongoDB does not have, are still taken and respected.
+    pub(super) fn match_unchanged(
+        &mut self,
         by: Option<usize>,
         collection: &'static str,
-        document: &Value,
-        inserting: bool,
+        id: &Value,
     ) -> Result<(), Halt> {
-        let id = document.at("_id");
-        let seen = self.visible(by, collection);
-        for index in self.indexes(collection) {
-            let own = keys(document, &index.fields)?;
-            let same = |other: &&Value| {
-                let others = keys(other, &index.fields).unwrap_or_default();
-                (inserting || other.at("_id") != id)
-                    && others.iter().any(|key| own.iter().any(|own| same_key(own, key)))
-            };
-            if seen.iter().any(|other| same(&other)) {
-                // It may still be taken away by a transaction that is open.
-                let clash = seen.iter().find(same).and_then(|other| other.at("_id")).expect("documents have an _id");
-                self.acquire_other(by, collection, clash)?;
-                return Err(Halt::Clash);
-            }
-            for other in self.others(by) {
-                let made = other.writes.iter().filter(|write| write.collection == collection);
-                if made.filter_map(|write| write.new.as_ref()).any(|new| same(&new)) {
-                    return Err(self.held(by, (other.caller, other.number)));
-                }
-            }
-            // It is there, but not for this transaction: made after its beginning, or taken away by itself.
-            let hidden = by.is_some_and(|at| {
-                let open = &self.open[at];
-                let committed = self.data.documents(collection).iter().filter(same);
-                committed.filter_map(|other| other.at("_id")).any(|id| open.written(collection, id).is_none())
-            });
-            if hidden {
-                return Err(StoreError::WriteConflict.into());
-            }
+        if by.is_some_and(|at| self.open[at].isolation == Isolation::ReadCommitted) {
+            return self.lock(by, collection, id);
         }
-        Ok(())
-    }
-
-    /// Whether another open transaction has written the row.
-    fn acquire_other(&self, by: Option<usize>, collection: &'static str, id: &Value) -> Result<(), Halt> {
-        match self.others(by).find(|other| other.written(collection, id).is_some()) {
-            Some(other) => Err(self.held(by, (other.caller, other.number))),
-            None => Ok(()),
-        }
+        let is_locked =
+            self.others(by).any(|other| other.locked(collection, id) || other.locks_by_writing(collection, id));
+        if is_locked { self.acquire(by, collection, id) } else { Ok(()) }
     }
 
     /// Writes are committed: the other transactions are told, and the replica is sent them.
@@ -240,7 +216,7 @@ impl Documents {
         self.data.take(&entry);
         if let Some(replica) = &mut self.replica {
             replica.log.push(entry);
-            replica.written += u32::from(self.settings.majority);
+            replica.written += u32::from(self.settings.majority || replica.secondary.is_some());
         }
     }
 }

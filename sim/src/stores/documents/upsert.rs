@@ -6,7 +6,7 @@ use overtake_recipes::client::stores::{Doc, Field};
 use super::super::Value;
 use super::change::{self, overlap};
 use super::filter::{Filter, equalities};
-use super::{Index, What};
+use super::{Index, What, positional};
 
 /// The document that is made: the filter's equalities, then the changes; or the replacement with the filter's `_id`. Of two equalities that
 /// lead to one place the server does not know which to take, so it refuses them.
@@ -29,7 +29,7 @@ pub(super) fn document(filter: &Filter, what: &What<'_>, now: i64) -> Result<Val
                 change::check(&fields)?;
             }
             let of_filter = change::apply(&Value::Doc(Doc::new()), &fields, true, now)?;
-            change::apply(&of_filter, changes, true, now)
+            change::apply(&of_filter, &positional::resolve(changes, &Filter::All, &of_filter)?, true, now)
         }
     }
 }
@@ -38,12 +38,13 @@ pub(super) fn document(filter: &Filter, what: &What<'_>, now: i64) -> Result<Val
 /// equalities on exactly the index's fields, and the change leaves these alone.
 pub(super) fn starts_over(index: &Index, filter: &Filter, what: &What<'_>) -> bool {
     let (fields, only) = equalities(filter);
-    let named = |field: &Field| index.fields.iter().any(|of_index| of_index == field);
-    let all = index.fields.iter().all(|of_index| fields.iter().any(|(field, _)| field == of_index));
+    let indexed = index.fields();
+    let named = |field: &Field| indexed.iter().any(|of_index| of_index == field);
+    let all = indexed.iter().all(|of_index| fields.iter().any(|(field, _)| field == of_index));
     let kept = match what {
         What::Delete => true,
         What::Change(changes) => {
-            let touches = |change| index.fields.iter().any(|field| overlap(field, change::field(change)));
+            let touches = |change| indexed.iter().any(|field| overlap(field, change::field(change)));
             !changes.iter().any(touches)
         }
         What::Replace(by) => fields.iter().all(|(field, value)| {
@@ -51,5 +52,5 @@ pub(super) fn starts_over(index: &Index, filter: &Filter, what: &What<'_>) -> bo
             new == Some(value) || (new.is_none() && field == "_id")
         }),
     };
-    only && all && fields.len() == index.fields.len() && fields.iter().all(|(field, _)| named(field)) && kept
+    index.unique && only && all && fields.len() == indexed.len() && fields.iter().all(|(field, _)| named(field)) && kept
 }
