@@ -133,6 +133,21 @@ pub(crate) fn translate(scenario: &Scenario, trace: &Trace) -> Translated {
 
 /// Replays a trace within the bounds that the scenario has.
 pub(crate) fn replay_in(scenario: &Scenario, translated: &Translated) -> Result<Replay<Run>, String> {
+    let first = replay_in_stream(scenario, translated)?;
+    if first.reproduced || matches!(first.outcome, Replayed::NotCheckable(_)) {
+        return Ok(first);
+    }
+    // A search tries several streams of random numbers, and a trace does not say in which one it was found.
+    for other in (0..scenario.streams()).map_while(|stream| scenario.with_stream(stream)) {
+        let replay = replay_in_stream(&other, translated)?;
+        if replay.reproduced {
+            return Ok(replay);
+        }
+    }
+    Ok(first)
+}
+
+fn replay_in_stream(scenario: &Scenario, translated: &Translated) -> Result<Replay<Run>, String> {
     let property = property(scenario, &translated.trace.violates)?;
     loop {
         let world = scenario.world()?;

@@ -45,6 +45,17 @@ impl Scenario {
         self.groups.iter().for_each(|group| group.program.draw_others());
     }
 
+    /// A copy whose programs draw from this stream of random numbers; `None` if no program has drawn any.
+    pub(crate) fn with_stream(&self, stream: usize) -> Option<Self> {
+        let mut copy = None;
+        for (at, group) in self.groups.iter().enumerate() {
+            if let Some(program) = group.program.with_stream(stream as u64) {
+                copy.get_or_insert_with(|| self.clone()).groups[at].program = program;
+            }
+        }
+        copy
+    }
+
     /// Builds the world.
     ///
     /// # Errors

@@ -158,6 +158,18 @@ impl Program {
         self.learnt.stream.fetch_add(1, std::sync::atomic::Ordering::Relaxed);
     }
 
+    /// An independent copy that draws from this stream of random numbers; `None` if the program has drawn none.
+    #[doc(hidden)]
+    pub fn with_stream(&self, stream: u64) -> Option<Self> {
+        if !self.learnt.has_drawn() && !self.learnt.draws() {
+            return None;
+        }
+        let copy = Self { learnt: Arc::default(), ..self.clone() };
+        copy.learnt.learn_draws();
+        copy.learnt.stream.store(stream, std::sync::atomic::Ordering::Relaxed);
+        Some(copy)
+    }
+
     /// Whether a background task was seen to write after the program had returned.
     pub fn writes_after_its_end(&self) -> bool {
         self.learnt.writes_late.load(std::sync::atomic::Ordering::Relaxed)
