@@ -1,11 +1,19 @@
 //! Deprecated names from commit c26280ee. See the upgrading guide in the book.
 #![allow(deprecated, missing_docs, reason = "each deprecation note names the replacement")]
 
+use crate::finding::former::renamed_property;
 use crate::{Property, Scenario, Verdict};
 
 impl Scenario {
+    /// Translates the former name of a built-in property, unless the scenario has a property of that name.
+    pub(crate) fn current_property_name<'a>(&self, name: &'a str) -> &'a str {
+        let names: Vec<&str> = self.all_properties().iter().map(|property| property.name).collect();
+        if names.contains(&name) { name } else { renamed_property(None, name, &names).unwrap_or(name) }
+    }
+
     #[deprecated(note = "use `expect_violation`")]
     pub fn breaks(self, property: &'static str) -> Self {
+        let property = self.current_property_name(property);
         self.expect_violation(property)
     }
 

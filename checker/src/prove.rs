@@ -75,6 +75,7 @@ impl Scenario {
     /// When it is not.
     #[track_caller]
     pub fn falsify(&self, property: &str) -> Finding {
+        let property = self.current_property_name(property);
         let Some(known) = self.all_properties().iter().find(|p| p.name == property) else {
             panic!("the scenario {:?} has no property {property:?}; it has {}", self.name(), names(self));
         };

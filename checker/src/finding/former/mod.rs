@@ -144,7 +144,7 @@ pub fn translate(trace: &Trace, scenario: &str, properties: &[&str]) -> Translat
     Translated { trace, notes, tolerance: if is_old { Tolerance::Granularity } else { Tolerance::Wording } }
 }
 
-fn renamed_property(former: Option<&Former>, old: &str, properties: &[&str]) -> Option<&'static str> {
+pub(crate) fn renamed_property(former: Option<&Former>, old: &str, properties: &[&str]) -> Option<&'static str> {
     let own = former.and_then(|former| former.renamed(old));
     let built_in = rows(PROPERTIES).filter_map(|row| row.strip_prefix(old)?.strip_prefix(" => "));
     own.into_iter().chain(built_in).find(|name| properties.contains(name))

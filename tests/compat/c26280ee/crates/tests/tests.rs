@@ -34,6 +34,9 @@ fn properties_are_found_by_their_old_names() {
         })
     };
     never_released(2).property(property::no_wait_without_wake_up()).falsify("no wait without a wake-up");
+    let orphan = never_released(1).property(property::no_orphan_node("/lock"));
+    orphan.falsify("no orphan node");
+    assert!(orphan.breaks("no orphan node").expected().is_violated("no node is left behind"));
 }
 
 #[test]
