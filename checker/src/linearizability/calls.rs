@@ -6,6 +6,7 @@ use overtake_recipes::StoreError;
 use overtake_recipes::client::stores::dht::{Request, Response, Updated};
 use overtake_recipes::client::stores::{Expiration, Item, Texts, Version};
 use overtake_sim::names::{LIMIT, Text};
+use overtake_sim::stores::dht::memcached::payload;
 use overtake_sim::stores::{Answer, Call, RecordedCall, StoredValue as Value};
 use overtake_sim::world::View;
 
@@ -17,7 +18,7 @@ use super::{Argument, MAX_CONFIGURATIONS, Outcome, argument};
 
 /// Formats a value as one word, which is never the reserved `nil`.
 fn word(value: &Value) -> Word {
-    let text = value.clone().map(&mut |text: Text| text.full()).to_string();
+    let text = payload(value).clone().map(&mut |text: Text| text.full()).to_string();
     if text == "nil" { format!("{text:?}").into() } else { text.into() }
 }
 
@@ -40,6 +41,8 @@ type KeyCall = (Text, Vec<Word>, Option<Vec<Word>>);
 fn by_key(request: &Request<Text>, answer: Option<&Response<Text>>) -> Vec<KeyCall> {
     let was = || match answer {
         Some(Response::Was(was)) => Some(words([if *was { "yes" } else { "no" }])),
+        // A `Put` of a memcached placeholder returns the new item.
+        Some(Response::Item(Some(_))) => Some(words(["yes"])),
         _ => None,
     };
     let read = || if let Some(Response::Item(found)) = answer { Some(item(found.as_ref())) } else { None };

@@ -2,9 +2,14 @@
 
 use async_memcached::{AsciiProtocol, Client, Error, MetaProtocol, Status};
 use overtake_checker::{Scenario, scenario};
-use overtake_models::properties::{no_key_without_item, nobody_takes_anothers_key, what_was_added_is_there_once};
+use overtake_models::properties::{
+    linearizable, no_key_without_item, nobody_takes_anothers_key, what_was_added_is_there_once,
+};
 use overtake_sim::program::Context;
 use redis::RedisResult;
+
+/// Properties must see the data of an item, not the flags that a serializer attaches to it.
+const CLIENT_FLAGS: u32 = 16;
 
 #[derive(Clone, Copy)]
 enum Release {
@@ -83,7 +88,7 @@ fn groups_are_checked_on_any_memcached_node() {
             servers.clients(1, move |host: Context| async move {
                 let mut client = memcached(&host, node).await?;
                 for key in keys {
-                    client.set(key, "item", None, None).await?;
+                    client.set(key, "item", None, Some(CLIENT_FLAGS)).await?;
                 }
                 host.mark_with("added", "item");
                 Ok::<_, Error>(())
@@ -92,4 +97,17 @@ fn groups_are_checked_on_any_memcached_node() {
         group(["item", "group"]).prove();
         group(["group", "item"]).falsify("no key of a group without an item");
     }
+}
+
+#[test]
+fn an_eviction_costs_memcached_its_linearizability() {
+    let server = scenario("a counter in memcached").memcached(1).pauses(0).property(linearizable());
+    let counter = server.clients(1, |host: Context| async move {
+        let mut client = memcached(&host, 0).await?;
+        client.set("count", "1", None, Some(CLIENT_FLAGS)).await?;
+        let _ = client.increment("count", 1).await;
+        client.get("count").await.map(drop)
+    });
+    counter.prove();
+    counter.evictions(1).falsify("calls are linearizable");
 }

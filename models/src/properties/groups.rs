@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use overtake_recipes::Value;
 use overtake_sim::names::{Data, LIMIT, Text};
+use overtake_sim::stores::dht::memcached::payload;
 use overtake_sim::stores::{HashTable, outside, redis};
 use overtake_sim::world::View;
 
@@ -26,9 +27,9 @@ pub fn hash_table<'a>(view: &View<'a>) -> &'a HashTable {
 pub fn keys_of(view: &View<'_>, group: &str) -> Vec<String> {
     let split = |text: &str| text.replace(',', " ").split_whitespace().map(String::from).collect();
     if let Some(value) = in_table(view, group) {
-        return match value {
-            Value::List(_) => value.strings(),
-            Value::Text(text) => split(&text),
+        return match payload(&value) {
+            list @ Value::List(_) => list.strings(),
+            Value::Text(text) => split(text),
             other => vec![other.to_string()],
         };
     }
