@@ -100,3 +100,34 @@ fn a_night_goes_on_where_the_last_one_ended_and_files_what_is_new() {
     assert_eq!(act(&folder, &[OVERTAKE, ("task", "report")]).code, 0);
     assert_eq!(folder.read("bodies"), body, "the next night files nothing");
 }
+
+#[test]
+fn every_line_of_the_options_counts() {
+    let options = ("options", "--clients 2\r\n--key-expiries 1\n");
+    let with = [OVERTAKE, ("task", "check"), ("scenarios", "Redlock, all clocks keep time"), options];
+    assert_eq!(act(&Folder::new(), &with).code, 1);
+}
+
+#[test]
+fn numbers_are_decimal_and_never_evaluated() {
+    let folder = Folder::new();
+    let usual = [OVERTAKE, ("task", "hunt"), ("scenarios", "predecessor lock"), ("runs", "010"), ("parts", "10")];
+    let hunt = |input, value| act(&folder, &[&[(input, value)][..], &usual].concat());
+    for input in ["runs", "parts", "part"] {
+        for value in ["GITHUB_RUN_ID[$(touch mark)]", "1\n::warning::x", "999999999999999999"] {
+            let ran = hunt(input, value);
+            assert!(ran.code == 2 && ran.out.lines().count() == 1, "{input}: {ran:?}");
+        }
+    }
+    assert!(!folder.path().join("mark").exists());
+    assert_eq!(hunt("part", "08").code, 0);
+    assert!(folder.read("hunts/8/predecessor-lock/progress.json").contains("\"from\": 780"));
+}
+
+#[test]
+fn output_cannot_close_the_code_block_of_the_summary() {
+    let folder = Folder::new();
+    folder.write("prints", "printf '```\\n<b>'");
+    act(&folder, &[("command", "sh prints"), ("task", "check")]);
+    assert_eq!(folder.read("summary.md"), "\n``````text\n```\n<b>\n``````\n");
+}
