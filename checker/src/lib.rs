@@ -27,6 +27,8 @@ pub mod frontier;
 pub mod hunt;
 pub mod linearizability;
 pub mod odds;
+#[doc(hidden)]
+pub mod output;
 pub mod property;
 pub mod prove;
 mod regression;

@@ -14,10 +14,11 @@ use rustc_hash::FxBuildHasher;
 use crate::check::{Checked, Finding, Options, Verdict, check};
 use crate::expected::{as_expected, expected_finding};
 use crate::finding::trace::Trace;
+use crate::output::{escape, files};
 use crate::property::no_program_fails;
 use crate::scenario::Scenario;
 use crate::search::now_and_then;
-use crate::story::{Timeline, opening, page, sentences, standing};
+use crate::story::{Timeline, headline, opening, page_with_command, sentences, standing};
 
 /// Where `prove` saves traces, if the environment names a folder.
 pub const OUT: &str = "OVERTAKE_OUT";
@@ -46,7 +47,7 @@ impl Scenario {
                 }
                 checked
             }
-            Err(why) => panic!("{why}"),
+            Err(why) => panic!("{}", escape::terminal(&why)),
         }
     }
 
@@ -64,9 +65,9 @@ impl Scenario {
                 println!("{}", annotation(Location::caller(), self, &checked));
                 summarise(&message);
             }
-            panic!("{message}");
+            panic!("{}", escape::terminal(&message));
         }
-        println!("{}", proof(self, &checked));
+        println!("{}", escape::terminal(&proof(self, &checked)));
     }
 
     /// Checks that the property of that name is violated, and answers how, for use in a test. It prints the story of it (`cargo test -- --show-output`).
@@ -89,11 +90,12 @@ impl Scenario {
         let expecting = self.clone().expect_violation(known.name);
         let Some(finding) = expected_finding(&expecting, &checked) else {
             let why = as_expected(&expecting, &checked).unwrap_err();
-            panic!("{property:?} was not seen to be violated in {:?}: {why}", self.name());
+            let message = format!("{property:?} was not seen to be violated in {:?}: {why}", self.name());
+            panic!("{}", escape::terminal(&message));
         };
         let mut out = String::new();
         violation(&mut out, &checked, finding, &folder());
-        println!("{out}");
+        println!("{}", escape::terminal(&out));
         finding.clone()
     }
 }
@@ -114,7 +116,7 @@ fn told(scenario: &Scenario, options: &Options) -> Result<Checked, String> {
                     progress.states.load(Ordering::Relaxed),
                     progress.depth.load(Ordering::Relaxed)
                 );
-                let _ = std::io::stderr().write_all(line.as_bytes());
+                let _ = std::io::stderr().write_all(escape::terminal(&line).as_bytes());
             });
         });
         let checked = check(scenario, options);
@@ -156,10 +158,9 @@ fn disproof(scenario: &Scenario, checked: &Checked, folder: &Path) -> Option<Str
     let (name, bounds) = (scenario.name(), scenario.bounds());
     let mut out = match &checked.verdict {
         Verdict::Falsified(_) => format!(
-            "{name:?} fails for {bounds}\n\nOvertake has run this code against simulated servers in every order of events, and has let what the test allows (✕) \
-             strike at any moment. One of these runs breaks it.\n\
-             How to read it: {}/blob/main/docs/quick-reference.md#read-a-counterexample\n",
-            env!("CARGO_PKG_REPOSITORY")
+            "{name:?} fails for {bounds}\n\nOvertake ran this code against simulated servers in every order of events, \
+             and injected the faults\nthat the test allows (✕) at every point. One of these runs violates a property. \
+             In its timeline\ntime runs down, and each client and server has a column.\n"
         ),
         Verdict::Inconclusive(why) => format!("{name:?} is not proved for {bounds}\n\nnot proved: {why}\n"),
         Verdict::NotCheckable(why) => format!("{name:?} is not proved for {bounds}\n\nnot checkable: {why}\n"),
@@ -168,23 +169,19 @@ fn disproof(scenario: &Scenario, checked: &Checked, folder: &Path) -> Option<Str
     if let Verdict::Falsified(findings) = &checked.verdict {
         findings.iter().for_each(|finding| violation(&mut out, checked, finding, folder));
     }
-    let _ = match has_program() {
-        true => write!(out, "\nreproduce: cargo run -- check {:?}", scenario.name()),
-        false => write!(out, "\nreproduce: cargo test{}", test_name()),
-    };
+    let _ = write!(out, "\nreproduce: {}", reproduce());
     Some(out)
 }
 
-/// Whether the crate under test has a program, which then is a command line over its scenarios.
-fn has_program() -> bool {
-    let folder = std::env::var_os("CARGO_MANIFEST_DIR").map(PathBuf::from);
-    folder.is_some_and(|folder| folder.join("src/main.rs").exists() || folder.join("src/bin").exists())
+/// The command that runs the current test again.
+fn reproduce() -> String {
+    format!("cargo test{}", test_name())
 }
 
 /// The test that runs, as an argument. Its thread is called so, unless all tests share one.
 fn test_name() -> String {
     let thread = std::thread::current();
-    thread.name().filter(|name| *name != "main").map_or_else(String::new, |name| format!(" {name}"))
+    thread.name().filter(|name| *name != "main").map_or_else(String::new, |name| format!(" {}", escape::shell(name)))
 }
 
 /// Marks the line of the test in a pull request on GitHub.
@@ -196,10 +193,9 @@ fn annotation(at: &Location<'_>, scenario: &Scenario, checked: &Checked) -> Stri
         Verdict::Inconclusive(why) | Verdict::NotCheckable(why) => vec![why.to_string()],
         Verdict::Proved => Vec::new(),
     };
-    let text = |text: &str| text.replace('%', "%25").replace('\n', "%0A");
-    let title = text(scenario.name()).replace(':', "%3A").replace(',', "%2C");
-    let file = in_repository(at.file()).unwrap_or_else(|| at.file().into());
-    format!("::error file={file},line={},title={title}::{}", at.line(), text(&why.join("\n")))
+    let title = escape::annotation_property(scenario.name());
+    let file = escape::annotation_property(&in_repository(at.file()).unwrap_or_else(|| at.file().into()));
+    format!("::error file={file},line={},title={title}::{}", at.line(), escape::annotation_message(&why.join("\n")))
 }
 
 /// The compiler names files from the folder of the workspace, and GitHub from that of the repository.
@@ -215,13 +211,14 @@ fn summarise(message: &str) {
     let file = std::fs::OpenOptions::new().append(true).create(true).open(file);
     // The message is in the log of the test in any case.
     let (head, rest) = message.split_once('\n').unwrap_or((message, ""));
-    let _ = file.and_then(|mut file| write!(file, "### {head}\n\n```text\n{}\n```\n", rest.trim()));
+    let _ =
+        file.and_then(|mut file| write!(file, "### {}\n\n{}", escape::markdown(head), escape::code_block(rest.trim())));
 }
 
 fn violation(out: &mut String, checked: &Checked, finding: &Finding, folder: &Path) {
     let (world, taken) = (&checked.world, &finding.taken);
     let steps = if taken.len() == 1 { "1 step".into() } else { format!("{} steps", taken.len()) };
-    let _ = writeln!(out, "\n{}", finding.because);
+    let _ = writeln!(out, "\n{}", headline(&finding.because));
     let may_fail = if finding.property == no_program_fails().name { " (if it may, say .may_fail())" } else { "" };
     let _ = writeln!(out, "violates: {}{may_fail}", finding.property);
     let which = if finding.cycle == 0 { "The shortest" } else { "A" };
@@ -245,20 +242,17 @@ fn violation(out: &mut String, checked: &Checked, finding: &Finding, folder: &Pa
 fn saved(out: &mut String, checked: &Checked, finding: &Finding, folder: &Path) {
     let Some(file) = save(out, &finding.trace, folder) else { return };
     let html = file.with_extension("html");
-    if std::fs::write(&html, page(&checked.world, &finding.taken, &finding.trace)).is_ok() {
+    let page = page_with_command(&checked.world, &finding.taken, &finding.trace, &reproduce());
+    if std::fs::write(&html, page).is_ok() {
         let _ = writeln!(out, "step through it in a browser: {}", html.display());
-    }
-    if has_program() {
-        let _ = writeln!(out, "replay it: cargo run -- replay {}", file.display());
-        let _ = writeln!(out, "explore what else may happen: cargo run -- explore {}", file.display());
     }
 }
 
 /// Saves the trace of the running test in the folder, and says where; or shows the whole of it where that cannot be done.
 pub fn save(out: &mut String, trace: &Trace, folder: &Path) -> Option<PathBuf> {
     let file = place(folder, trace);
-    match std::fs::create_dir_all(folder).and_then(|()| std::fs::write(&file, trace.to_string())) {
-        Ok(()) => {
+    match files::store_trace(&file, &trace.to_string()) {
+        Ok(file) => {
             let _ = writeln!(out, "\ntrace saved in {}", file.display());
             Some(file)
         }

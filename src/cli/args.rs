@@ -3,22 +3,36 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
-use clap::{Arg, ArgMatches, Args, FromArgMatches, Parser, Subcommand};
+use clap::{Args, Parser, Subcommand};
 use overtake_checker::Options;
-use overtake_sim::world::{Fault, Reductions};
+use overtake_sim::world::Reductions;
 
+use super::bounds::Bounds;
 use super::exit::Exit;
 use super::hunt::Hunting;
 use super::odds::Asking;
 use super::replay::Replaying;
+use super::screen::notice;
+use super::snapshots::{OnePart, Snapshots};
 use super::threads::Threading;
 pub(super) use super::units::{size, size_text, time, time_text};
+
+const EXAMPLES: &str = "\
+Examples:
+  overtake list lock                                  Find scenarios about locks
+  overtake check 'a write without a token'            Show the shortest counterexample
+  overtake check 'predecessor lock' --expiries 1      Prove a lock with other bounds
+  overtake replay --html findings/*.trace             Write a page for each finding
+  overtake hunt 'predecessor lock' --clients 8        Try random runs where a search is too large
+";
 
 /// A model checker for distributed locks and compare-and-set loops.
 ///
 /// Without a command: check every scenario and compare the verdicts with the expected ones.
 #[derive(Debug, Parser)]
-#[command(version, args_conflicts_with_subcommands = true, after_long_help = Exit::help(), after_help = "Exit codes: see --help.")]
+#[command(version, args_conflicts_with_subcommands = true)]
+#[command(after_help = format!("{EXAMPLES}\nExit codes: see --help."))]
+#[command(after_long_help = format!("{EXAMPLES}\n{}", Exit::help()))]
 pub(super) struct Cli {
     #[command(subcommand)]
     pub command: Option<Command>,
@@ -43,8 +57,8 @@ pub(super) enum Command {
         /// Names of scenarios; a part is enough if no other name contains it
         #[arg(required = true)]
         names: Vec<String>,
-        /// Instead of checking, show the shortest run to something that a scenario sees happen
-        #[arg(long, value_name = "WHAT")]
+        /// Show the shortest trace that satisfies this `sometimes` property
+        #[arg(long, value_name = "PROPERTY")]
         show: Option<String>,
         #[command(flatten)]
         bounds: Bounds,
@@ -100,18 +114,20 @@ pub(super) enum Command {
         /// Time limit for each search [default: none]
         #[arg(long, value_name = "TIME", value_parser = time)]
         time: Option<Duration>,
+        /// Print JSON
+        #[arg(long)]
+        json: bool,
     },
     /// Estimate how often a scenario fails in production: probability per run, incidents per month
     Odds {
         /// Name of a scenario; a part is enough if no other name contains it
         name: Option<String>,
-        /// Clients in one run
-        #[arg(long, value_name = "N")]
-        clients: Option<usize>,
+        #[command(flatten)]
+        bounds: Bounds<false>,
         #[command(flatten)]
         asking: Box<Asking>,
     },
-    /// Merge hunts that covered different ranges of the same runs
+    /// Merge hunts that covered different ranges or shards of the same runs
     Merge {
         /// Folders that were given to `hunt --out`
         #[arg(required = true)]
@@ -119,6 +135,9 @@ pub(super) enum Command {
         /// Folder for the merged hunts
         #[arg(long, value_name = "DIR")]
         out: PathBuf,
+        /// Print JSON
+        #[arg(long)]
+        json: bool,
     },
     /// Check a recorded history for linearizability
     Linearizable(super::linearizable::Args),
@@ -133,9 +152,21 @@ pub(super) enum Command {
         /// Memory limit for the searches that prove a trace minimal
         #[arg(long, value_name = "SIZE", default_value = "1GiB", value_parser = size)]
         memory: usize,
+        /// Print JSON
+        #[arg(long)]
+        json: bool,
     },
     /// Write the generated files (expected verdicts, traces, report), or compare them with a fresh run
     Snapshots(Snapshots),
+    /// Print, write or compare the report alone (see snapshots)
+    #[command(hide = true)]
+    Report(OnePart),
+    /// Print, write or compare the expected verdicts alone (see snapshots)
+    #[command(hide = true)]
+    Manifest(OnePart),
+    /// Print, write or compare the traces alone (see snapshots)
+    #[command(hide = true)]
+    Corpus(OnePart),
     /// Be a simulated server on a port of this machine, for clients in any language
     Serve {
         /// redis, zookeeper, memcached or mongodb
@@ -164,31 +195,6 @@ pub(super) enum Command {
     },
 }
 
-/// What to do with the generated files.
-#[derive(Debug, Args)]
-#[group(required = true, multiple = false, args = ["write", "check"])]
-pub(super) struct Snapshots {
-    /// Write the files
-    #[arg(long)]
-    pub write: bool,
-    /// Compare the committed files with a fresh run
-    #[arg(long)]
-    pub check: bool,
-    /// Number of threads [default: one per core]
-    #[arg(long, value_parser = clap::value_parser!(u16).range(1..))]
-    pub threads: Option<u16>,
-}
-
-/// Other bounds than the scenario's own: `--clients N`, and an option for each kind of fault.
-#[derive(Clone, Debug, Default)]
-pub(super) struct Bounds {
-    pub clients: Option<usize>,
-    /// By the order of [`Fault::ALL`].
-    faults: Vec<Option<usize>>,
-    /// Whether the interrupts were typed as pauses.
-    pub pauses: bool,
-}
-
 /// How to search.
 #[derive(Clone, Debug, Args)]
 #[command(next_help_heading = "Search")]
@@ -208,6 +214,18 @@ pub(super) struct Search {
     /// Search every state as it is: without symmetry, renumbering and partial-order reduction
     #[arg(long)]
     pub no_reductions: bool,
+    /// Turn off only symmetry reduction
+    #[arg(long, hide_short_help = true)]
+    pub no_symmetry: bool,
+    /// Turn off only the renumbering of sequence numbers and zxids
+    #[arg(long, hide_short_help = true)]
+    pub no_renumber: bool,
+    /// Turn off only partial-order reduction
+    #[arg(long, hide_short_help = true)]
+    pub no_deliver_first: bool,
+    /// Has no effect
+    #[arg(long, hide = true, value_parser = ["bfs", "dfs", "auto"])]
+    pub order: Option<String>,
 }
 
 /// Where results go.
@@ -228,49 +246,6 @@ pub(super) struct Output {
     pub verbose: bool,
 }
 
-impl Bounds {
-    /// Whether there are any.
-    pub fn any(&self) -> bool {
-        self.clients.is_some() || self.faults().any(|(_, wanted)| wanted.is_some())
-    }
-
-    /// The kinds of faults, each with the number that was typed.
-    pub fn faults(&self) -> impl Iterator<Item = (Fault, Option<usize>)> + '_ {
-        let typed = self.faults.iter().copied().chain(std::iter::repeat(None));
-        Fault::ALL.into_iter().zip(typed)
-    }
-}
-
-impl Args for Bounds {
-    fn augment_args(command: clap::Command) -> clap::Command {
-        let number = |name: &'static str, about: &'static str| {
-            let parser = clap::value_parser!(usize);
-            Arg::new(name).long(name).value_name("N").value_parser(parser).help(about).help_heading("Bounds")
-        };
-        let faults = Fault::ALL.map(|fault| number(fault.name(), fault.about()));
-        let pauses = number("pauses", "Pauses of production code, as in a Full GC").conflicts_with("interrupts");
-        command.arg(number("clients", "Number of clients")).args(faults).arg(pauses)
-    }
-
-    fn augment_args_for_update(command: clap::Command) -> clap::Command {
-        Self::augment_args(command)
-    }
-}
-
-impl FromArgMatches for Bounds {
-    fn from_arg_matches(matches: &ArgMatches) -> Result<Self, clap::Error> {
-        let number = |name| matches.get_one::<usize>(name).copied();
-        let pauses = number("pauses");
-        let typed = |fault: Fault| number(fault.name()).or(pauses.filter(|_| fault == Fault::Interrupt));
-        Ok(Self { clients: number("clients"), faults: Fault::ALL.map(typed).into(), pauses: pauses.is_some() })
-    }
-
-    fn update_from_arg_matches(&mut self, matches: &ArgMatches) -> Result<(), clap::Error> {
-        *self = Self::from_arg_matches(matches)?;
-        Ok(())
-    }
-}
-
 impl Search {
     /// The defaults, with so many threads.
     pub fn with_threads(threads: Option<u16>) -> Self {
@@ -284,7 +259,13 @@ impl Search {
 
     /// As the library has it.
     pub fn options(&self) -> Options {
-        let reductions = if self.no_reductions { Reductions::NONE } else { Reductions::ALL };
+        if self.order.is_some() {
+            notice("`--order` has no effect: every search is breadth-first; use `hunt` for deep violations");
+        }
+        let mut reductions = if self.no_reductions { Reductions::NONE } else { Reductions::ALL };
+        reductions.symmetry &= !self.no_symmetry;
+        reductions.renumber &= !self.no_renumber;
+        reductions.deliver_first &= !self.no_deliver_first;
         let mut options = Options { reductions, ..Options::default() };
         options.limits.threads = self.threads();
         options.limits.memory = self.memory;
@@ -306,7 +287,13 @@ impl Search {
         if let Some(time) = self.time {
             typed.push(format!("--time {}", time_text(time)));
         }
-        let flags = [(self.every_property, "--every-property"), (self.no_reductions, "--no-reductions")];
+        let flags = [
+            (self.every_property, "--every-property"),
+            (self.no_reductions, "--no-reductions"),
+            (self.no_symmetry, "--no-symmetry"),
+            (self.no_renumber, "--no-renumber"),
+            (self.no_deliver_first, "--no-deliver-first"),
+        ];
         let set = flags.into_iter().filter(|(set, _)| *set);
         typed.extend(set.map(|(_, flag)| flag.to_owned()));
         typed
@@ -321,13 +308,5 @@ mod tests {
     #[test]
     fn clap_agrees() {
         Cli::command().debug_assert();
-    }
-
-    #[test]
-    fn pauses_are_interrupts_of_production_code() {
-        let cli = Cli::try_parse_from(["overtake", "check", "a service", "--pauses", "2"]).expect("it is understood");
-        let Some(Command::Check { bounds, .. }) = cli.command else { panic!("another command") };
-        let typed: Vec<_> = bounds.faults().filter(|(_, wanted)| wanted.is_some()).collect();
-        assert!(bounds.pauses && typed == [(Fault::Interrupt, Some(2))], "{typed:?}");
     }
 }

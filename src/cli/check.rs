@@ -5,16 +5,16 @@ use std::sync::atomic::Ordering;
 
 use overtake_checker::expected::check_for_expected;
 use overtake_checker::finding::replay::Taken;
-use overtake_checker::story::{Timeline, opening, sentences, standing};
+use overtake_checker::story::{Timeline, headline, opening, sentences, standing};
 use overtake_checker::{Checked, Expected, Finding, Options, Property, Scenario, Verdict, check as check_now};
 use overtake_sim::world::World;
 use serde_json::{Value, json};
 
-use super::args::{Bounds, Output, Search, size_text, time_text};
+use super::args::{Output, Search, size_text, time_text};
+use super::bounds::Bounds;
 use super::exit::{Exit, Failure, Outcome};
-use super::names::{bounded, typed_bounds};
 use super::progress::Watcher;
-use super::result::{ScenarioResult, Written};
+use super::result::ScenarioResult;
 use super::screen::{
     self, BAD, BUG, GOOD, STRONG, counted, field, grouped, numbered, odds, paragraph, quoted, say, styled,
 };
@@ -31,24 +31,33 @@ pub(super) fn check(
     let mut wanted = Vec::new();
     for name in names {
         let own = line.scenario(name)?;
-        wanted.push((own, bounded(own, bounds)?));
+        wanted.push((own, bounds.apply(own)?));
     }
     let options = search.options();
     interrupts(&options.limits.stop);
     let mut exit = Exit::AsExpected;
     let mut told: Vec<Value> = Vec::new();
     let mut cases = Vec::new();
+    let mut failure = None;
     for (at, (own, scenario)) in wanted.iter().enumerate() {
         let options = options_for(scenario, search, &options);
         if !output.json && at > 0 {
             say("")?;
         }
-        let reproduce = reproduce(line, scenario, search);
-        let checked = watched(scenario, search, &options)
-            .map_err(|why| Failure::bad_input(format!("{}: {why}", scenario.name())))?;
+        let reproduce = [vec![line.command_for("check", scenario, bounds)], search.typed()].concat().join(" ");
+        let checked = match watched(scenario, search, &options) {
+            Ok(checked) => checked,
+            Err(why) => {
+                failure = Some(Failure::bad_input(format!("{}: {why}", scenario.name())));
+                let result = ScenarioResult::impossible(scenario, why);
+                cases.push(result.case(scenario.subject_name(), result.verdict_exit));
+                told.push(result.json());
+                break;
+            }
+        };
         let interrupted = options.limits.stop.load(Ordering::Relaxed);
         let mut result = ScenarioResult::judged(scenario, own, &checked, interrupted);
-        let kept = result.keep(&checked, &output.out);
+        failure = failure.or(result.save(&output.out).err());
         exit = exit.worse(result.verdict_exit);
         cases.push(result.case(scenario.subject_name(), result.verdict_exit));
         if output.json {
@@ -63,7 +72,7 @@ pub(super) fn check(
             if matches!(checked.verdict, Verdict::Proved) && !output.verbose {
                 held(scenario)?;
             }
-            hint(line, scenario, &checked)?;
+            hint(line, scenario, bounds, &checked)?;
             if let Verdict::Falsified(findings) = &checked.verdict {
                 if findings.len() > 1 {
                     say("")?;
@@ -73,8 +82,8 @@ pub(super) fn check(
                     let is_told = at > 0 && findings[at - 1].trace.all_steps() == found.trace.all_steps();
                     finding(&checked, found, output.verbose, is_told)?;
                     // What cannot be kept is told all the same.
-                    if let Some(written) = result.findings.get(at).filter(|_| !is_told) {
-                        self::kept(line, scenario, written)?;
+                    if let Some(file) = result.findings[at].file.as_deref().filter(|_| !is_told) {
+                        kept(line, scenario, file)?;
                     }
                 }
             }
@@ -84,7 +93,6 @@ pub(super) fn check(
             }
             field("reproduce", &reproduce)?;
         }
-        kept?;
         if interrupted {
             if at + 1 < wanted.len() {
                 // What was not run is not as expected.
@@ -93,6 +101,7 @@ pub(super) fn check(
             break;
         }
     }
+    let exit = failure.as_ref().map_or(exit, |failure| failure.exit);
     if output.json {
         say(json!({
             "scenarios": told,
@@ -104,7 +113,7 @@ pub(super) fn check(
         wanted[cases.len()..].iter().map(|(_, scenario)| junit::not_run(scenario.subject_name(), scenario.name()));
     cases.extend(not_run.collect::<Vec<_>>());
     junit::write(output.junit.as_deref(), "check", cases)?;
-    Ok(exit)
+    failure.map_or(Ok(exit), Err)
 }
 
 /// A scenario that must break is searched by one thread, unless told otherwise: the answer is then the same in
@@ -118,7 +127,7 @@ fn options_for(scenario: &Scenario, search: &Search, options: &Options) -> Optio
     options
 }
 
-fn watched(scenario: &Scenario, search: &Search, options: &Options) -> Result<Checked, String> {
+pub(super) fn watched(scenario: &Scenario, search: &Search, options: &Options) -> Result<Checked, String> {
     let watcher = Watcher::new(1);
     watcher.started(0, scenario.name(), &options.limits.progress);
     guarded(|| match search.threads {
@@ -135,43 +144,6 @@ fn held(scenario: &Scenario) -> Outcome<()> {
     if seen.is_empty() { Ok(()) } else { field("seen", names(&seen)) }
 }
 
-/// `--show`: the shortest run to something that a scenario sees happen.
-pub(super) fn show(
-    line: &CommandLine,
-    name: &str,
-    what: &str,
-    (bounds, search): (&Bounds, &Search),
-    verbose: bool,
-) -> Outcome<()> {
-    let scenario = bounded(line.scenario(name)?, bounds)?;
-    let Some(shown) = scenario.showing(what) else {
-        let seen = scenario.all_properties().iter().filter(|property| property.is_sometimes());
-        let seen: Vec<String> = seen.map(|property| quoted(property.name)).collect();
-        let seen = if seen.is_empty() { "nothing by name".into() } else { seen.join(", ") };
-        return Err(Failure::bad_input(format!("{:?} does not look for {what:?}; it sees {seen}", scenario.name())));
-    };
-    let options = search.options();
-    interrupts(&options.limits.stop);
-    let checked = watched(&shown, search, &options).map_err(|why| Failure::bad_input(format!("{name}: {why}")))?;
-    let Verdict::Falsified(runs) = &checked.verdict else {
-        let why = checked.verdict.why().unwrap_or("it never happens within these bounds");
-        return Err(Failure::new(Exit::Inconclusive, format!("{:?} does not show {what:?}: {why}", scenario.name())));
-    };
-    say(format!("{}: {what}", styled(STRONG, scenario.name())))?;
-    paragraph(2, scenario.description())?;
-    for run in runs {
-        say("")?;
-        let timeline = Timeline::new(&checked.world, &run.taken, run.cycle, what).text(screen::width() - 2);
-        let timeline = timeline.replace("✗ here it breaks", "✓ here it is").replace('✗', "✓");
-        screen::drawing(&timeline)?;
-        if verbose {
-            say("")?;
-            explain(&checked.world, &run.taken, run.cycle)?;
-        }
-    }
-    Ok(())
-}
-
 /// What is searched, and how.
 fn parameters(scenario: &Scenario, options: &Options) -> Outcome<()> {
     let names: Vec<&str> = scenario.all_properties().iter().map(|p| p.name).collect();
@@ -181,8 +153,10 @@ fn parameters(scenario: &Scenario, options: &Options) -> Outcome<()> {
     search.push(format!("at most {}", size_text(limits.memory)));
     search.extend(limits.time.map(|time| format!("at most {}", time_text(time))));
     field("search", search.join(", "))?;
-    let all = "symmetry, renumbering, delivery first";
-    field("reductions", if options.reductions.symmetry { all } else { "none" })
+    let on = options.reductions;
+    let all = [(on.symmetry, "symmetry"), (on.renumber, "renumbering"), (on.deliver_first, "delivery first")];
+    let used: Vec<&str> = all.into_iter().filter_map(|(is_on, name)| is_on.then_some(name)).collect();
+    field("reductions", if used.is_empty() { "none".into() } else { used.join(", ") })
 }
 
 /// The answer: verdict, scenario, bounds. How many states there are depends on the compiler, so it is not said here.
@@ -237,22 +211,20 @@ fn numbers(result: &ScenarioResult) -> Outcome<()> {
 const GROWN: usize = 100_000;
 
 /// What else may help, where a search has grown and proved nothing, or has found something late.
-fn hint(line: &CommandLine, scenario: &Scenario, checked: &Checked) -> Outcome<()> {
+fn hint(line: &CommandLine, scenario: &Scenario, bounds: &Bounds, checked: &Checked) -> Outcome<()> {
     let proved = matches!(checked.verdict, Verdict::Proved | Verdict::NotCheckable(_));
     if proved || checked.seen.states < GROWN {
         return Ok(());
     }
-    let mut hunt = vec![line.program.clone(), "hunt".into(), quoted(scenario.name())];
-    hunt.extend(typed_bounds(scenario));
     let grown = grouped(GROWN);
     paragraph(2, &format!("This took more than {grown} states: random runs often find a violation at once."))?;
-    field("hunt", hunt.join(" "))
+    field("hunt", line.command_for("hunt", scenario, bounds))
 }
 
 /// A finding: what goes wrong, the timeline, and every step in sentences if wanted.
 fn finding(checked: &Checked, finding: &Finding, verbose: bool, is_told: bool) -> Outcome<()> {
     say("")?;
-    paragraph(2, &styled(BUG, &finding.because))?;
+    paragraph(2, &styled(BUG, headline(&finding.because)))?;
     field("violates", finding.property)?;
     if is_told {
         return paragraph(2, "by the same steps");
@@ -269,8 +241,8 @@ fn finding(checked: &Checked, finding: &Finding, verbose: bool, is_told: bool) -
 }
 
 /// What repairs it, where it is kept, and what can be done with it.
-fn kept(line: &CommandLine, scenario: &Scenario, written: &Written) -> Outcome<()> {
-    let file = quoted(&written.file.display().to_string());
+fn kept(line: &CommandLine, scenario: &Scenario, file: &str) -> Outcome<()> {
+    let file = quoted(file);
     if let Some(repair) = scenario.repair() {
         // Where no program helps, the other scenario is the same with less that goes wrong.
         let name = if scenario.only_bounds_help() { "holds in" } else { "repair" };
@@ -291,12 +263,4 @@ pub(super) fn explain(world: &World, taken: &[Taken], cycle: usize) -> Outcome<(
         paragraph(6, "In the end:")?;
     }
     facts.iter().try_for_each(|fact| paragraph(6, fact))
-}
-
-/// What must be typed to see it again.
-fn reproduce(line: &CommandLine, scenario: &Scenario, search: &Search) -> String {
-    let mut words = vec![line.program.clone(), "check".into(), quoted(scenario.name())];
-    words.extend(typed_bounds(scenario));
-    words.extend(search.typed());
-    words.join(" ")
 }

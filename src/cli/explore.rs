@@ -4,9 +4,8 @@ use std::path::Path;
 
 use overtake_checker::explorer::{ExploreError, explore as serve};
 
-use super::args::Bounds;
+use super::bounds::Bounds;
 use super::exit::{Exit, Failure, Outcome};
-use super::names::bounded;
 use super::replay::stale_sentence;
 use super::screen::{FAINT, STRONG, say, styled};
 use super::{CommandLine, screen, stored};
@@ -29,7 +28,7 @@ pub(super) fn explore(line: &CommandLine, what: &str, bounds: &Bounds, port: u16
         let in_file = |why| Failure::bad_input(format!("{what}: {why}"));
         (bounded_as(&line.scenarios, &trace).map_err(in_file)?, Some(trace))
     } else {
-        (bounded(line.scenario(what)?, bounds)?, None)
+        (bounds.apply(line.scenario(what)?)?, None)
     };
     let ready = |link: &str| {
         let told = say(format!("{} ({})", styled(STRONG, scenario.name()), scenario.bounds()))

@@ -4,33 +4,41 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use overtake_checker::Trace;
+use overtake_checker::output::files as output;
 
 use super::exit::{Exit, Failure, Outcome};
 
-/// Writes a file so that nobody ever sees half of it.
-pub(super) fn write(path: &Path, text: &str) -> Outcome<()> {
-    let failed = |what: &Path, error: std::io::Error| {
-        Failure::new(
-            Exit::CannotWrite,
-            format!("cannot write {}: {error}; choose a place that can be written", what.display()),
-        )
-    };
-    let folder = match path.parent() {
-        Some(folder) if !folder.as_os_str().is_empty() => folder,
-        _ => Path::new("."),
-    };
-    fs::create_dir_all(folder).map_err(|error| failed(folder, error))?;
-    if fs::symlink_metadata(path).is_ok_and(|found| !found.is_file()) {
-        // A link, a device or a pipe is written to, never replaced.
-        return fs::write(path, text).map_err(|error| failed(path, error));
+fn cannot_write(path: &Path, error: &std::io::Error) -> Failure {
+    let sentence = format!("cannot write {}: {error}; choose a place that can be written", path.display());
+    Failure::new(Exit::CannotWrite, sentence)
+}
+
+/// Fails if writing to the path would destroy a trace or a hunt.
+pub(super) fn protect(path: &Path) -> Outcome<()> {
+    if !output::is_trace_or_hunt(path) {
+        return Ok(());
     }
-    let name = path.file_name().unwrap_or_default().to_string_lossy();
-    let half = folder.join(format!(".{name}.{}", std::process::id()));
-    let written = fs::write(&half, text).and_then(|()| fs::rename(&half, path));
-    written.map_err(|error| {
-        let _ = fs::remove_file(&half);
-        failed(path, error)
-    })
+    let sentence = format!(
+        "refusing to overwrite {}, which holds a trace or a hunt\n  help: give the output a file name of its own",
+        path.display()
+    );
+    Err(Failure::new(Exit::CannotWrite, sentence))
+}
+
+/// Writes a report or a page atomically, unless that would destroy a trace or a hunt.
+pub(super) fn write(path: &Path, text: &str) -> Outcome<()> {
+    protect(path)?;
+    replace(path, text)
+}
+
+/// Writes a file atomically, whatever it held.
+pub(super) fn replace(path: &Path, text: &str) -> Outcome<()> {
+    output::replace(path, text).map_err(|error| cannot_write(path, &error))
+}
+
+/// Stores the text of a trace at the path, or under a numbered name if another trace is there; returns where.
+pub(super) fn store_trace(path: &Path, text: &str) -> Outcome<PathBuf> {
+    output::store_trace(path, text).map_err(|error| cannot_write(path, &error))
 }
 
 /// Reads a file.
@@ -45,7 +53,5 @@ pub(super) fn read_trace(path: &Path) -> Outcome<Trace> {
 
 /// Writes a trace into the folder, under a name with the bounds if they are `other` ones than the scenario's own; answers where.
 pub(super) fn write_trace(folder: &Path, trace: &Trace, other: &str) -> Outcome<PathBuf> {
-    let path = folder.join(trace.file_name(other));
-    write(&path, &trace.to_string())?;
-    Ok(path)
+    store_trace(&folder.join(trace.file_name(other)), &trace.to_string())
 }

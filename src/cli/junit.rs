@@ -1,12 +1,28 @@
 //! `--junit FILE`: what came out as JUnit XML, which every CI system shows. A test case is a scenario, a program of threads or a trace.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
+use clap::ArgMatches;
 use quick_junit::{NonSuccessKind, Report, TestCase, TestCaseStatus, TestSuite};
 
 use super::exit::{Exit, Failure, Outcome};
 use super::files;
 use super::result::ScenarioResult;
+use super::screen::quoted;
+
+/// Claims the file of `--junit` before a command starts, so that one that fails or is killed leaves an error there and
+/// not the results of an earlier run.
+pub(super) fn begin(matches: &ArgMatches) -> Outcome<()> {
+    let (command, matches) = matches.subcommand().unwrap_or(("overtake", matches));
+    let Ok(Some(file)) = matches.try_get_one::<PathBuf>("junit") else { return Ok(()) };
+    files::protect(file)?;
+    // A pipe or a device must get only the final report.
+    if !file.exists() || file.is_file() && !file.starts_with("/dev") {
+        // The final write reports an error, after the results are printed.
+        let _ = write(Some(file), command, [case(command, command, Exit::Interrupted, "the command did not finish")]);
+    }
+    Ok(())
+}
 
 /// Writes the cases of a command, if a file is wanted.
 pub(super) fn write(file: Option<&Path>, command: &str, cases: impl IntoIterator<Item = TestCase>) -> Outcome<()> {
@@ -57,8 +73,10 @@ impl ScenarioResult {
         case.set_time(self.seen.time);
         if exit != Exit::AsExpected {
             let steps = self.findings.iter().map(|finding| {
-                let (trace, file) = (&finding.trace, finding.file.display());
-                format!("{}\n\n{}\n\nreplay: overtake replay {file}\n", trace.violates, trace.all_steps().join("\n"))
+                let replay =
+                    finding.file.as_deref().map(|file| format!("\nreplay: overtake replay {}\n", quoted(file)));
+                let steps = finding.trace.all_steps().join("\n");
+                format!("{}\n\n{steps}\n{}", finding.trace.violates, replay.unwrap_or_default())
             });
             case.set_system_out(steps.collect::<Vec<_>>().join("\n"));
         }

@@ -20,6 +20,11 @@ pub(super) fn list(line: &CommandLine, part: Option<&str>, json: bool) -> Outcom
             "no scenario has {part:?} in its name, description or source; `list` alone shows all of them"
         )));
     }
+    print(&scenarios, &programs, json)
+}
+
+/// Lists these scenarios and thread programs.
+pub(super) fn print(scenarios: &[&Scenario], programs: &[&Program], json: bool) -> Outcome {
     if json {
         let told: Vec<Value> = scenarios.iter().map(|s| told(s)).collect();
         let programs: Vec<Value> = programs.iter().map(|p| threads::described(p)).collect();

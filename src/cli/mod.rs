@@ -1,6 +1,7 @@
 //! The command line.
 
 mod args;
+mod bounds;
 mod check;
 mod exit;
 mod explore;
@@ -19,6 +20,7 @@ mod run_all;
 mod screen;
 mod serve;
 mod shell;
+mod show;
 mod shrink;
 mod snapshots;
 mod stored;
@@ -38,9 +40,11 @@ use overtake_models::Scenario;
 use overtake_threads::checker::Program;
 
 use args::{Cli, Command};
+use bounds::Bounds;
 pub use exit::Exit;
 use exit::{Failure, Outcome};
 use screen::{BAD, quoted, styled};
+use snapshots::Part;
 
 /// The whole command line over the given scenarios: a crate with recipes of its own gets it with
 /// `fn main() -> std::process::ExitCode { overtake::command_line(my_scenarios()) }`.
@@ -105,18 +109,18 @@ impl CommandLine {
     pub fn run_from<A: Into<OsString>>(mut self, args: impl IntoIterator<Item = A>) -> Exit {
         let args: Vec<OsString> = args.into_iter().map(Into::into).collect();
         if let Some(program) = args.first().and_then(|path| called_as(Path::new(path))) {
-            self.program = program;
+            self.program = quoted(&program);
         }
         let parsed = self.command().try_get_matches_from(args);
-        let cli = match parsed.and_then(|matches| Cli::from_arg_matches(&matches)) {
-            Ok(cli) => cli,
+        let (cli, matches) = match parsed.and_then(|matches| Ok((Cli::from_arg_matches(&matches)?, matches))) {
+            Ok(parsed) => parsed,
             Err(error) => {
                 let _ = error.print();
                 let usage = error.exit_code() != 0;
                 return if usage { Exit::Usage } else { Exit::AsExpected };
             }
         };
-        match self.dispatch(&cli) {
+        match junit::begin(&matches).and_then(|()| self.dispatch(&cli)) {
             Ok(exit) => exit,
             Err(failure) => {
                 screen::warn(format!("{} {}", styled(BAD, "error:"), failure.sentence));
@@ -126,7 +130,7 @@ impl CommandLine {
     }
 
     fn command(&self) -> clap::Command {
-        let name = self.program.rsplit(['/', '\\']).next().unwrap_or_default().to_owned();
+        let name = self.program.rsplit(['/', '\\']).next().unwrap_or_default().trim_matches('\'').to_owned();
         Cli::command().name(name.clone()).bin_name(name)
     }
 
@@ -137,8 +141,7 @@ impl CommandLine {
             Some(Command::Linearizable(args)) => linearizable::run(args),
             Some(Command::List { name, json }) => list::list(self, name.as_deref(), *json),
             Some(Command::Check { names, show: Some(what), bounds, search, output }) => {
-                names.iter().try_for_each(|name| check::show(self, name, what, (bounds, search), output.verbose))?;
-                Ok(Exit::AsExpected)
+                show::show(self, names, what, bounds, search, output)
             }
             Some(Command::Check { names, show: None, bounds, search, output }) => {
                 check::check(self, names, bounds, search, output)
@@ -146,13 +149,16 @@ impl CommandLine {
             Some(Command::Replay(how)) => replay::replay(self, how),
             Some(Command::Threads { names, how, output }) => threads::threads(self, names, how, output),
             Some(Command::Snapshots(args)) => snapshots::snapshots(self, args),
+            Some(Command::Report(args)) => snapshots::one_part(self, Part::Report, args),
+            Some(Command::Manifest(args)) => snapshots::one_part(self, Part::Expected, args),
+            Some(Command::Corpus(args)) => snapshots::one_part(self, Part::Corpus, args),
             Some(Command::Hunt { names, bounds, hunting }) => hunt::hunt(self, names, bounds, hunting),
-            Some(Command::Frontier { name, bounds, total, memory, time }) => {
-                frontier::frontier(self, name, bounds, *total, *memory, *time)
+            Some(Command::Frontier { name, bounds, total, memory, time, json }) => {
+                frontier::frontier(self, name, bounds, *total, *memory, *time, *json)
             }
-            Some(Command::Odds { name, clients, asking }) => odds::odds(self, name.as_deref(), *clients, asking),
-            Some(Command::Merge { folders, out }) => hunt::merge(self, folders, out),
-            Some(Command::Shrink { files, out, memory }) => shrink::shrink(self, files, out, *memory),
+            Some(Command::Odds { name, bounds, asking }) => odds::odds(self, name.as_deref(), bounds, asking),
+            Some(Command::Merge { folders, out, json }) => hunt::merge(self, folders, out, *json),
+            Some(Command::Shrink { files, out, memory, json }) => shrink::shrink(self, files, out, *memory, *json),
             Some(Command::Explore { what, bounds, port }) => explore::explore(self, what, bounds, *port),
             Some(Command::Serve { server, port, control, seed }) => serve::serve(server, (*port, *control), *seed),
             Some(Command::Completions { shell }) => shell::completions(self.command(), *shell),
@@ -187,6 +193,14 @@ impl CommandLine {
             Err(_) => none,
         });
         Ok(&self.scenarios[found?])
+    }
+
+    /// The command that runs a subcommand on a scenario, to which the bounds have been applied.
+    fn command_for(&self, subcommand: &str, scenario: &Scenario, bounds: &Bounds) -> String {
+        let mut words = vec![self.program.clone(), subcommand.into(), quoted(scenario.name())];
+        words.extend(names::typed_bounds(scenario));
+        words.extend(bounds.zeros());
+        words.join(" ")
     }
 
     /// What the scenarios took when the expectations were written; nothing when there are none.

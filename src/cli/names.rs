@@ -1,13 +1,11 @@
-//! Finding scenarios by what a person types, and giving them other bounds.
+//! Finding scenarios by what a person types.
 
 use overtake_checker::finding::former;
 use overtake_models::Scenario;
-use overtake_sim::world::Budget;
 
-use super::args::Bounds;
 use super::exit::{Failure, Outcome};
+use super::screen::quoted;
 use super::stored;
-use crate::traces::with_clients;
 
 /// The place of the name that a person means: the exact one, or the only one that contains the text, whatever the case. `none` says that
 /// there is no such name.
@@ -15,7 +13,7 @@ pub(super) fn find(none: &str, names: &[&str], text: &str) -> Outcome<usize> {
     if let Some(exact) = names.iter().position(|name| *name == text) {
         return Ok(exact);
     }
-    let wanted = text.to_lowercase();
+    let (wanted, word) = (text.to_lowercase(), quoted(text));
     let found: Vec<usize> = (0..names.len()).filter(|at| names[*at].to_lowercase().contains(&wanted)).collect();
     let whole = found.iter().find(|at| names[**at].to_lowercase() == wanted);
     if let Some(renamed) = whole.is_none().then(|| stored::renamed(names, text)).flatten() {
@@ -30,9 +28,9 @@ pub(super) fn find(none: &str, names: &[&str], text: &str) -> Outcome<usize> {
         ([bug, repaired], None) if names[*repaired].strip_prefix(names[*bug]) == Some(", repaired") => Ok(*bug),
         ([], None) => Err(Failure::bad_input(match near(names, &wanted) {
             near if near.is_empty() => {
-                format!("{none} {text:?}; `list {text:?}` looks into descriptions, too, and `list` shows all")
+                format!("{none} {text:?}; `list {word}` looks into descriptions, too, and `list` shows all")
             }
-            near => format!("{none} {text:?}; did you mean {near}? `list {text:?}` looks into descriptions, too"),
+            near => format!("{none} {text:?}; did you mean {near}? `list {word}` looks into descriptions, too"),
         })),
         (several, None) => {
             let mut some: Vec<String> = several.iter().take(8).map(|at| format!("{:?}", names[*at])).collect();
@@ -61,33 +59,6 @@ fn near(names: &[&str], wanted: &str) -> String {
     names.join(" or ")
 }
 
-/// The scenario with other bounds.
-pub(super) fn bounded(scenario: &Scenario, bounds: &Bounds) -> Outcome<Scenario> {
-    let mut scenario = scenario.clone();
-    if let Some(clients) = bounds.clients {
-        scenario = with_clients(scenario, clients).map_err(Failure::bad_input)?;
-    }
-    if bounds.pauses && !scenario.counts_pauses() {
-        return Err(Failure::bad_input(format!(
-            "in {:?} every client may pause at any moment as it is; how many sessions or keys may expire meanwhile, say --expiries N and \
-             --key-expiries N",
-            scenario.name()
-        )));
-    }
-    let mut budget = scenario.budget();
-    for (fault, wanted) in bounds.faults() {
-        let Some(wanted) = wanted else { continue };
-        if wanted > Budget::MOST.into() {
-            let kind = fault.name();
-            return Err(Failure::bad_input(format!("--{kind} {wanted} is too many: a world takes 0 to 15")));
-        }
-        budget = budget.with(fault, wanted as u8);
-    }
-    let scenario = scenario.with_budget(budget);
-    scenario.faults_can_strike().map_err(Failure::bad_input)?;
-    Ok(scenario)
-}
-
 /// The bounds of a scenario as they are typed, all that are not 0.
 pub(super) fn typed_bounds(scenario: &Scenario) -> Vec<String> {
     let mut typed = vec![format!("--clients {}", scenario.size())];
@@ -99,6 +70,7 @@ pub(super) fn typed_bounds(scenario: &Scenario) -> Vec<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::traces::with_clients;
     use overtake_checker::scenario;
 
     async fn nothing(_: overtake_sim::program::Context) {}

@@ -8,6 +8,7 @@ use std::thread::JoinHandle;
 use std::time::Duration;
 
 use indicatif::{ProgressBar, ProgressStyle};
+use overtake_checker::output::escape;
 use overtake_checker::search::{Progress, now_and_then};
 
 use super::screen::{bytes, grouped, warn};
@@ -44,7 +45,7 @@ impl Watcher {
 
     /// A search has started.
     pub fn started(&self, place: usize, name: &str, progress: &Arc<Progress>) {
-        let entry = (place, name.to_owned(), progress.clone());
+        let entry = (place, escape::terminal(name), progress.clone());
         self.shared.running.lock().expect("running").push(entry);
     }
 

@@ -1,6 +1,6 @@
 //! What came out of one check: for the table, for JSON, and as an exit code.
 
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::time::Duration;
 
 use overtake_checker::expected::as_expected;
@@ -12,14 +12,17 @@ use super::exit::{Exit, Outcome};
 use super::files;
 use super::names::typed_bounds;
 
-/// A finding that was written to a file.
+/// A finding and its file.
 pub(super) struct Written {
     pub trace: Trace,
     /// How many of the last steps repeat forever.
     pub cycle: usize,
     /// No counterexample is shorter.
     pub shortest: bool,
-    pub file: PathBuf,
+    /// For threads: no counterexample has fewer preemptions.
+    pub preemptions: Option<usize>,
+    /// Where it is, once it is saved.
+    pub file: Option<String>,
 }
 
 /// The outcome of one scenario, without the world behind it; or of one program of threads, whose executions stand in the place of states.
@@ -47,16 +50,10 @@ pub(super) struct ScenarioResult {
 }
 
 impl ScenarioResult {
-    /// Writes the findings into the folder.
-    pub fn keep(&mut self, checked: &Checked, out: &Path) -> Outcome<()> {
-        let Verdict::Falsified(found) = &checked.verdict else { return Ok(()) };
-        for finding in found {
-            self.findings.push(Written {
-                trace: finding.trace.clone(),
-                cycle: finding.cycle,
-                shortest: finding.cycle == 0,
-                file: files::write_trace(out, &finding.trace, &self.other_bounds)?,
-            });
+    /// Writes the findings into the folder. A finding that cannot be written is still reported.
+    pub fn save(&mut self, out: &Path) -> Outcome<()> {
+        for finding in &mut self.findings {
+            finding.file = Some(files::write_trace(out, &finding.trace, &self.other_bounds)?.display().to_string());
         }
         Ok(())
     }
@@ -76,7 +73,7 @@ impl ScenarioResult {
             program_runs: checked.program_runs,
             run_time: checked.run_time,
             taken_to_be_alike: checked.taken_to_be_alike,
-            findings: Vec::new(),
+            findings: findings(checked),
             verdict_exit: verdict_exit(checked, interrupted),
             other_bounds: if bounds == typed_bounds(own) { String::new() } else { bounds.join(" ") },
         }
@@ -114,7 +111,7 @@ impl ScenarioResult {
                 "steps": f.trace.all_steps(),
                 "cycle": f.cycle,
                 "shortest": f.shortest,
-                "file": f.file.display().to_string(),
+                "file": f.file,
             })
         });
         json!({
@@ -125,6 +122,8 @@ impl ScenarioResult {
             "as_expected": self.unexpected.is_none(),
             "why": self.why,
             "states": self.seen.states,
+            // No search begins with a depth-first probe.
+            "probed": 0,
             "transitions": self.seen.transitions,
             "depth": self.seen.depth,
             "bytes": self.seen.bytes,
@@ -135,6 +134,18 @@ impl ScenarioResult {
             "findings": findings.collect::<Vec<_>>(),
         })
     }
+}
+
+fn findings(checked: &Checked) -> Vec<Written> {
+    let Verdict::Falsified(found) = &checked.verdict else { return Vec::new() };
+    let unsaved = found.iter().map(|finding| Written {
+        trace: finding.trace.clone(),
+        cycle: finding.cycle,
+        shortest: finding.cycle == 0,
+        preemptions: None,
+        file: None,
+    });
+    unsaved.collect()
 }
 
 fn verdict_exit(checked: &Checked, interrupted: bool) -> Exit {

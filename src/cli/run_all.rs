@@ -1,10 +1,11 @@
 //! The main job: every scenario, and a summary by subject.
 
 use std::sync::atomic::Ordering;
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use anstyle::Style;
 use overtake_checker::expected::Manifest;
+use overtake_checker::story::headline;
 use overtake_checker::{Checked, Options, Scenario};
 use serde_json::json;
 
@@ -12,10 +13,20 @@ use super::args::Cli;
 use super::exit::{Exit, Failure, Outcome};
 use super::progress::Watcher;
 use super::result::ScenarioResult;
-use super::screen::{BAD, BUG, FAINT, GOOD, STRONG, Table, grouped, paragraph, quoted, say, seconds, styled};
+use super::screen::{BAD, BUG, FAINT, GOOD, STRONG, Table, counted, grouped, paragraph, quoted, say, seconds, styled};
 use super::snapshots::PICTURES;
 use super::{CommandLine, interrupts, junit, threads};
 use overtake_checker::check::check_all;
+
+/// What a table or a summary is about, and what its searches count.
+#[derive(Clone, Copy)]
+pub(super) struct Kind {
+    name: &'static str,
+    unit: &'static str,
+}
+
+const SCENARIOS: Kind = Kind { name: "scenario", unit: "states" };
+pub(super) const THREADS: Kind = Kind { name: "thread program", unit: "executions" };
 
 /// Runs the scenarios with progress; `each` gets every outcome as soon as it is there.
 pub(super) fn run(
@@ -46,7 +57,7 @@ pub(super) fn everything(line: &CommandLine, args: &Cli) -> Outcome {
         results[place] = Some(match outcome {
             Ok(checked) => {
                 let mut result = ScenarioResult::judged(scenario, scenario, &checked, interrupted());
-                if let Err(error) = result.keep(&checked, &args.output.out) {
+                if let Err(error) = result.save(&args.output.out) {
                     failure.get_or_insert(error);
                     options.limits.stop.store(true, Ordering::Relaxed);
                 }
@@ -55,17 +66,20 @@ pub(super) fn everything(line: &CommandLine, args: &Cli) -> Outcome {
             Err(why) => ScenarioResult::impossible(scenario, why),
         });
     });
+    let scenarios_time = begin.elapsed();
     let mut of_threads = Vec::new();
-    if failure.is_none() {
-        match threads::everything(line, &options.limits.stop, &args.output.out) {
-            Ok(results) => of_threads = results,
-            Err(error) => failure = Some(error),
-        }
+    for program in line.threads.iter().take_while(|_| !interrupted()) {
+        let mut result = threads::with_defaults(program, &options.limits.stop);
+        failure = failure.or(result.save(&args.output.out).err());
+        of_threads.push(result);
     }
+    let threads_time = begin.elapsed() - scenarios_time;
     let done: Vec<&ScenarioResult> = results.iter().flatten().collect();
     let mut exit =
         done.iter().copied().chain(&of_threads).map(ScenarioResult::expected_exit).fold(Exit::AsExpected, Exit::worse);
-    if failure.is_none() && interrupted() {
+    if let Some(failure) = &failure {
+        exit = failure.exit;
+    } else if interrupted() {
         exit = Exit::Interrupted;
     }
     let not_run = results.len() - done.len();
@@ -73,7 +87,7 @@ pub(super) fn everything(line: &CommandLine, args: &Cli) -> Outcome {
     if args.output.json {
         say(json!({
             "scenarios": done.iter().map(|result| result.json()).collect::<Vec<_>>(),
-            "threads": of_threads.iter().map(ScenarioResult::json).collect::<Vec<_>>(),
+            "threads": of_threads.iter().map(threads::to_json).collect::<Vec<_>>(),
             "not_run": not_run + threads_not_run,
             "seconds": begin.elapsed().as_secs_f64(),
             "as_expected": exit == Exit::AsExpected,
@@ -81,19 +95,24 @@ pub(super) fn everything(line: &CommandLine, args: &Cli) -> Outcome {
         }))?;
     } else {
         match args.output.verbose {
-            true => print_each("scenario", &done)?,
+            true => print_each(SCENARIOS, &done)?,
             false => by_subject(&line.scenarios, &results).lines().iter().try_for_each(say)?,
         }
         if !line.threads.is_empty() {
             say("")?;
             let threads: Vec<&ScenarioResult> = of_threads.iter().collect();
             if args.output.verbose {
-                print_each("thread program", &threads)?;
+                print_each(THREADS, &threads)?;
             }
-            summary("thread program", &threads, threads_not_run, exit)?;
+            summary(THREADS, &threads, threads_not_run, exit, threads_time)?;
         }
         say("")?;
-        summary("scenario", &done, not_run, exit)?;
+        summary(SCENARIOS, &done, not_run, exit, scenarios_time)?;
+        let findings = done.iter().copied().chain(&of_threads).flat_map(|result| &result.findings);
+        let saved = findings.filter(|finding| finding.file.is_some()).count();
+        if saved > 0 {
+            say(format!("{} saved in {}", counted(saved, "trace"), args.output.out.join("").display()))?;
+        }
         look_closer(line, &done)?;
     }
     let cases = line.scenarios.iter().zip(&results).map(|(scenario, result)| match result {
@@ -130,7 +149,7 @@ fn by_subject(scenarios: &[Scenario], results: &[Option<ScenarioResult>]) -> Tab
 }
 
 /// A row for each: a scenario with its states, or a program of threads with its executions.
-pub(super) fn print_each(what: &'static str, results: &[&ScenarioResult]) -> Outcome<()> {
+pub(super) fn print_each(kind: Kind, results: &[&ScenarioResult]) -> Outcome<()> {
     let rows = results.iter().map(|result| {
         let (style, note) = match &result.unexpected {
             Some(_) => (BAD, "← not as expected"),
@@ -147,12 +166,18 @@ pub(super) fn print_each(what: &'static str, results: &[&ScenarioResult]) -> Out
             (BAD, note.to_owned()),
         ]
     });
-    let head = vec![what, "bounds", "verdict", "states", "steps", "time", ""];
+    let head = vec![kind.name, "bounds", "verdict", kind.unit, "steps", "time", ""];
     Table { head, right: &[3, 4, 5], rows: rows.collect() }.lines().iter().try_for_each(say)
 }
 
 /// What is not as expected, in full, and a line about all of them.
-pub(super) fn summary(what: &str, results: &[&ScenarioResult], not_run: usize, exit: Exit) -> Outcome<()> {
+pub(super) fn summary(
+    kind: Kind,
+    results: &[&ScenarioResult],
+    not_run: usize,
+    exit: Exit,
+    time: Duration,
+) -> Outcome<()> {
     let unexpected: Vec<&&ScenarioResult> = results.iter().filter(|result| result.unexpected.is_some()).collect();
     for result in &unexpected {
         let why = result.unexpected.as_deref().unwrap_or_default();
@@ -173,17 +198,23 @@ pub(super) fn summary(what: &str, results: &[&ScenarioResult], not_run: usize, e
     };
     let (all, counts) = (results.len() + not_run, counts.join(", "));
     let states = grouped(results.iter().map(|result| result.seen.states).sum());
-    let time = seconds(results.iter().map(|result| result.seen.time).sum());
-    say(format!("{all} {what}{}: {counts}; {end}; {states} states in {time}", if all == 1 { "" } else { "s" }))
+    say(format!("{}: {counts}; {end}; {states} {} in {}", counted(all, kind.name), kind.unit, seconds(time)))
 }
 
-/// What can be looked at next: a scenario that the documents show, or else one that breaks.
+/// Shows one result: an unexpected one, or a scenario from the documentation, or any that has a counterexample.
 fn look_closer(line: &CommandLine, results: &[&ScenarioResult]) -> Outcome<()> {
-    if let Some(surprise) = results.iter().find(|result| result.unexpected.is_some()) {
-        return say(format!("look at it: {} check {}", line.program, quoted(&surprise.name)));
+    let surprise = results.iter().find(|result| result.unexpected.is_some());
+    let drawn = PICTURES.iter().find_map(|(_, name, _)| results.iter().find(|result| result.name == *name));
+    let falsified = results.iter().find(|result| !result.findings.is_empty());
+    let Some(one) = surprise.or(drawn).or(falsified).or(results.first()) else { return Ok(()) };
+    if let Some(finding) = one.findings.first() {
+        say(format!("\nFor example, {} violates “{}”:", styled(STRONG, &one.name), finding.trace.violates))?;
+        paragraph(2, &styled(BUG, headline(&finding.trace.because)))?;
+        say("")?;
     }
-    let drawn = results.iter().find(|result| PICTURES.iter().any(|(_, of, _)| *of == result.name));
-    let one = drawn.or(results.iter().find(|result| result.verdict == "falsified")).or(results.first());
-    let check = one.map_or_else(String::new, |one| format!("{} check {}, ", line.program, quoted(&one.name)));
-    say(styled(FAINT, format!("look closer: {check}{0} list, {0} -v", line.program)))
+    let check = format!("{} check {}", line.program, quoted(&one.name));
+    match surprise {
+        Some(_) => say(format!("look at it: {check}")),
+        None => say(styled(FAINT, format!("look closer: {check}, {0} list, {0} -v", line.program))),
+    }
 }

@@ -7,6 +7,8 @@ use std::time::Duration;
 
 use anstyle::{AnsiColor, Style};
 use indicatif::{HumanBytes, HumanCount};
+use overtake_checker::output::escape;
+pub(super) use overtake_checker::output::escape::shell as quoted;
 use textwrap::{Options, WordSplitter, wrap};
 
 use super::exit::{Exit, Failure, Outcome};
@@ -26,7 +28,7 @@ pub(super) fn say(line: impl fmt::Display) -> Outcome<()> {
         return Ok(());
     }
     let mut out = anstream::stdout().lock();
-    let result = writeln!(out, "{line}").and_then(|()| out.flush());
+    let result = writeln!(out, "{}", escaped(&line.to_string())).and_then(|()| out.flush());
     match result {
         Ok(()) => Ok(()),
         Err(error) if error.kind() == ErrorKind::BrokenPipe => {
@@ -72,7 +74,7 @@ pub(super) fn field(name: &str, value: impl fmt::Display) -> Outcome<()> {
     let value = value.to_string();
     let first = format!("  {} ", styled(FAINT, format!("{name:<11}")));
     // Commands are copied: they stay in one line.
-    if matches!(name, "repair" | "replay" | "explore" | "reproduce" | "command" | "continue") {
+    if matches!(name, "repair" | "holds in" | "hunt" | "replay" | "explore" | "reproduce" | "command" | "continue") {
         say(format!("{first}{value}"))
     } else {
         wrapped(&first, 14, &value)
@@ -81,12 +83,31 @@ pub(super) fn field(name: &str, value: impl fmt::Display) -> Outcome<()> {
 
 /// Prints a line to standard error, if it can be printed.
 pub(super) fn warn(line: impl fmt::Display) {
-    let _ = writeln!(anstream::stderr(), "{line}");
+    let _ = writeln!(anstream::stderr(), "{}", escaped(&line.to_string()));
 }
 
 /// A text in a style.
 pub(super) fn styled(style: Style, text: impl fmt::Display) -> String {
-    format!("{style}{text}{style:#}")
+    let [start, end] = [format!("{style}"), format!("{style:#}")].map(|code| code.replace("\x1b[", OWN_STYLE));
+    format!("{start}{text}{end}")
+}
+
+/// Starts the escape sequences of [`styled`]. The leading zeros tell them from sequences in the user's text.
+const OWN_STYLE: &str = "\x1b[0000000";
+
+/// Escapes everything for the terminal, except the sequences of [`styled`].
+fn escaped(line: &str) -> String {
+    let mut parts = line.split(OWN_STYLE);
+    let first = escape::terminal(parts.next().unwrap_or_default());
+    parts.fold(first, |line, part| match part.split_once('m') {
+        Some((code, text)) if code.parse::<u8>().is_ok() => format!("{line}\x1b[{code}m{}", escape::terminal(text)),
+        _ => line + &escape::terminal(&format!("{OWN_STYLE}{part}")),
+    })
+}
+
+/// Prints a notice to standard error.
+pub(super) fn notice(text: impl fmt::Display) {
+    warn(format!("{} {text}", styled(STRONG, "note:")));
 }
 
 /// `1,234,567`.
@@ -120,12 +141,6 @@ pub(super) fn odds(odds: f64) -> String {
         o if o > 0.1 => format!("{:.0} %, which is too much to call it a proof", o.min(1.0) * 100.0),
         o => format!("less than one in 10^{}", (-o.log10()).floor()),
     }
-}
-
-/// A word as it must be typed in a shell.
-pub(super) fn quoted(word: &str) -> String {
-    let plain = |c: char| c.is_alphanumeric() || "-_./=,:+@%".contains(c);
-    if !word.is_empty() && word.chars().all(plain) { word.into() } else { format!("'{}'", word.replace('\'', r"'\''")) }
 }
 
 /// Rows under a head, in columns as wide as they must be; the columns named in `right` are flush right.
@@ -184,6 +199,11 @@ mod tests {
         assert_eq!(seconds(Duration::from_secs(125)), "2 min 5 s");
         assert_eq!(odds(3e-9), "less than one in 10^8");
         assert_eq!(odds(0.0), "none");
+    }
+
+    #[test]
+    fn only_own_styles_reach_the_terminal() {
+        assert_eq!(escaped(&styled(GOOD, "::a\x1b[31m")), "\x1b[32m\\u003a:a\\u001b[31m\x1b[0m");
     }
 
     #[test]

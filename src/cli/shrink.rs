@@ -1,12 +1,16 @@
 //! `shrink`: findings become small.
 
 use std::path::{Path, PathBuf};
+use std::sync::atomic::Ordering;
 
 use overtake_checker::check::guarded;
 use overtake_checker::finding::shrink::shrink as shrink_now;
+use overtake_checker::output::files::{has_generated_title, is_comment};
 use overtake_checker::search::Limits;
 use overtake_models::Trace;
 use overtake_sim::world::Fault;
+use overtake_threads::checker::{self as schedules, Program, Replayed};
+use serde_json::json;
 
 use super::check::explain;
 use super::exit::{Exit, Failure, Outcome};
@@ -28,33 +32,82 @@ pub(super) fn size(trace: &Trace) -> String {
     format!("{} steps ({} clients, {})", trace.all_steps().len(), trace.clients, faults(&trace.faults))
 }
 
-pub(super) fn shrink(line: &CommandLine, traces: &[PathBuf], out: &Path, memory: usize) -> Outcome {
+pub(super) fn shrink(line: &CommandLine, traces: &[PathBuf], out: &Path, memory: usize, as_json: bool) -> Outcome {
     let limits = Limits { memory, ..Limits::default() };
     interrupts(&limits.stop);
+    let (mut results, mut exit) = (Vec::new(), Exit::AsExpected);
     for path in traces {
         let trace = stored::open(line, path)?;
-        if let Some(program) = stored::program_of(line, &trace) {
-            let limits = overtake_threads::checker::Limits { stop: limits.stop.clone(), ..Default::default() };
-            threads::shrink(line, program, &trace, path, out, &limits)?;
-            continue;
-        }
-        let scenario = bounded_as(&line.scenarios, &trace).map_err(Failure::bad_input)?;
-        let repair = line.scenarios.iter().find(|s| scenario.repair() == Some(s.name()));
-        let shrunk = guarded(|| shrink_now(&scenario, repair, &trace, &limits))
-            .map_err(|why| Failure::bad_input(format!("{}: {why}", path.display())))?;
-        if limits.stop.load(std::sync::atomic::Ordering::Relaxed) {
-            return Ok(Exit::Interrupted);
+        let shrunk = match stored::program_of(line, &trace) {
+            Some(program) => of_threads(program, &trace, path, &limits, as_json)?,
+            None => of_scenario(line, &trace, path, &limits, as_json)?,
+        };
+        if limits.stop.load(Ordering::Relaxed) {
+            exit = Exit::Interrupted;
+            break;
         }
         let file = out.join(path.file_name().unwrap_or_default());
-        files::write(&file, &shrunk.finding.trace.to_string())?;
+        let file =
+            files::store_trace(&file, &annotated(&shrunk, &files::read_trace(path)?, path))?.display().to_string();
+        if as_json {
+            results.push(json!({
+                "input": path.display().to_string(),
+                "file": file,
+                "steps_before": trace.all_steps().len(),
+                "steps": shrunk.all_steps().len(),
+            }));
+        } else {
+            field("replay", format!("{} replay {}", line.program, quoted(&file)))?;
+        }
+    }
+    if as_json {
+        say(json!({ "traces": results, "exit": exit as u8 }))?;
+    }
+    Ok(exit)
+}
+
+fn of_scenario(line: &CommandLine, trace: &Trace, path: &Path, limits: &Limits, quiet: bool) -> Outcome<Trace> {
+    let scenario = bounded_as(&line.scenarios, trace).map_err(Failure::bad_input)?;
+    let repair = line.scenarios.iter().find(|s| scenario.repair() == Some(s.name()));
+    let shrunk = guarded(|| shrink_now(&scenario, repair, trace, limits))
+        .map_err(|why| Failure::bad_input(format!("{}: {why}", path.display())))?;
+    if !quiet && !limits.stop.load(Ordering::Relaxed) {
         say(format!("{} {}", styled(STRONG, size(&shrunk.finding.trace)), path.display()))?;
-        field("before", size(&trace))?;
+        field("before", size(trace))?;
         match shrunk.doubts.is_empty() {
             true => field("minimal", styled(GOOD, "with fewer clients, faults or steps this does not happen"))?,
             false => field("minimal", format!("{} {}", styled(BAD, "perhaps not:"), shrunk.doubts.join("; ")))?,
         }
         explain(&shrunk.world, &shrunk.finding.taken, shrunk.finding.cycle)?;
-        field("replay", format!("{} replay {}", line.program, quoted(&file.display().to_string())))?;
     }
-    Ok(Exit::AsExpected)
+    Ok(shrunk.finding.trace)
+}
+
+fn of_threads(program: &Program, trace: &Trace, path: &Path, limits: &Limits, quiet: bool) -> Outcome<Trace> {
+    if !matches!(schedules::replay(program, trace, true), Replayed::Violates(_)) {
+        let why = format!("{}: its steps no longer violate {:?}", path.display(), trace.violates);
+        return Err(Failure::new(Exit::Stale, why));
+    }
+    let shrunk =
+        schedules::shrink(program, trace, &schedules::Limits { stop: limits.stop.clone(), ..Default::default() });
+    if !quiet {
+        say(styled(STRONG, path.display()))?;
+        field("steps", format!("{} → {}", trace.steps.len(), shrunk.trace.steps.len()))?;
+        if let Some(fewest) = shrunk.fewest {
+            field("preemptions", format!("{fewest}, and with fewer it does not happen"))?;
+        }
+        threads::print_steps(&shrunk.trace.steps, &trace.because)?;
+    }
+    Ok(shrunk.trace)
+}
+
+/// The text of the shrunk trace, with the title and the comments that the user gave to the original at the path.
+fn annotated(shrunk: &Trace, original: &Trace, path: &Path) -> String {
+    let keeps_title = !original.title.is_empty() && !has_generated_title(original);
+    let title = if keeps_title { &original.title } else { &shrunk.title };
+    let text = Trace { title: title.clone(), ..shrunk.clone() }.to_string();
+    let stored = std::fs::read_to_string(path).unwrap_or_default();
+    let comments = stored.lines().filter(|line| is_comment(line)).map(str::trim);
+    let lines: Vec<&str> = text.lines().take(1).chain(comments).chain(text.lines().skip(1)).collect();
+    lines.join("\n") + "\n"
 }

@@ -6,65 +6,173 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::Ordering;
 
+use clap::Args;
+use overtake_checker::Trace;
 use overtake_checker::expected::{Entry, Manifest, expected_finding};
 use overtake_checker::finding::trace::slug;
+use overtake_checker::output::escape;
+use overtake_checker::output::files::read_generated;
 use overtake_threads::checker::{Limits, search, shrink};
 
 use overtake_checker::story::Timeline;
 
-use super::args::{Search, Snapshots};
+use super::args::Search;
 use super::exit::{Exit, Failure, Outcome};
 use super::run_all::run;
-use super::screen::{self, BAD, say, styled};
+use super::screen::{self, BAD, counted, say, styled};
 use super::{CommandLine, files, interrupts};
 use crate::report::render;
 
-/// What one run makes: texts by the place where they are kept, and a sentence for each scenario that is not as expected.
+/// What to do with the generated files.
+#[derive(Debug, Args)]
+#[group(required = true, multiple = false, args = ["write", "check"])]
+pub(super) struct Snapshots {
+    #[command(flatten)]
+    task: Task,
+}
+
+/// What to do with one kind of generated file. Without `--write` or `--check` it is printed.
+#[derive(Debug, Args)]
+pub(super) struct OnePart {
+    #[command(flatten)]
+    task: Task,
+    /// Where it is kept
+    #[arg(long, value_name = "PATH")]
+    path: Option<PathBuf>,
+}
+
+#[derive(Debug, Args)]
+struct Task {
+    /// Write the files
+    #[arg(long, conflicts_with = "check")]
+    write: bool,
+    /// Compare the committed files with a fresh run
+    #[arg(long)]
+    check: bool,
+    /// Number of threads [default: one per core]
+    #[arg(long, value_parser = clap::value_parser!(u16).range(1..))]
+    threads: Option<u16>,
+}
+
+/// A kind of generated file.
+#[derive(Clone, Copy)]
+pub(super) enum Part {
+    Expected,
+    Corpus,
+    Report,
+}
+
+/// Where the wanted parts are kept.
+#[derive(Default)]
+struct Places<'a> {
+    expected: Option<&'a Path>,
+    corpus: Option<&'a Path>,
+    report: Option<&'a Path>,
+}
+
+/// What one run makes: texts by the place where they are kept, and a sentence for each unexpected verdict.
 #[derive(Default)]
 struct Fresh {
-    entries: Vec<Entry>,
-    texts: BTreeMap<PathBuf, String>,
+    expected: Manifest,
+    traces: BTreeMap<PathBuf, String>,
+    /// The report and its pictures.
+    pages: BTreeMap<PathBuf, String>,
     wrong: Vec<String>,
 }
 
 pub(super) fn snapshots(line: &CommandLine, args: &Snapshots) -> Outcome {
-    let committed = if args.check { Some(read_expected(&line.expected)?) } else { None };
-    let fresh = fresh(line, args)?;
+    let places = Places { expected: Some(&line.expected), corpus: Some(&line.corpus), report: line.report.as_deref() };
+    generate(line, &places, &args.task)
+}
+
+/// `manifest`, `corpus` and `report`.
+pub(super) fn one_part(line: &CommandLine, part: Part, args: &OnePart) -> Outcome {
+    let (mut places, path) = (Places::default(), args.path.as_deref());
+    match part {
+        Part::Expected => places.expected = path.or(Some(&line.expected)),
+        Part::Corpus => places.corpus = path.or(Some(&line.corpus)),
+        Part::Report => places.report = path.or(line.report.as_deref()).or(Some(Path::new("REPORT.md"))),
+    }
+    generate(line, &places, &args.task)
+}
+
+fn generate(line: &CommandLine, places: &Places<'_>, task: &Task) -> Outcome {
+    let committed = places.expected.filter(|_| task.check).map(read_expected).transpose()?;
+    let fresh = fresh(line, places, task)?;
     for why in &fresh.wrong {
         screen::warn(format!("{} {why}", styled(BAD, "error:")));
     }
-    let expected = Manifest { entries: fresh.entries };
-    if let Some(committed) = committed {
-        let mut differences = committed.differences(&expected);
-        let same = |(path, text): &(&PathBuf, &String)| fs::read_to_string(path).ok().as_ref() == Some(text);
-        let others = fresh.texts.iter().filter(|trace| !same(trace));
-        differences.extend(others.map(|(path, _)| format!("{} is missing or differs", path.display())));
-        differences.iter().try_for_each(say)?;
-        if !differences.is_empty() {
-            let sentence = "committed snapshots differ from a fresh run; `snapshots --write` writes them anew";
-            return Err(Failure::new(Exit::Differs, sentence));
-        }
-        say("all snapshots are as a fresh run makes them")?;
+    let wrong = fresh.wrong.len();
+    if task.check {
+        compare(&fresh, committed.as_ref())?;
+    } else if task.write {
+        write(fresh, places)?;
     } else {
-        let expected = match read_expected(&line.expected) {
-            Ok(earlier) => expected.with_counts_of(&earlier),
-            Err(_) => expected,
-        };
-        files::write(&line.expected, &expected.to_string())?;
-        for (path, text) in &fresh.texts {
-            files::write(path, text)?;
-        }
-        say(format!(
-            "wrote {} and {} files in {} and beside it",
-            line.expected.display(),
-            fresh.texts.len(),
-            line.corpus.display()
-        ))?;
+        places.expected.map_or(Ok(()), |_| say(fresh.expected.to_string().trim_end()))?;
+        places.report.map_or(Ok(()), |report| say(fresh.pages[report].trim_end()))?;
+        fresh.traces.iter().try_for_each(|(path, text)| say(format!("# {}\n{text}", path.display())))?;
     }
-    match fresh.wrong.len() {
+    match wrong {
         0 => Ok(Exit::AsExpected),
         n => Err(Failure::new(Exit::Falsified, format!("{n} scenarios are not as expected and were left out"))),
     }
+}
+
+fn differs((path, text): &(&PathBuf, &String)) -> bool {
+    fs::read_to_string(path).ok().as_ref() != Some(text)
+}
+
+fn compare(fresh: &Fresh, committed: Option<&Manifest>) -> Outcome<()> {
+    let mut differences = committed.map(|committed| committed.differences(&fresh.expected)).unwrap_or_default();
+    let others = fresh.traces.iter().chain(&fresh.pages).filter(differs);
+    differences.extend(others.map(|(path, _)| format!("{} is missing or differs", path.display())));
+    differences.iter().try_for_each(say)?;
+    if !differences.is_empty() {
+        let sentence = "committed snapshots differ from a fresh run; `snapshots --write` writes them anew";
+        return Err(Failure::new(Exit::Differs, sentence));
+    }
+    say("all snapshots are as a fresh run makes them")
+}
+
+fn write(mut fresh: Fresh, places: &Places<'_>) -> Outcome<()> {
+    for (path, text) in fresh.traces.iter().filter(differs).filter(|(path, _)| path.exists()) {
+        if !is_snapshot(path, text) {
+            let sentence = format!(
+                "refusing to overwrite {}, which was edited or is another finding\n  \
+                 help: rename it to keep it, or delete it; nothing was written",
+                path.display()
+            );
+            return Err(Failure::new(Exit::CannotWrite, sentence));
+        }
+    }
+    if let Some(path) = places.expected {
+        let expected = match read_expected(path) {
+            Ok(earlier) => fresh.expected.with_counts_of(&earlier),
+            Err(_) => fresh.expected,
+        };
+        fresh.pages.insert(path.into(), expected.to_string());
+    }
+    fresh.pages.iter().try_for_each(|(path, text)| files::write(path, text))?;
+    fresh.traces.iter().try_for_each(|(path, text)| files::replace(path, text))?;
+    fresh.pages.keys().try_for_each(|path| say(format!("wrote {}", path.display())))?;
+    let traces = counted(fresh.traces.len(), "trace");
+    places.corpus.map_or(Ok(()), |corpus| say(format!("wrote {traces} to {}", corpus.display())))
+}
+
+/// Whether the file is an earlier snapshot of the fresh trace, and not one that a user edited or kept from a hunt.
+fn is_snapshot(path: &Path, fresh: &str) -> bool {
+    let origin = |trace: Trace| (slug(&trace.scenario), trace.found_by.is_empty());
+    read_generated(path).is_some_and(|stored| Some(origin(stored)) == fresh.parse().ok().map(origin))
+}
+
+/// The report on a crate's own scenarios.
+fn table(expected: &Manifest) -> String {
+    let row = |entry: &Entry| {
+        let cells = [&entry.name, &entry.bounds, &entry.expected].map(|cell| escape::markdown(cell));
+        format!("| {} |\n", cells.join(" | "))
+    };
+    let rows: String = expected.entries.iter().map(row).collect();
+    format!("# Report\n\n| scenario | bounds | verdict |\n|---|---|---|\n{rows}")
 }
 
 /// Drawings of findings that the documents show: the file, the scenario, the title.
@@ -80,10 +188,11 @@ fn read_expected(path: &Path) -> Outcome<Manifest> {
     files::read(path)?.parse().map_err(malformed)
 }
 
-fn fresh(line: &CommandLine, args: &Snapshots) -> Outcome<Fresh> {
-    let options = Search::with_threads(args.threads).options();
+fn fresh(line: &CommandLine, places: &Places<'_>, task: &Task) -> Outcome<Fresh> {
+    let options = Search::with_threads(task.threads).options();
     interrupts(&options.limits.stop);
-    let file = |name: &str| line.corpus.join(format!("{}.trace", slug(name)));
+    let file = |name: &str| places.corpus.map(|corpus| corpus.join(format!("{}.trace", slug(name))));
+    let has_pictures = line.report.is_some() && places.report == line.report.as_deref();
     let mut fresh = Fresh::default();
     let mut entries: Vec<Option<Entry>> = line.scenarios.iter().map(|_| None).collect();
     run(&line.scenarios, &options, &line.sizes(), |place, outcome| {
@@ -91,7 +200,7 @@ fn fresh(line: &CommandLine, args: &Snapshots) -> Outcome<Fresh> {
         let made = outcome.and_then(|checked| {
             let entry = Entry::of(scenario, &checked)?;
             let finding = expected_finding(scenario, &checked);
-            let picture = PICTURES.iter().find(|(_, of, _)| line.report.is_some() && *of == scenario.name());
+            let picture = PICTURES.iter().find(|(_, of, _)| has_pictures && *of == scenario.name());
             let picture = finding.zip(picture).map(|(finding, (file, _, title))| {
                 let mut drawn = Timeline::new(&checked.world, &finding.taken, finding.cycle, &finding.because);
                 drawn.title = (*title).into();
@@ -104,8 +213,8 @@ fn fresh(line: &CommandLine, args: &Snapshots) -> Outcome<Fresh> {
         match made {
             Ok((entry, trace, picture)) => {
                 entries[place] = Some(entry);
-                fresh.texts.extend(trace.map(|trace| (file(scenario.name()), trace)));
-                fresh.texts.extend(picture);
+                fresh.traces.extend(file(scenario.name()).zip(trace));
+                fresh.pages.extend(picture);
             }
             Err(why) => fresh.wrong.push(why),
         }
@@ -113,20 +222,24 @@ fn fresh(line: &CommandLine, args: &Snapshots) -> Outcome<Fresh> {
     if options.limits.stop.load(Ordering::Relaxed) {
         return Err(Failure::new(Exit::Interrupted, "interrupted; nothing was written"));
     }
-    fresh.entries = entries.into_iter().flatten().collect();
-    if let Some(report) = &line.report {
-        fresh.texts.insert(report.clone(), render(&line.scenarios).map_err(Failure::bad_input)?);
-    }
+    fresh.expected.entries = entries.into_iter().flatten().collect();
     for program in &line.threads {
         let outcome = search(program, program.engine(), &Limits::default());
         match outcome.entry(program) {
-            Ok(entry) => fresh.entries.push(entry),
+            Ok(entry) => fresh.expected.entries.push(entry),
             Err(why) => fresh.wrong.push(why),
         }
-        if let Some(trace) = outcome.trace() {
+        if let Some((file, trace)) = file(program.name()).zip(outcome.trace()) {
             let small = shrink(program, trace, &Limits::default()).trace;
-            fresh.texts.insert(file(program.name()), small.to_string());
+            fresh.traces.insert(file, small.to_string());
         }
+    }
+    if let Some(report) = places.report {
+        let text = match line.report {
+            Some(_) => render(&line.scenarios).map_err(Failure::bad_input)?,
+            None => table(&fresh.expected),
+        };
+        fresh.pages.insert(report.into(), text);
     }
     Ok(fresh)
 }

@@ -1,26 +1,22 @@
 //! `threads`: programs of several threads, searched over their schedules.
 
-use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Instant;
 
 use clap::Args;
-use overtake_checker::Trace;
 use overtake_checker::search::Seen;
 use overtake_checker::story::Timeline;
-use overtake_threads::checker::{
-    Engine, Limits, Program, Replayed, Verdict, replay as replay_trace, search, shrink as make_small,
-};
+use overtake_threads::checker::{Engine, Limits, Program, Verdict, search, shrink as make_small};
 use serde_json::{Value, json};
 
 use super::args::Output;
 use super::check::verdict;
 use super::exit::{Exit, Failure, Outcome};
 use super::result::{ScenarioResult, Written};
-use super::run_all::{print_each, summary};
-use super::screen::{self, BUG, STRONG, counted, field, paragraph, quoted, say, seconds, styled};
-use super::{CommandLine, files, interrupts, junit, names};
+use super::run_all::{THREADS, print_each, summary};
+use super::screen::{self, BUG, STRONG, counted, field, notice, paragraph, quoted, say, seconds, styled};
+use super::{CommandLine, interrupts, junit, list, names};
 
 /// How to search schedules.
 #[derive(Clone, Debug, Args)]
@@ -35,15 +31,52 @@ pub(super) struct Threading {
     /// Limit of steps per execution; if one reaches it, nothing is proved
     #[arg(long, value_name = "N", default_value_t = Limits::default().steps)]
     pub steps: usize,
+    /// Which schedules to try: systematic, exhaustive (without reduction), preemptions=N, or pct (random ones)
+    #[arg(long, value_name = "ENGINE", conflicts_with = "sample")]
+    pub engine: Option<String>,
+    /// Seed for --engine pct
+    #[arg(long, value_name = "N", default_value_t = 1, conflicts_with = "sample")]
+    pub seed: u64,
+    /// Keep a finding as it was found, without shrinking it
+    #[arg(long)]
+    pub as_found: bool,
+    /// Only list the programs
+    #[arg(long)]
+    pub list: bool,
 }
 
 impl Threading {
+    /// The engine that the flags choose. Programs for loom keep theirs.
+    fn engine(&self) -> Outcome<Engine> {
+        let Some(text) = &self.engine else {
+            return Ok(self.sample.map_or(Engine::Systematic, |seed| Engine::Sample { seed }));
+        };
+        let (name, number) = text.split_once('=').map_or((text.as_str(), None), |(name, n)| (name, Some(n.parse())));
+        match (name, number) {
+            ("systematic", None) => Ok(Engine::Systematic),
+            // No execution has more preemptions than steps.
+            ("exhaustive" | "dfs", None) => Ok(Engine::Preemptions(self.steps)),
+            ("preemptions", None) => Ok(Engine::Preemptions(2)),
+            ("preemptions", Some(Ok(max))) => Ok(Engine::Preemptions(max)),
+            ("pct", None | Some(Ok(3))) => Ok(Engine::Sample { seed: self.seed }),
+            ("pct", Some(Ok(_))) | ("random", None) => {
+                notice(format!("`--engine {text}` was removed; random schedules come from PCT of depth 3"));
+                Ok(Engine::Sample { seed: self.seed })
+            }
+            _ => Err(Failure::bad_input(format!(
+                "there is no engine {text:?}\n  help: use systematic, exhaustive, preemptions=N or pct"
+            ))),
+        }
+    }
+
     fn typed(&self) -> String {
         let usual = Limits::default();
         let options = [
             self.sample.map(|seed| format!(" --sample {seed}")),
             (self.executions != usual.executions).then(|| format!(" --executions {}", self.executions)),
             (self.steps != usual.steps).then(|| format!(" --steps {}", self.steps)),
+            self.engine.as_ref().map(|engine| format!(" --engine {engine} --seed {}", self.seed)),
+            self.as_found.then(|| " --as-found".into()),
         ];
         options.into_iter().flatten().collect()
     }
@@ -69,11 +102,21 @@ pub(super) fn threads(line: &CommandLine, names: &[String], how: &Threading, out
     if all {
         wanted.extend(&line.threads);
     }
+    if how.list {
+        return list::print(&[], &wanted, output.json);
+    }
+    let (chosen, begin) = (how.engine()?, Instant::now());
+    let mut failure = None;
     let limits = Limits { executions: how.executions, steps: how.steps, ..Limits::default() };
     interrupts(&limits.stop);
     let (mut results, mut exit) = (Vec::new(), Exit::AsExpected);
     for program in &wanted {
-        let one = judge(program, how, &limits, &output.out)?;
+        let engine = if program.engine() == Engine::Systematic { chosen } else { program.engine() };
+        if engine != chosen && (how.engine.is_some() || how.sample.is_some()) {
+            notice(format!("{:?} is always searched by {engine}", program.name()));
+        }
+        let mut one = judge(program, engine, &limits, how.as_found);
+        failure = failure.or(one.save(&output.out).err());
         exit = exit.worse(if all { one.expected_exit() } else { one.verdict_exit });
         if !all && !output.json {
             show(line, program, &one, &how.typed())?;
@@ -84,45 +127,55 @@ pub(super) fn threads(line: &CommandLine, names: &[String], how: &Threading, out
             break;
         }
     }
+    let exit = failure.as_ref().map_or(exit, |failure| failure.exit);
     let not_run = wanted.len() - results.len();
     if output.json {
-        let programs: Vec<Value> = results.iter().map(ScenarioResult::json).collect();
+        let programs: Vec<Value> = results.iter().map(to_json).collect();
         say(json!({ "threads": programs, "not_run": not_run, "exit": exit as u8 }))?;
     } else if all {
         let results: Vec<&ScenarioResult> = results.iter().collect();
-        print_each("thread program", &results)?;
-        summary("thread program", &results, not_run, exit)?;
+        print_each(THREADS, &results)?;
+        summary(THREADS, &results, not_run, exit, begin.elapsed())?;
     }
     let cases = results.iter().map(|one| one.case("threads", if all { one.expected_exit() } else { one.verdict_exit }));
     let unrun = wanted[results.len()..].iter().map(|program| junit::not_run("threads", program.name()));
     junit::write(output.junit.as_deref(), "threads", cases.chain(unrun))?;
-    Ok(exit)
+    failure.map_or(Ok(exit), Err)
 }
 
-/// All programs, for the main job; ends when the flag is raised.
-pub(super) fn everything(line: &CommandLine, stop: &Arc<AtomicBool>, out: &Path) -> Outcome<Vec<ScenarioResult>> {
-    let limits = Limits { stop: stop.clone(), ..Limits::default() };
-    let how = Threading { sample: None, executions: limits.executions, steps: limits.steps };
-    let programs = line.threads.iter().take_while(|_| !stop.load(Ordering::Relaxed));
-    programs.map(|program| judge(program, &how, &limits, out)).collect()
+/// Searches a program with the default settings, for the main job.
+pub(super) fn with_defaults(program: &Program, stop: &Arc<AtomicBool>) -> ScenarioResult {
+    judge(program, program.engine(), &Limits { stop: stop.clone(), ..Limits::default() }, false)
 }
 
-/// Searches, and writes what is found into the folder. Executions stand in the place of states, steps in that of transitions.
-fn judge(program: &Program, how: &Threading, limits: &Limits, out: &Path) -> Outcome<ScenarioResult> {
-    let engine = match (how.sample, program.engine()) {
-        (Some(seed), Engine::Systematic) => Engine::Sample { seed },
-        (_, engine) => engine,
-    };
+/// The result of a thread program as JSON: the keys of a scenario, and those of threads.
+pub(super) fn to_json(result: &ScenarioResult) -> Value {
+    let mut value = result.json();
+    value["engine"] = result.bounds.as_str().into();
+    value["executions"] = result.seen.states.into();
+    value["decisions"] = result.seen.transitions.into();
+    value["longest"] = result.seen.depth.into();
+    // The search does not count redundant executions.
+    value["redundant"] = Value::Null;
+    value["finding"] = value["findings"][0].clone();
+    if let Some(finding) = result.findings.first() {
+        value["finding"]["preemptions"] = finding.preemptions.into();
+    }
+    value
+}
+
+/// Searches a program. Executions stand in the place of states, steps in that of transitions.
+fn judge(program: &Program, engine: Engine, limits: &Limits, as_found: bool) -> ScenarioResult {
     let begin = Instant::now();
     let outcome = search(program, engine, limits);
     let time = begin.elapsed();
     let mut findings = Vec::new();
     if let Verdict::Falsified(trace) = &outcome.verdict {
-        let trace = make_small(program, trace, limits).trace;
-        let file = files::write_trace(out, &trace, "")?;
-        findings.push(Written { trace, cycle: 0, shortest: false, file });
+        let shrunk = (!as_found).then(|| make_small(program, trace, limits));
+        let (trace, preemptions) = shrunk.map_or_else(|| (trace.clone(), None), |shrunk| (shrunk.trace, shrunk.fewest));
+        findings.push(Written { trace, cycle: 0, shortest: false, preemptions, file: None });
     }
-    Ok(ScenarioResult {
+    ScenarioResult {
         name: program.name().into(),
         bounds: engine.to_string(),
         expected: program.expected().to_string(),
@@ -146,7 +199,7 @@ fn judge(program: &Program, how: &Threading, limits: &Limits, out: &Path) -> Out
             Verdict::NotCheckable(_) => Exit::NotCheckable,
         },
         ..ScenarioResult::default()
-    })
+    }
 }
 
 fn show(line: &CommandLine, program: &Program, result: &ScenarioResult, typed: &str) -> Outcome<()> {
@@ -166,38 +219,14 @@ fn show(line: &CommandLine, program: &Program, result: &ScenarioResult, typed: &
         if let Some(repair) = program.repair() {
             field("repair", format!("{} threads {}", line.program, quoted(repair)))?;
         }
-        field("replay", format!("{} replay {}", line.program, quoted(&finding.file.display().to_string())))?;
+        if let Some(file) = &finding.file {
+            field("replay", format!("{} replay {}", line.program, quoted(file)))?;
+        }
     }
     field("reproduce", format!("{} threads {}{typed}", line.program, quoted(program.name())))
 }
 
 /// Steps, a column for each thread.
-fn print_steps(steps: &[String], because: &str) -> Outcome<()> {
+pub(super) fn print_steps(steps: &[String], because: &str) -> Outcome<()> {
     screen::drawing(&Timeline::of_threads(steps, because).text(screen::width() - 2))
-}
-
-/// Makes a trace small and writes it into the folder.
-pub(super) fn shrink(
-    line: &CommandLine,
-    program: &Program,
-    trace: &Trace,
-    path: &Path,
-    out: &Path,
-    limits: &Limits,
-) -> Outcome {
-    if !matches!(replay_trace(program, trace, true), Replayed::Violates(_)) {
-        let why = format!("{}: its steps no longer violate {:?}", path.display(), trace.violates);
-        return Err(Failure::new(Exit::Stale, why));
-    }
-    let shrunk = make_small(program, trace, limits);
-    let file = out.join(path.file_name().unwrap_or_default());
-    files::write(&file, &shrunk.trace.to_string())?;
-    say(styled(STRONG, path.display()))?;
-    field("steps", format!("{} → {}", trace.steps.len(), shrunk.trace.steps.len()))?;
-    if let Some(fewest) = shrunk.fewest {
-        field("preemptions", format!("{fewest}, and with fewer it does not happen"))?;
-    }
-    print_steps(&shrunk.trace.steps, &trace.because)?;
-    field("replay", format!("{} replay {}", line.program, quoted(&file.display().to_string())))?;
-    Ok(Exit::AsExpected)
 }

@@ -48,6 +48,11 @@ pub(super) fn time_text(time: Duration) -> String {
     duration::text(time.as_nanos() as u64)
 }
 
+/// One of the values of a flag, as it is typed.
+pub(super) fn value_name(value: &impl clap::ValueEnum) -> String {
+    value.to_possible_value().map(|value| value.get_name().to_owned()).unwrap_or_default()
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

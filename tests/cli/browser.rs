@@ -132,7 +132,7 @@ impl Browser {
                     return element.contains(at(box.left + Math.min(20, box.width / 2), box.top + Math.min(10, box.height / 2)));
                 };
                 const now = [...document.querySelectorAll('li.now')], part = document.querySelector('section.now p');
-                const line = document.querySelector('svg > line:last-child').getBoundingClientRect();
+                const line = document.querySelector('#cursor').getBoundingClientRect();
                 const picture = document.querySelector('svg');
                 return {
                     steps: now.map(step => +step.dataset.at), part: part.textContent, step: sees(now[0]), told: sees(part),

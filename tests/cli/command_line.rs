@@ -315,7 +315,9 @@ fn the_port_of_the_explorer_may_be_taken() {
 fn the_explorer_serves_a_scenario_and_a_trace() {
     let folder = Folder::new();
     folder.write("some.trace", &trace());
-    for (what, shown) in [("predecessor lock", "Nothing is violated so far."), ("some.trace", "class=\"bad\">✘ ")] {
+    for (what, shown) in
+        [("predecessor lock", "Nothing is violated so far."), ("some.trace", "” is violated after step")]
+    {
         let mut command = overtake(&folder);
         let mut child = command.args(["explore", what, "--port", "0"]).stdout(Stdio::piped()).spawn().expect("starts");
         let mut lines = BufReader::new(child.stdout.take().expect("piped")).lines().map_while(Result::ok);

@@ -76,7 +76,7 @@ fn what_cannot_be_hunted_is_refused() {
     assert_eq!(hunt(&[MUTANT, "--runs", "0"]).code, 2);
     hunt(&[MUTANT, "--runs", "9", "--out", "/dev/null/x"]).is(8, "cannot write");
     hunt(&[MUTANT, "--runs", "9"]);
-    hunt(&[MUTANT, "--runs", "9", "--seed", "2"]).is(5, "choose another folder or remove it");
+    hunt(&[MUTANT, "--runs", "9", "--seed", "2"]).is(5, "choose another folder with --out");
 }
 
 #[test]
@@ -116,4 +116,49 @@ fn findings_of_the_corpus_do_not_grow() {
         let replayed = folder.run(&["replay", &format!("small/{name}")]);
         assert_eq!(replayed.code, 0, "{name}: {replayed:?}");
     }
+}
+
+#[test]
+#[cfg(unix)]
+fn the_printed_command_continues_a_hunt_from_any_path_of_the_program() {
+    use std::os::unix::process::CommandExt;
+    let folder = Folder::new();
+    let first = folder.run(&["hunt", MUTANT, "--runs", "300", "--time", "9min", "--out", "my hunts"]);
+    assert!(first.out.ends_with("--runs 300 --time 9min --out 'my hunts'\n"), "{first:?}");
+    let again = ran(overtake(&folder).arg0("../bin/overtake").args(["hunt", MUTANT, "--runs=301", "--out=my hunts"]));
+    assert!(again.out.contains("after 300 runs") && again.out.contains("../bin/overtake replay"), "{again:?}");
+}
+
+#[test]
+fn the_last_run_numbers_do_not_wrap_around() {
+    let hunt = |runs| Folder::new().run_on("hunt", RIGHT, &format!("--from {} --runs {runs}", u64::MAX - 5));
+    hunt(100).is(5, "--from plus --runs is too large");
+    assert!(hunt(5).out.contains("no violation in 5 runs"));
+}
+
+#[test]
+fn uneven_shards_merge_and_continue_without_losing_or_repeating_a_run() {
+    let folder = Folder::new();
+    for flags in ["--runs 600 --out whole", "--runs 100 --shard 1/2", "--runs 400 --shard 2/2"] {
+        folder.run_on("hunt", MUTANT, &format!("{flags} --no-shrink"));
+    }
+    let merged = folder.run_on("merge", "hunts/shard-1-of-2", "hunts/shard-2-of-2 --out merged --json");
+    assert_eq!(merged.json()["hunts"][0]["runs"], 250);
+    folder.run_on("hunt", MUTANT, "--runs 600 --no-shrink --out merged");
+    let state = |out| folder.read(&format!("{out}/{SLUG}/progress.json"));
+    assert_eq!(state("merged"), state("whole"));
+}
+
+#[test]
+fn each_strategy_takes_its_own_runs_and_writes_traces_that_replay() {
+    let mut steps = std::collections::BTreeSet::new();
+    for search in ["random", "pct", "pct --depth 9", "timed --expiries 1"] {
+        let folder = Folder::new();
+        let result = folder.run_on("hunt", MUTANT, &format!("--runs 500 --no-shrink --json --search {search}")).json();
+        let finding = &result["hunts"][0]["findings"][0];
+        assert_eq!(folder.run(&["replay", finding["file"].as_str().expect(search)]).code, 0, "{search}");
+        assert!(finding["shrunk"].is_null() && steps.insert(result["hunts"][0]["steps"].as_u64()), "{search}");
+    }
+    let short = Folder::new().run_on("hunt", MUTANT, "--runs 20 --steps 3 --json").json()["hunts"][0].take();
+    assert!(short["longest"] == 3 && short["limited"] == 20, "{short}");
 }

@@ -39,3 +39,32 @@ fn refusals_are_sentences() {
         assert_eq!(run(args).code, 2, "{args:?}");
     }
 }
+
+#[track_caller]
+fn probability(folder: &Folder, name: &str, flags: &str) -> f64 {
+    let ran = folder.run_on("odds", name, &format!("{flags} --json --runs 20000 --states 2000"));
+    ran.json()["probability"].as_f64().unwrap_or_else(|| panic!("{flags}: {ran:?}"))
+}
+
+/// Two uniform starts in a period are less than a share `w` of it apart with probability `1 - (1 - w)²`.
+#[test]
+fn service_times_and_measurements_set_the_race_window() {
+    let folder = Folder::new();
+    folder.write("times", "# measured\n100ms\n[1.2s][info][gc] GC(7) Pause Full 812M->401M(1024M) 100.0ms\n");
+    for (flags, expected) in [
+        ("--latency const:100ms", 0.36),
+        ("--latency file:times --method plain", 0.36),
+        ("--latency const:100ms --service const:300ms", 0.75),
+    ] {
+        let found = probability(&folder, SNIPPET, &format!("--per 1s --within 5% {flags}"));
+        assert!((found / expected - 1.0).abs() < 0.1, "{flags}: {found}");
+    }
+}
+
+#[test]
+fn a_long_pause_expires_the_session_unless_the_bounds_forbid_it() {
+    let (folder, name) = (Folder::new(), "a write unless told of the expiry");
+    let pauses = "--think const:1s --time client-pause-every=exp:2s --time client-pause=const:20s";
+    assert!(probability(&folder, name, pauses) > 0.0);
+    assert_eq!(probability(&folder, name, &format!("{pauses} --expiries 0")), 0.0);
+}

@@ -108,6 +108,7 @@ fn the_main_job_ends_with_0_when_all_is_as_expected() {
     let ran = run(&folder, " // a race");
     assert_eq!(ran.code, 0, "{ran:?}");
     assert!(ran.out.contains("1 scenario: 0 proved, 1 falsified; all as expected"), "{}", ran.out);
+    assert!(ran.out.contains("1 trace saved in findings/\n\nFor example, a race violates"), "{}", ran.out);
     let files = findings(&folder);
     assert_eq!(files.len(), 1, "{files:?}");
     let replayed = run(&folder, &format!("replay|findings/{}", files[0]));
@@ -143,6 +144,7 @@ fn the_main_job_as_json() {
     assert_eq!(json["exit"], 9);
     assert_eq!(json["as_expected"], false);
     assert_eq!(json["not_run"], 0);
+    assert!(json["seconds"].is_f64() && json["threads"].is_array(), "{json}");
     let verdicts: Vec<&Value> = json["scenarios"].as_array().unwrap().iter().map(|s| &s["verdict"]).collect();
     assert_eq!(verdicts, ["falsified", "proved"]);
     assert_eq!(json["scenarios"][0]["findings"][0]["property"], "at most one client believes it holds the lock");
@@ -219,4 +221,29 @@ fn findings_written_before_ctrl_c_stay() {
     assert_eq!(findings(&folder).len(), 1);
     let large = BufReader::new(out.as_bytes()).lines().map_while(Result::ok).find(|line| line.starts_with("large"));
     assert!(large.expect("its row").contains("inconclusive"), "{out}");
+}
+
+#[test]
+fn each_kind_of_snapshot_has_a_command_of_its_own() {
+    for (command, file) in [("manifest", "kept"), ("report", "kept"), ("corpus", "kept/a-race.trace")] {
+        let folder = Folder::new();
+        let with = |flag| run(&folder, &format!("{command}|{flag}|--path|kept // a race"));
+        assert_eq!([with("--write").code, with("--check").code], [0, 0], "{command}");
+        assert_eq!(folder.files("."), ["kept"]);
+        assert!(with("").out.contains(&folder.read(file)), "{command}");
+        folder.write(file, &folder.read(file).replace("a race", "another"));
+        with("--check").is(10, "differ from a fresh run");
+    }
+}
+
+#[test]
+fn snapshots_replace_an_outdated_trace_but_not_an_edited_one() {
+    let (folder, file) = (Folder::new(), "corpus/a-race.trace");
+    let write = || run(&folder, "snapshots|--write // a race");
+    write();
+    let fresh = folder.read(file);
+    folder.write(file, &fresh.replace("exists /taken", "exists /former"));
+    assert!(write().code == 0 && folder.read(file) == fresh);
+    folder.write(file, &(fresh + "# ticket 12\n"));
+    write().is(8, "refusing to overwrite corpus/a-race.trace");
 }

@@ -191,3 +191,12 @@ fn commands_print_what_the_pages_show() {
         expect_file![page].assert_eq(&printed_anew(&text));
     }
 }
+
+#[test]
+fn exit_codes_are_documented() {
+    let page = include_str!("../../docs/usage.md");
+    for (exit, meaning) in overtake::Exit::table() {
+        let row = format!("| {} | {meaning} |", exit as u8);
+        assert!(page.lines().any(|line| line == row), "docs/usage.md lacks the row {row:?}");
+    }
+}

@@ -12,11 +12,12 @@ use std::net::{Ipv4Addr, SocketAddr, TcpListener};
 use overtake_sim::world::{Engine, Reductions, World};
 use tiny_http::{Header, Request, Response, Server};
 
+use crate::check::named_faults;
 use crate::finding::replay::{Stale, Taken, enabled, judge, replay};
 use crate::finding::trace::Trace;
 use crate::property::{Kind, Property};
 use crate::scenario::Scenario;
-use crate::story::linked_page;
+use crate::story::{headline, linked_page};
 
 pub use self::stateright::WorldModel;
 
@@ -132,6 +133,8 @@ impl Explorer<'_> {
             scenario: self.scenario.name().into(),
             because: bad.unwrap_or_else(|| "Nothing is violated so far.".into()),
             fixed_by: self.scenario.repair().unwrap_or_default().into(),
+            clients: self.scenario.size(),
+            faults: named_faults(self.scenario.budget()),
             cycle,
             ..Trace::default()
         };
@@ -151,7 +154,7 @@ impl Explorer<'_> {
                 match states.iter().position(|(state, ..)| goal(&self.world.view(state))) {
                     Some(step) => (false, format!("✔ {}: after step {step}", property.name)),
                     None => match judge(self.world, taken, cycle, property) {
-                        Some(why) => (true, format!("✘ {}: {why}", property.name)),
+                        Some(why) => (true, format!("✘ “{}” is violated: {}", property.name, headline(&why))),
                         None => (false, format!("· {}: not yet", property.name)),
                     },
                 }
@@ -161,7 +164,9 @@ impl Explorer<'_> {
                     Some((step, property.violation(&self.world.view(state), *at_rest, *notified)?))
                 });
                 match violation {
-                    Some((step, why)) => (true, format!("✘ {}, after step {step}: {why}", property.name)),
+                    Some((step, why)) => {
+                        (true, format!("✘ “{}” is violated after step {step}: {}", property.name, headline(&why)))
+                    }
                     None => (false, format!("✔ {}", property.name)),
                 }
             }

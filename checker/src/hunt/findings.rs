@@ -8,11 +8,14 @@ use std::sync::atomic::Ordering;
 use overtake_sim::world::World;
 
 use super::progress::write_whole;
-use super::{Hunt, Trouble};
+use super::sampling::same_runs;
+use super::{Hunt, Progress, Trouble};
 use crate::check::finding;
 use crate::finding::replay::{judge, replay};
 use crate::finding::shrink::shrink;
+use crate::finding::stored::replay_stored;
 use crate::finding::trace::Trace;
+use crate::output::files::{Place, place, read_generated};
 use crate::property::Property;
 use crate::simulation::Run;
 
@@ -34,30 +37,52 @@ pub struct Finding {
     pub file: PathBuf,
 }
 
-fn read_trace(path: &Path) -> Option<Trace> {
-    fs::read_to_string(path).ok()?.parse().ok()
+/// The traces in a folder, ordered by name.
+fn traces(folder: &Path) -> BTreeMap<PathBuf, Trace> {
+    let files = fs::read_dir(folder).into_iter().flatten().flatten().map(|entry| entry.path());
+    let files = files.filter(|file| file.extension().is_some_and(|extension| extension == "trace"));
+    files.filter_map(|file| Some((file.clone(), Trace::read(file).ok()?))).collect()
 }
 
-/// The findings in the folder, by property.
-pub(super) fn read(folder: &Path) -> BTreeMap<String, Finding> {
-    let mut findings = BTreeMap::new();
-    for entry in fs::read_dir(folder.join(AS_FOUND)).into_iter().flatten().flatten() {
-        let Some(found) = read_trace(&entry.path()) else { continue };
-        let number = found.found_by.rsplit_once(" --from ").and_then(|(_, rest)| rest.strip_suffix(" --runs 1"));
-        let Some(run) = number.and_then(|number| number.parse().ok()) else { continue };
-        let small = folder.join(found.file_name(""));
-        let shrunk = read_trace(&small).filter(|small| small.found_by == found.found_by);
-        let file = if shrunk.is_some() { small } else { entry.path() };
-        findings.insert(found.violates.clone(), Finding { run, found, shrunk, doubts: Vec::new(), file });
+/// The command of the hunt that found the trace, and the number of the run.
+fn origin(trace: &Trace) -> Option<(&str, u64)> {
+    let (command, run) = trace.found_by.strip_suffix(" --runs 1")?.rsplit_once(" --from ")?;
+    Some((command, run.parse().ok()?))
+}
+
+/// The findings of the hunt in the folder, by property.
+pub(super) fn read(folder: &Path, hunt: &Progress) -> BTreeMap<String, Finding> {
+    let mut findings: BTreeMap<String, Finding> = BTreeMap::new();
+    let all_shrunk = traces(folder);
+    for (file, found) in traces(&folder.join(AS_FOUND)) {
+        let Some((_, run)) = origin(&found).filter(|(other, _)| same_runs(&hunt.command, other)) else { continue };
+        let (file, shrunk) = match all_shrunk.iter().find(|(_, shrunk)| shrunk.found_by == found.found_by) {
+            Some((file, shrunk)) => (file.clone(), Some(shrunk.clone())),
+            None => (file, None),
+        };
+        let property = hunt.renamed.get(&found.violates).unwrap_or(&found.violates);
+        if findings.get(property).is_none_or(|known| run < known.run) {
+            findings.insert(property.clone(), Finding { run, found, shrunk, doubts: Vec::new(), file });
+        }
     }
     findings
 }
 
-/// The findings of earlier sessions of the hunt.
-pub(super) fn known(hunt: &Hunt<'_>) -> BTreeMap<String, Finding> {
-    let mut findings = read(&hunt.folder);
-    findings.retain(|_, finding| finding.found.found_by == command(hunt, finding.run));
-    findings
+/// Writes a trace into the folder. It replaces nothing but the unedited trace of a later run of the same hunt, which
+/// another thread may have reached first.
+fn store(folder: &Path, trace: &Trace) -> Result<PathBuf, Trouble> {
+    let (path, text) = (folder.join(trace.file_name("")), trace.to_string());
+    let is_later = |stored: Trace| match (origin(trace), origin(&stored)) {
+        (Some((command, run)), Some((other, later))) => {
+            stored.violates == trace.violates && same_runs(command, other) && run < later
+        }
+        _ => false,
+    };
+    let place = if read_generated(&path).is_some_and(is_later) { Place::Free(path) } else { place(&path, &text) };
+    match place {
+        Place::Free(path) => write_whole(&path, &text).map(|()| path),
+        Place::Stored(path) => Ok(path),
+    }
 }
 
 /// The command that does one run again.
@@ -83,15 +108,16 @@ impl Finding {
         })?;
         let found =
             Trace { found_by: command(hunt, number), ..finding(hunt.scenario, property, because, taken, 0).trace };
-        let file = hunt.folder.join(AS_FOUND).join(found.file_name(""));
-        write_whole(&file, &found.to_string())?;
+        let file = store(&hunt.folder.join(AS_FOUND), &found)?;
         Ok(Self { run: number, found, shrunk: None, doubts: Vec::new(), file })
     }
 
     /// Shrinks the finding, as far as the hunt wants it.
     pub(super) fn shrink(&mut self, hunt: &Hunt<'_>) -> Result<(), Trouble> {
         let Some(limits) = hunt.shrink.as_ref().filter(|_| self.shrunk.is_none()) else { return Ok(()) };
-        let shrunk = shrink(hunt.scenario, hunt.repair, &self.found, limits);
+        // An earlier release may have found it, in other words.
+        let current = replay_stored(std::slice::from_ref(hunt.scenario), &self.found);
+        let shrunk = current.and_then(|current| shrink(hunt.scenario, hunt.repair, &current.trace, limits));
         if hunt.stop.load(Ordering::Relaxed) {
             self.doubts = vec!["interrupted: it is shrunk when the hunt goes on".into()];
             return Ok(());
@@ -99,8 +125,7 @@ impl Finding {
         match shrunk {
             Err(why) => self.doubts = vec![why],
             Ok(shrunk) => {
-                self.file = hunt.folder.join(self.found.file_name(""));
-                write_whole(&self.file, &shrunk.finding.trace.to_string())?;
+                self.file = store(&hunt.folder, &shrunk.finding.trace)?;
                 (self.shrunk, self.doubts) = (Some(shrunk.finding.trace), shrunk.doubts);
             }
         }
@@ -109,12 +134,18 @@ impl Finding {
 
     /// Writes the finding into the folder of another hunt.
     pub(super) fn copy(&mut self, folder: &Path) -> Result<(), Trouble> {
-        self.file = folder.join(AS_FOUND).join(self.found.file_name(""));
-        write_whole(&self.file, &self.found.to_string())?;
+        self.file = store(&folder.join(AS_FOUND), &self.found)?;
         if let Some(shrunk) = &self.shrunk {
-            self.file = folder.join(self.found.file_name(""));
-            write_whole(&self.file, &shrunk.to_string())?;
+            self.file = store(folder, shrunk)?;
         }
         Ok(())
+    }
+
+    /// The file of the trace as it was found, in the folder of its hunt.
+    pub fn found_file(&self, folder: &Path) -> PathBuf {
+        let mut stored = traces(&folder.join(AS_FOUND)).into_iter();
+        stored
+            .find(|(_, trace)| trace.found_by == self.found.found_by)
+            .map_or_else(|| self.file.clone(), |(file, _)| file)
     }
 }

@@ -5,7 +5,10 @@
 //! the number of threads, and however often the hunt was killed.
 
 mod findings;
+mod merge;
+mod migrate;
 mod progress;
+mod sampling;
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -21,15 +24,16 @@ use overtake_sim::world::{Engine, Reductions};
 use crate::property::Property;
 use crate::scenario::Scenario;
 use crate::search::{Limits, Progress as Watched};
-use crate::simulation::{Ended, Execution, Monitor, random_walk};
+use crate::simulation::conditions::Conditions;
+use crate::simulation::{Ended, Execution, Monitor, Timing, in_conditions, pct, random_walk};
 
 pub use findings::Finding;
-pub use progress::{Progress, Tally, Violated, merge};
+pub use merge::merge;
+pub use progress::{Lengths, Progress, Tally, Violated};
+pub use sampling::{Sampling, Shard, Strategy};
 
 /// Runs in a block.
 const BLOCK: u64 = 256;
-/// Bytes that the worlds of all threads may hold; one that has grown beyond its part is started afresh.
-const MEMORY: usize = 2 << 30;
 
 /// What to hunt for, how, and until when.
 #[derive(Debug)]
@@ -87,6 +91,9 @@ pub struct Hunted {
 /// What the threads share.
 struct Shared<'a> {
     hunt: &'a Hunt<'a>,
+    sampling: &'a Sampling,
+    /// The progress at the start.
+    resumed: Progress,
     start: Instant,
     /// The next run that no thread has taken.
     next: Mutex<u64>,
@@ -97,7 +104,7 @@ struct Shared<'a> {
 struct Done {
     progress: Progress,
     /// Blocks that are done before one in front of them, by their first run.
-    waiting: BTreeMap<u64, (u64, Tally)>,
+    waiting: BTreeMap<u64, (u64, Tally, Lengths)>,
     findings: BTreeMap<String, Finding>,
 }
 
@@ -107,25 +114,42 @@ struct Done {
 /// When a file cannot be written, the folder holds another hunt, or a program breaks the rules. Whatever was written until
 /// then stays, and the same hunt goes on from there.
 pub fn hunt(hunt: &Hunt<'_>) -> Result<Hunted, Trouble> {
-    let progress = Progress::resume(hunt)?;
+    hunt_with(hunt, &Sampling::default()).map(|(hunted, _)| hunted)
+}
+
+/// Like [`hunt`], with other settings, and also returns the state that was stored. [`Hunt::command`] should contain
+/// [`Sampling::flags`].
+///
+/// # Errors
+/// As for [`hunt`].
+pub fn hunt_with(hunt: &Hunt<'_>, sampling: &Sampling) -> Result<(Hunted, Progress), Trouble> {
+    let progress = Progress::resume(hunt, sampling.shard)?;
     let resumed = progress.tally.runs;
+    let findings = findings::read(&hunt.folder, &progress);
     let shared = Shared {
         hunt,
+        sampling,
+        resumed: progress.clone(),
         start: Instant::now(),
         next: Mutex::new(progress.to),
         end: hunt.runs.map_or(u64::MAX, |runs| hunt.from.saturating_add(runs)),
-        done: Mutex::new(Done { progress, waiting: BTreeMap::new(), findings: findings::known(hunt) }),
+        done: Mutex::new(Done { progress, waiting: BTreeMap::new(), findings }),
     };
     std::thread::scope(|scope| {
         let threads: Vec<_> = (0..hunt.threads.max(1)).map(|_| scope.spawn(|| shared.work())).collect();
         let mut joined = threads.into_iter().map(|thread| thread.join());
         joined.try_for_each(|outcome| outcome.unwrap_or_else(|panic| std::panic::resume_unwind(panic)))
     })?;
-    let Done { progress: Progress { tally, .. }, mut findings, .. } = shared.done.into_inner().expect("done");
+    let Done { progress, mut findings, .. } = shared.done.into_inner().expect("done");
     findings.values_mut().try_for_each(|finding| finding.shrink(hunt))?;
+    let tally = progress.tally.clone();
     let missed = |(id, p): (usize, &Property)| (p.is_sometimes() && tally.reached >> id & 1 == 0).then_some(p.name);
-    let unreached = hunt.scenario.all_properties().iter().enumerate().filter_map(missed).collect();
-    Ok(Hunted { tally, findings, unreached, resumed })
+    let mut unreached: Vec<_> = hunt.scenario.all_properties().iter().enumerate().filter_map(missed).collect();
+    if progress.migrated_runs == tally.runs {
+        // It is not known what migrated runs have reached.
+        unreached.clear();
+    }
+    Ok((Hunted { tally, findings, unreached, resumed }, progress))
 }
 
 impl Shared<'_> {
@@ -140,7 +164,7 @@ impl Shared<'_> {
         if from >= self.end || self.is_over() {
             return None;
         }
-        *next = (from - from % BLOCK + BLOCK).min(self.end);
+        *next = (from - from % BLOCK).saturating_add(BLOCK).min(self.end);
         Some(from..*next)
     }
 
@@ -157,7 +181,8 @@ impl Shared<'_> {
     fn blocks(&self) -> Result<(), Trouble> {
         let Hunt { scenario, seed, threads, .. } = *self.hunt;
         let Some(mut block) = self.take() else { return Ok(()) };
-        let (mut number, mut tally) = (block.start, Tally::default());
+        let (mut number, mut tally, mut lengths) = (block.start, Tally::default(), Lengths::default());
+        let (timing, conditions) = (Timing::default(), Conditions::hostile());
         loop {
             let world = scenario.world().map_err(Trouble::Mismatch)?;
             let mut engine = Engine::new(&world, Reductions::NONE);
@@ -165,20 +190,31 @@ impl Shared<'_> {
             loop {
                 if number == block.end {
                     tally.reached |= monitor.reached();
-                    self.finish(block, std::mem::take(&mut tally))?;
+                    self.finish(block, std::mem::take(&mut tally), std::mem::take(&mut lengths))?;
                     let Some(next) = self.take() else { return Ok(()) };
                     (number, block) = (next.start, next);
                 }
                 if self.is_over() {
                     return Ok(());
                 }
-                let run = random_walk(Execution::new(&mut engine, &mut monitor), seed_of(seed, number));
+                if !self.resumed.lacks(number) {
+                    number += 1;
+                    continue;
+                }
+                let execution = Execution::new(&mut engine, &mut monitor).max_steps(self.sampling.max_steps);
+                let run = match self.sampling.strategy {
+                    Strategy::Random => random_walk(execution, seed_of(seed, number)),
+                    Strategy::Pct(depth) => pct(execution, depth, seed_of(seed, number)),
+                    Strategy::Timed => in_conditions(execution, &timing, &conditions, seed_of(seed, number), &[]),
+                };
                 if matches!(world.error(), Some(ProgramError::LearntMore { .. })) {
                     // The same run again, in a world that knows it.
                     break;
                 }
                 tally.runs += 1;
                 tally.steps += run.steps.len() as u64;
+                lengths.longest = lengths.longest.max(run.steps.len() as u64);
+                lengths.limited += u64::from(run.ended == Ended::CutOff);
                 match (run.ended, world.error()) {
                     (Ended::Error, Some(ProgramError::Limit { .. } | ProgramError::TooManySessions { .. })) => {
                         tally.outgrown += 1;
@@ -199,7 +235,9 @@ impl Shared<'_> {
                 }
                 number += 1;
                 // A program that needed more than a world can name has left it in no usable state.
-                if world.error().is_some() || world.bytes() + engine.stats().bytes > MEMORY / threads.max(1) {
+                if world.error().is_some()
+                    || world.bytes() + engine.stats().bytes > self.sampling.memory / threads.max(1)
+                {
                     break;
                 }
             }
@@ -208,11 +246,11 @@ impl Shared<'_> {
     }
 
     /// Writes down a block, and those behind it that have waited for it.
-    fn finish(&self, block: Range<u64>, tally: Tally) -> Result<(), Trouble> {
+    fn finish(&self, block: Range<u64>, tally: Tally, lengths: Lengths) -> Result<(), Trouble> {
         let Done { progress, waiting, .. } = &mut *self.done.lock().expect("done");
-        waiting.insert(block.start, (block.end, tally));
-        while let Some((to, tally)) = waiting.remove(&progress.to) {
-            progress.tally.add(&tally);
+        waiting.insert(block.start, (block.end, tally, lengths));
+        while let Some((to, tally, lengths)) = waiting.remove(&progress.to) {
+            progress.add(&tally, Some(lengths));
             progress.to = to;
         }
         self.hunt.watched.states.store(progress.tally.steps as usize, Ordering::Relaxed);

@@ -3,16 +3,19 @@
 use std::collections::BTreeMap;
 use std::fs;
 use std::io::ErrorKind;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use overtake_sim::world::{Engine, Reductions};
 use serde_json::{Value, json};
 
-use super::{Finding, Hunt, Trouble, findings, seed_of};
+use super::sampling::{Shard, same_runs};
+use super::{Hunt, Trouble, migrate, seed_of};
 use crate::scenario::Scenario;
 use crate::simulation::{Execution, Monitor, random_walk};
 
 const FILE: &str = "progress.json";
+/// The version of the format. A file without one is read as this version; version 2 is in [`migrate`].
+const VERSION: u64 = 3;
 /// Random walks that tell whether a scenario is still the same.
 const WALKS: u64 = 48;
 
@@ -41,10 +44,25 @@ pub struct Tally {
 }
 
 impl Tally {
+    pub(super) fn parse(value: &Value) -> Option<Self> {
+        let number = |key: &str| value[key].as_u64();
+        let mut tally = Tally {
+            runs: number("runs")?,
+            steps: number("steps")?,
+            outgrown: number("outgrown")?,
+            reached: number("reached")?,
+            violated: BTreeMap::new(),
+        };
+        for (name, entry) in value["violated"].as_object()? {
+            tally.violate(name, Violated { runs: entry["runs"].as_u64()?, first: entry["first"].as_u64()? });
+        }
+        Some(tally)
+    }
+
     /// Adds other runs.
     pub(super) fn add(&mut self, other: &Tally) {
-        self.runs += other.runs;
-        self.steps += other.steps;
+        self.runs = self.runs.saturating_add(other.runs);
+        self.steps = self.steps.saturating_add(other.steps);
         self.outgrown += other.outgrown;
         self.reached |= other.reached;
         other.violated.iter().for_each(|(name, violated)| self.violate(name, *violated));
@@ -57,76 +75,174 @@ impl Tally {
     }
 }
 
+/// How long some runs were.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Lengths {
+    /// Steps of the longest run.
+    pub longest: u64,
+    /// Runs that were cut off at the step limit.
+    pub limited: u64,
+}
+
+impl Lengths {
+    pub(super) fn parse(value: &Value) -> Option<Self> {
+        Some(Self { longest: value["longest"].as_u64()?, limited: value["limited"].as_u64()? })
+    }
+}
+
 /// A hunt, and the runs that are done.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Progress {
     /// Name of the scenario.
     pub scenario: String,
     /// What must be typed to do the same runs.
-    command: String,
+    pub(super) command: String,
     /// A hash of what programs and world do on some random walks: a hunt does not go on when they have changed.
-    behaviour: String,
+    pub(super) behaviour: String,
+    /// The hash is that of version 2, which can be compared only with others of that version.
+    pub(super) behaviour_is_legacy: bool,
+    /// Today's names of the properties in migrated traces, by their former names.
+    pub(super) renamed: BTreeMap<String, String>,
+    pub(super) shard: Shard,
+    /// Where each shard stopped, after a merge of shards of which some had come further than `to`.
+    pub(super) shard_ends: Vec<u64>,
     /// The first run.
     pub from: u64,
     /// The run behind the last one that is done.
     pub to: u64,
     /// What the runs add up to.
     pub tally: Tally,
+    /// How long the runs were, unless an earlier release did some without recording that.
+    pub lengths: Option<Lengths>,
+    /// How many of the runs come from a state of version 2.
+    pub migrated_runs: u64,
 }
 
 impl Progress {
-    /// The progress in the hunt's folder, or none so far.
-    pub(super) fn resume(hunt: &Hunt<'_>) -> Result<Self, Trouble> {
-        let new = Self {
-            scenario: hunt.scenario.name().into(),
-            command: hunt.command.clone(),
-            behaviour: format!("{:016x}", behaviour(hunt.scenario).map_err(Trouble::Mismatch)?),
-            from: hunt.from,
-            to: hunt.from,
+    pub(super) fn new(scenario: &str, command: &str, behaviour: &str, from: u64, shard: Shard) -> Self {
+        Self {
+            scenario: scenario.into(),
+            command: command.into(),
+            behaviour: behaviour.into(),
+            behaviour_is_legacy: false,
+            shard,
+            renamed: BTreeMap::new(),
+            shard_ends: Vec::new(),
+            from,
+            to: from,
             tally: Tally::default(),
-        };
-        let Some(old) = Self::read(&hunt.folder)? else { return Ok(new) };
-        let other = match () {
-            () if old.behaviour != new.behaviour => "of this scenario with other bounds, or before it was changed",
-            () if (&old.command, old.from) != (&new.command, new.from) => "with other options",
-            () => return Ok(old),
-        };
-        let folder = hunt.folder.display();
-        Err(Trouble::Mismatch(format!("{folder} holds a hunt {other}; choose another folder or remove it (see --out)")))
+            lengths: Some(Lengths::default()),
+            migrated_runs: 0,
+        }
     }
 
-    /// Reads the progress in a folder; `None` when there is none.
+    /// The progress in the hunt's folder, or none so far. A state of version 2 is migrated, and its file stays.
+    pub(super) fn resume(hunt: &Hunt<'_>, shard: Shard) -> Result<Self, Trouble> {
+        let behaviour = format!("{:016x}", behaviour(hunt.scenario).map_err(Trouble::Mismatch)?);
+        let new = Self::new(hunt.scenario.name(), &hunt.command, &behaviour, hunt.from, shard);
+        let Some(mut stored) = Self::read(&hunt.folder)? else { return Ok(new) };
+        let other_runs = ((stored.from, stored.shard) != (new.from, new.shard)).then_some("with other options");
+        if let Some(difference) = stored.difference(&new).or(other_runs) {
+            return Err(stored.occupies(&hunt.folder, difference));
+        }
+        if stored.behaviour_is_legacy {
+            stored.rename(&migrate::renamed_properties(&stored, hunt.scenario));
+            stored =
+                Self { scenario: new.scenario, command: new.command, behaviour, behaviour_is_legacy: false, ..stored };
+            stored.write(&hunt.folder)?;
+        }
+        Ok(stored)
+    }
+
+    /// Why a run of this hunt differs from the other's run of the same number, if it does.
+    pub(super) fn difference(&self, other: &Self) -> Option<&'static str> {
+        if self.behaviour_is_legacy == other.behaviour_is_legacy && self.behaviour != other.behaviour {
+            return Some("of this scenario with other bounds, or before it was changed");
+        }
+        (!same_runs(&self.command, &other.command)).then_some("with other options")
+    }
+
+    /// The error for another hunt that wants this one's folder.
+    pub(super) fn occupies(&self, folder: &Path, difference: &str) -> Trouble {
+        let shard = if self.shard == Shard::WHOLE { String::new() } else { format!(" --shard {}", self.shard) };
+        Trouble::Mismatch(format!(
+            "{} holds a hunt {difference}\n  note: it has {} runs of: {} --from {}{shard}\n  \
+             help: choose another folder with --out",
+            folder.display(),
+            self.tally.runs,
+            self.command,
+            self.from
+        ))
+    }
+
+    /// Counts violations under the new names of their properties.
+    pub(super) fn rename(&mut self, renamed: &BTreeMap<String, String>) {
+        self.renamed.extend(renamed.clone());
+        for (old, new) in &self.renamed {
+            if let Some(violated) = self.tally.violated.remove(old) {
+                self.tally.violate(new, violated);
+            }
+        }
+    }
+
+    /// Counts further runs.
+    pub(super) fn add(&mut self, tally: &Tally, lengths: Option<Lengths>) {
+        self.tally.add(tally);
+        self.lengths = self.lengths.zip(lengths).map(|(own, more)| Lengths {
+            longest: own.longest.max(more.longest),
+            limited: own.limited.saturating_add(more.limited),
+        });
+    }
+
+    /// No run from this number on is done.
+    pub(super) fn end(&self) -> u64 {
+        self.shard_ends.iter().copied().fold(self.to, u64::max)
+    }
+
+    /// Whether this hunt has yet to do a run that is not before `to`.
+    pub(super) fn lacks(&self, run: u64) -> bool {
+        let merged_shard = run.checked_rem(self.shard_ends.len() as u64);
+        run % self.shard.of + 1 == self.shard.index && merged_shard.is_none_or(|at| run >= self.shard_ends[at as usize])
+    }
+
+    /// Reads the progress in a folder, in any version; `None` when there is none.
     ///
     /// # Errors
-    /// When there is a file that is something else.
+    /// When the file is damaged, or a later release wrote it.
     pub fn read(folder: &Path) -> Result<Option<Self>, Trouble> {
-        let path = folder.join(FILE);
-        match fs::read_to_string(&path) {
-            Ok(text) => Self::parse(&text).map(Some).ok_or_else(|| {
-                Trouble::Mismatch(format!("{} is not the progress of a hunt; remove it", path.display()))
-            }),
-            // Where no folder can be, writing will say so.
-            Err(error) if matches!(error.kind(), ErrorKind::NotFound | ErrorKind::NotADirectory) => Ok(None),
-            Err(error) => Err(Trouble::Mismatch(format!("cannot read {}: {error}", path.display()))),
+        match read_file(&folder.join(FILE), Self::parse)? {
+            None => read_file(&folder.join(migrate::FILE), migrate::parse),
+            progress => Ok(progress),
         }
     }
 
-    fn parse(text: &str) -> Option<Self> {
-        let value: Value = serde_json::from_str(text).ok()?;
-        let number = |key: &str| value[key].as_u64();
-        let word = |key: &str| value[key].as_str().map(str::to_owned);
-        let mut tally = Tally {
-            runs: number("runs")?,
-            steps: number("steps")?,
-            outgrown: number("outgrown")?,
-            reached: number("reached")?,
-            violated: BTreeMap::new(),
-        };
-        for (name, entry) in value["violated"].as_object()? {
-            tally.violate(name, Violated { runs: entry["runs"].as_u64()?, first: entry["first"].as_u64()? });
+    fn parse(text: &str) -> Result<Option<Self>, String> {
+        let value: Value = serde_json::from_str(text).map_err(|error| error.to_string())?;
+        if let Some(version) = value.get("version").filter(|version| **version != VERSION) {
+            return Err(format!("it has version {version}, and this release reads versions up to {VERSION}"));
         }
-        let (scenario, command, behaviour) = (word("scenario")?, word("command")?, word("behaviour")?);
-        Some(Self { scenario, command, behaviour, from: number("from")?, to: number("to")?, tally })
+        Ok(Some(Self::from_json(&value).ok_or("a field is missing or has the wrong type")?))
+    }
+
+    fn from_json(value: &Value) -> Option<Self> {
+        let text = |key: &str| value[key].as_str();
+        let shard = text("shard").map_or(Ok(Shard::WHOLE), str::parse).ok()?;
+        Some(Self {
+            behaviour_is_legacy: value["behaviour_is_legacy"] == true,
+            shard_ends: value["shard_ends"]
+                .as_array()
+                .into_iter()
+                .flatten()
+                .map(Value::as_u64)
+                .collect::<Option<_>>()?,
+            renamed: serde_json::from_value(value["renamed"].clone()).unwrap_or_default(),
+            to: value["to"].as_u64()?,
+            tally: Tally::parse(value)?,
+            lengths: Lengths::parse(value),
+            migrated_runs: value["migrated_runs"].as_u64().unwrap_or(0),
+            ..Self::new(text("scenario")?, text("command")?, text("behaviour")?, value["from"].as_u64()?, shard)
+        })
     }
 
     /// Writes the progress into the folder.
@@ -134,9 +250,17 @@ impl Progress {
         let Tally { runs, steps, outgrown, reached, violated } = &self.tally;
         let violated = violated.iter().map(|(name, v)| (name.clone(), json!({"runs": v.runs, "first": v.first})));
         let value = json!({
+            "version": VERSION,
             "scenario": self.scenario,
             "command": self.command,
             "behaviour": self.behaviour,
+            "behaviour_is_legacy": self.behaviour_is_legacy,
+            "renamed": self.renamed,
+            "shard": self.shard.to_string(),
+            "shard_ends": if self.end() > self.to { &self.shard_ends[..] } else { &[] },
+            "migrated_runs": self.migrated_runs,
+            "longest": self.lengths.map(|lengths| lengths.longest),
+            "limited": self.lengths.map(|lengths| lengths.limited),
             "from": self.from,
             "to": self.to,
             "runs": runs,
@@ -146,6 +270,17 @@ impl Progress {
             "violated": violated.collect::<serde_json::Map<String, Value>>(),
         });
         write_whole(&folder.join(FILE), &format!("{value:#}\n"))
+    }
+}
+
+fn read_file(path: &Path, parse: fn(&str) -> Result<Option<Progress>, String>) -> Result<Option<Progress>, Trouble> {
+    match fs::read_to_string(path) {
+        Ok(text) => parse(&text).map_err(|why| {
+            Trouble::Mismatch(format!("{} is not the progress of a hunt that can be opened: {why}", path.display()))
+        }),
+        // Where no folder can be, writing will say so.
+        Err(error) if matches!(error.kind(), ErrorKind::NotFound | ErrorKind::NotADirectory) => Ok(None),
+        Err(error) => Err(Trouble::Mismatch(format!("cannot read {}: {error}", path.display()))),
     }
 }
 
@@ -179,40 +314,4 @@ fn behaviour(scenario: &Scenario) -> Result<u64, String> {
     }
     // FNV-1a (Fowler, Noll and Vo): the same in every version and on every machine.
     Ok(text.bytes().fold(0xcbf2_9ce4_8422_2325, |hash, byte| (hash ^ u64::from(byte)).wrapping_mul(0x0100_0000_01b3)))
-}
-
-/// Merges hunts that did ranges of the same runs, one behind the other, into the folder `to`: its files are those of one hunt that did all
-/// the runs.
-///
-/// # Errors
-/// When a folder holds no hunt, the hunts are different, runs between them are missing, or a file cannot be written.
-pub fn merge(folders: &[PathBuf], to: &Path) -> Result<(Progress, BTreeMap<String, Finding>), Trouble> {
-    let mut parts = Vec::new();
-    for folder in folders {
-        let part = Progress::read(folder)?;
-        parts.push((part.ok_or_else(|| Trouble::Mismatch(format!("{} holds no hunt", folder.display())))?, folder));
-    }
-    parts.sort_by_key(|(part, _)| part.from);
-    let mut parts = parts.into_iter();
-    let (mut all, first) = parts.next().ok_or_else(|| Trouble::Mismatch("there is nothing to merge".into()))?;
-    let mut found = findings::read(first);
-    for (part, folder) in parts {
-        if (&part.command, &part.behaviour) != (&all.command, &all.behaviour) {
-            return Err(Trouble::Mismatch(format!("{} holds a hunt with other options", folder.display())));
-        }
-        if part.from != all.to {
-            let sentence = format!("runs {} to {} are missing, or there twice: ranges must adjoin", all.to, part.from);
-            return Err(Trouble::Mismatch(sentence));
-        }
-        all.to = part.to;
-        all.tally.add(&part.tally);
-        for (property, finding) in findings::read(folder) {
-            if found.get(&property).is_none_or(|known| finding.run < known.run) {
-                found.insert(property, finding);
-            }
-        }
-    }
-    found.values_mut().try_for_each(|finding| finding.copy(to))?;
-    all.write(to)?;
-    Ok((all, found))
 }

@@ -44,9 +44,9 @@ pub fn share(hits: u64, runs: u64) -> Estimate {
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Weights {
     pub runs: u64,
-    wrong: u64,
-    sum: f64,
-    squares: f64,
+    pub wrong: u64,
+    pub sum: f64,
+    pub squares: f64,
 }
 
 impl Weights {
@@ -94,10 +94,7 @@ const HONEST: f64 = 0.1;
 /// 0.1 ms up to far beyond the mean. The weight is the true density of the gaps over the one with which they were drawn, so the mean weight of
 /// the runs that go wrong is the true probability.
 pub(super) fn arrivals(clients: usize, every: u64, rng: &mut Rng) -> (Vec<u64>, f64) {
-    let mut order: Vec<usize> = (0..clients).collect();
-    for at in (1..clients).rev() {
-        order.swap(at, rng.below(at as u64 + 1) as usize);
-    }
+    let order = shuffled(clients, rng);
     let mean = every as f64;
     let reach = 40.0 * mean;
     let span = libm::log1p(reach / NEAR);
@@ -114,6 +111,15 @@ pub(super) fn arrivals(clients: usize, every: u64, rng: &mut Rng) -> (Vec<u64>, 
         starts[client] = now as u64;
     }
     (starts, weight)
+}
+
+/// The clients in random order.
+pub(super) fn shuffled(clients: usize, rng: &mut Rng) -> Vec<usize> {
+    let mut order: Vec<usize> = (0..clients).collect();
+    for at in (1..clients).rev() {
+        order.swap(at, rng.below(at as u64 + 1) as usize);
+    }
+    order
 }
 
 #[cfg(test)]

@@ -11,8 +11,6 @@ use rustc_hash::FxHashMap;
 use crate::scenario::Scenario;
 use crate::simulation::{Monitor, Timing, causes};
 
-/// States of the chain beyond which it is given up.
-const MOST_STATES: usize = 300_000;
 /// Passes after which a solution that still changes is given up.
 const MOST_PASSES: usize = 1_000_000;
 /// The state in which a property is violated, and the one in which nothing can go wrong any more.
@@ -46,7 +44,12 @@ struct Chain<'w> {
 ///
 /// # Errors
 /// A sentence, when the scenario makes no world or a program breaks the rules.
-pub(super) fn exact(scenario: &Scenario, timing: &Timing, every: Option<u64>) -> Result<Option<f64>, String> {
+pub(super) fn exact(
+    scenario: &Scenario,
+    timing: &Timing,
+    every: Option<u64>,
+    max_states: usize,
+) -> Result<Option<f64>, String> {
     let world = scenario.world()?;
     let clients = scenario.size() as u32;
     let mut engine = Engine::new(&world, Reductions { renumber: true, ..Reductions::NONE });
@@ -97,7 +100,7 @@ pub(super) fn exact(scenario: &Scenario, timing: &Timing, every: Option<u64>) ->
         if let Some(error) = world.error() {
             return Err(error.to_string());
         }
-        if next.len() > MOST_STATES {
+        if next.len() > max_states {
             return Ok(None);
         }
     }

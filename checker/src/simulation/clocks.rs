@@ -8,7 +8,7 @@ use overtake_sim::stores::{Call, Inner, Served, Service as _, dht};
 use overtake_sim::world::{Flight, Step, StepKind, View, World};
 
 /// From here on positions count the calls and writes that nobody waits for any more.
-const LATE: u16 = 200;
+pub(super) const LATE: u16 = 200;
 
 /// Something that may happen, perhaps in several ways: the same in two states, whatever its place among the steps there.
 #[derive(Clone, Debug, PartialEq)]
@@ -40,7 +40,7 @@ pub(crate) fn causes(world: &World, state: &[u32], enabled: &[Step]) -> Vec<(Cau
 fn cause(view: &View<'_>, step: Step) -> Cause {
     let position = step.arg & 0xFF;
     match step.kind {
-        StepKind::Local | StepKind::Write | StepKind::Interrupt if position < LATE => {
+        StepKind::Local | StepKind::Write if position < LATE => {
             let key = view.client(step.slot.into()).key();
             let place = key.and_then(|key| local_ops(key).position(|(at, _)| u16::from(at) == position));
             Cause::Wait(step.slot, place.unwrap_or(usize::MAX))

@@ -4,7 +4,11 @@
 //! replayed and shrunk like any other.
 
 mod clocks;
+#[doc(hidden)]
+pub mod conditions;
 mod monitor;
+mod outages;
+mod pct;
 mod random;
 mod timed;
 mod timing;
@@ -13,14 +17,16 @@ use overtake_sim::world::{Engine, Reductions, Step, World};
 
 pub(crate) use clocks::causes;
 pub use monitor::Monitor;
+pub(crate) use pct::pct;
 pub use random::random_walk;
+pub(crate) use timed::in_conditions;
 pub use timed::in_time;
 pub use timing::Timing;
 
 use crate::search::space::PropertyId;
 
 /// Steps after which a run is cut off.
-const MOST_STEPS: usize = 1_000;
+pub(crate) const MOST_STEPS: usize = 1_000;
 
 /// Why a run is over.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -74,6 +80,7 @@ pub struct Execution<'a, 'w> {
     /// Enabled faults.
     faults: Vec<Step>,
     at_rest: bool,
+    max_steps: usize,
     steps: Vec<Step>,
     violated: Option<PropertyId>,
 }
@@ -90,11 +97,17 @@ impl<'a, 'w> Execution<'a, 'w> {
             due: Vec::new(),
             faults: Vec::new(),
             at_rest: false,
+            max_steps: MOST_STEPS,
             steps: Vec::new(),
             violated: None,
         };
         execution.look(0);
         execution
+    }
+
+    /// Cuts the run off after this many steps.
+    pub(crate) fn max_steps(self, max_steps: usize) -> Self {
+        Self { max_steps, ..self }
     }
 
     fn look(&mut self, notified: u8) {
@@ -121,7 +134,7 @@ impl<'a, 'w> Execution<'a, 'w> {
             () if self.engine.world().error().is_some() => Some(Ended::Error),
             () if self.violated.is_some() => Some(Ended::Violation),
             () if self.enabled.is_empty() => Some(Ended::AtRest),
-            () if self.steps.len() >= MOST_STEPS => Some(Ended::CutOff),
+            () if self.steps.len() >= self.max_steps => Some(Ended::CutOff),
             () => None,
         }
     }

@@ -6,7 +6,7 @@ use overtake_sim::world::{MOST_CLIENTS, Step};
 use super::{Ended, Execution, Run};
 
 /// How likely a fault is at a step at which one is enabled; each run draws one of them.
-const FAULT_CHANCES: [f64; 6] = [0.0, 1.0 / 32.0, 1.0 / 16.0, 1.0 / 8.0, 1.0 / 4.0, 1.0 / 2.0];
+pub(super) const FAULT_CHANCES: [f64; 6] = [0.0, 1.0 / 32.0, 1.0 / 16.0, 1.0 / 8.0, 1.0 / 4.0, 1.0 / 2.0];
 /// How likely a client's steps are against those of other clients. Every other run draws one of them for each client, so that some
 /// stand still while others go on; in the rest all are alike.
 const PACES: [u64; 3] = [1, 4, 16];

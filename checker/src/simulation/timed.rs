@@ -4,15 +4,30 @@
 //! ordinary step of the world, at a moment.
 
 use overtake_sim::time::Rng;
-use overtake_sim::world::Step;
+use overtake_sim::world::{Step, StepKind};
 
-use super::clocks::{Cause, Taken, causes};
+use super::clocks::{Cause, LATE, Taken, causes};
+use super::conditions::{Conditions, Delay};
+use super::outages::{HORIZON, Outages};
 use super::{Ended, Execution, Run, Timing};
 
 /// Takes a run to its end in virtual time. Each client begins at a moment of its own (those without one at once).
 pub fn in_time(execution: Execution<'_, '_>, timing: &Timing, seed: u64, starts: &[u64]) -> Run {
+    in_conditions(execution, timing, &Conditions::default(), seed, starts)
+}
+
+/// Like [`in_time`], with further delays and with faults.
+pub(crate) fn in_conditions(
+    execution: Execution<'_, '_>,
+    timing: &Timing,
+    conditions: &Conditions,
+    seed: u64,
+    starts: &[u64],
+) -> Run {
     let rng = Rng::new(seed).fork(1);
-    Simulation { timing, execution, clocks: Vec::new(), starts, moments: Vec::new(), now: 0, rng }.run()
+    let outages = Outages::all(conditions, execution.engine.world().setup().clients.len(), starts);
+    Simulation { timing, conditions, outages, execution, clocks: Vec::new(), starts, moments: Vec::new(), now: 0, rng }
+        .run()
 }
 
 /// The clock of something that may happen.
@@ -22,10 +37,14 @@ struct Clock {
     ways: Vec<Step>,
     /// When it happens; the largest number: never.
     due: u64,
+    /// It is a call that never reaches its store.
+    is_lost: bool,
 }
 
 struct Simulation<'t, 'a, 'w> {
     timing: &'t Timing,
+    conditions: &'t Conditions,
+    outages: Vec<Outages<'t>>,
     execution: Execution<'a, 'w>,
     clocks: Vec<Clock>,
     starts: &'t [u64],
@@ -36,7 +55,7 @@ struct Simulation<'t, 'a, 'w> {
 
 impl Simulation<'_, '_, '_> {
     fn run(mut self) -> Run {
-        self.set_clocks(None);
+        self.set_clocks(None, false);
         loop {
             if let Some(ended) = self.over() {
                 return Run { moments: self.moments, ..self.execution.end(ended) };
@@ -60,29 +79,73 @@ impl Simulation<'_, '_, '_> {
 
     fn take(&mut self, at: usize, step: Step) {
         let before = self.execution.state.clone();
+        let call = Cause::Call(StepKind::Call, step.slot, step.arg & 0xFF);
+        let gave_up_lost_call =
+            step.kind == StepKind::NoAnswer && self.clocks.iter().any(|clock| clock.is_lost && clock.cause == call);
         self.clocks.remove(at);
         self.execution.take(step);
         self.moments.push(self.now);
         let taken = Taken::new(self.execution.engine.world(), &before, step, &self.execution.state);
-        self.set_clocks(Some(&taken));
+        self.set_clocks(Some(&taken), gave_up_lost_call);
     }
 
     /// Finds out what may happen now: what could happen before keeps its clock, the rest gets one.
-    fn set_clocks(&mut self, taken: Option<&Taken>) {
+    fn set_clocks(&mut self, taken: Option<&Taken>, gave_up_lost_call: bool) {
         let before = std::mem::take(&mut self.clocks);
         for (cause, ways) in causes(self.execution.engine.world(), &self.execution.state, &self.execution.enabled) {
             let same = taken.and_then(|taken| taken.before(&cause));
             let known = same.and_then(|same| before.iter().find(|clock| clock.cause == same));
-            let due = known.map_or_else(|| self.draw(ways[0]), |clock| clock.due);
-            self.clocks.push(Clock { cause, ways, due });
+            let (due, is_lost) = match (known, &cause) {
+                (Some(clock), _) => (clock.due, clock.is_lost),
+                (None, Cause::Call(StepKind::Call, _, LATE..)) if gave_up_lost_call => (u64::MAX, true),
+                (None, _) => self.draw(ways[0]),
+            };
+            self.clocks.push(Clock { cause, ways, due, is_lost });
         }
     }
 
-    /// Draws when a step that has just become possible happens.
-    fn draw(&mut self, step: Step) -> u64 {
-        let view = self.execution.engine.world().view(&self.execution.state);
-        let Some(takes) = self.timing.takes(&view, step) else { return u64::MAX };
+    /// Draws when a step that has just become possible happens, and whether it is a lost call.
+    fn draw(&mut self, step: Step) -> (u64, bool) {
         let starts = step.client().and_then(|client| self.starts.get(client)).map_or(0, |start| *start);
-        self.now.max(starts).saturating_add(takes.sample(&mut self.rng))
+        let from = self.now.max(starts);
+        let calls_are_steps = self.execution.engine.world().setup().calls_are_steps;
+        let brings_reply = step.kind == if calls_are_steps { StepKind::Call } else { StepKind::Answer };
+        let is_lost = step.kind == StepKind::Call && self.loses(step, self.conditions.lost_calls);
+        if is_lost || brings_reply && self.loses(step, self.conditions.lost_replies) {
+            // The caller's timeout comes first.
+            return (from.saturating_add(HORIZON), is_lost);
+        }
+        let mut due = self.delay(step).map(|delay| from.saturating_add(delay));
+        for outages in &mut self.outages {
+            due = due.map(|due| outages.postpone(step, due, &mut self.rng));
+            if step.kind == StepKind::Expire {
+                due = due.into_iter().chain(outages.expiry(step.slot.into(), from, self.timing, &mut self.rng)).min();
+            }
+        }
+        (due.unwrap_or(u64::MAX), false)
+    }
+
+    /// Draws whether the message of a step is lost, which needs a caller that can time out.
+    fn loses(&mut self, step: Step, probability: f64) -> bool {
+        let times_out = |fault: &Step| {
+            (fault.kind, fault.slot, fault.arg & 0xFF) == (StepKind::NoAnswer, step.slot, step.arg & 0xFF)
+        };
+        probability > 0.0 && self.execution.faults.iter().any(times_out) && self.rng.chance(probability)
+    }
+
+    /// Draws how long a step takes without outages; `None` if it does not happen by itself.
+    fn delay(&mut self, step: Step) -> Option<u64> {
+        if step.kind == StepKind::Duplicate {
+            let probability = self.conditions.duplicated_calls;
+            return (probability > 0.0 && self.rng.chance(probability)).then_some(0);
+        }
+        let view = self.execution.engine.world().view(&self.execution.state);
+        let delay = match self.conditions.takes(&view, step) {
+            Some(durations) => durations.sample(&mut self.rng),
+            None => self.timing.takes(&view, step)?.sample(&mut self.rng),
+        };
+        let is_served = matches!(step.kind, StepKind::Serve | StepKind::Call);
+        let service = self.conditions.delays.get(&Delay::Service).filter(|_| is_served);
+        Some(delay + service.map_or(0, |service| service.sample(&mut self.rng)))
     }
 }

@@ -9,7 +9,7 @@ mod timeline;
 
 #[cfg(feature = "explorer")]
 pub(crate) use page::linked_page;
-pub use page::{page, text_page};
+pub use page::{page, page_with_command, text_page};
 pub use timeline::Timeline;
 
 use overtake_sim::world::World;
@@ -21,6 +21,16 @@ use steps::sentence;
 
 /// What is said before the first of the steps that repeat.
 const REPEATS: &str = "From here on the steps repeat forever.";
+
+/// The reason for a violation as a headline: without the `_c_<1.0>-` prefixes by which clients recognise their nodes.
+pub fn headline(because: &str) -> String {
+    let mut parts = because.split("_c_<");
+    let first = parts.next().unwrap_or_default().to_owned();
+    parts.fold(first, |headline, part| match part.split_once(">-") {
+        Some((id, rest)) if id.chars().all(|c| c.is_ascii_digit() || c == '.') => headline + rest,
+        _ => headline + "_c_<" + part,
+    })
+}
 
 /// How a run starts, in a sentence: what the clients are at.
 pub fn opening(world: &World) -> String {

@@ -2,11 +2,12 @@
 
 use std::fmt::Write;
 
-use overtake_sim::world::{Engine, Reductions, World};
+use overtake_sim::world::{Action, Engine, Fault, Reductions, World};
 
 use super::{REPEATS, Timeline, changes, moment::moments, opening, standing, steps};
 use crate::finding::replay::{Taken, enabled};
 use crate::finding::trace::Trace;
+use crate::output::escape::{markup as escaped, shell};
 
 /// The picture stays where it is; steps and what belongs to one scroll beneath it, each for itself.
 const STYLE: &str = "
@@ -14,18 +15,20 @@ const STYLE: &str = "
 @media(prefers-color-scheme:dark){:root{--line:#3d444d;--faint:#9198a1;--now:#0c2d6b;--bad:#ff7b72}}
 body{font:15px/1.45 system-ui,Segoe UI,Helvetica,Arial,sans-serif;margin:0;height:100vh;display:flex;flex-direction:column}
 header{border-bottom:1px solid var(--line);padding:8px 16px;overflow:auto;max-height:60vh;flex:none}svg{max-width:none;display:block}
-main{display:grid;grid-template-columns:minmax(18em,2fr) 5fr;flex:1;min-height:0}main>*{overflow:auto;padding:8px 16px;margin:0}
+main{display:grid;grid-template-columns:minmax(18em,3fr) 2fr;flex:1;min-height:0}main>*{overflow:auto;padding:8px 16px;margin:0}
 main>ol{padding-left:3em}li{padding:3px 6px}li[data-at]{border-radius:4px;cursor:pointer}li.now{background:var(--now)}
-section{display:none;grid-template-columns:1fr 1fr;gap:0 24px}section.now{display:grid}section>*{grid-column:1/-1;margin:.2em 0}section>div{grid-column:auto}section>details{order:1}
+section{display:none;}section.now{display:grid}section>*{margin:.2em 0}section>details{order:1}
 h2{font-size:1em;margin:.8em 0 .2em}ul{margin:.2em 0;padding-left:1.4em}.faint{color:var(--faint)}.bad{color:var(--bad)}code,pre{font-size:.92em}pre{white-space:pre-wrap}
-@media(max-width:60em){section.now{display:block}}
+nav{border-bottom:1px solid var(--line);padding:6px 32px}nav code{user-select:all}
+nav>span{margin-right:2em}li.property{list-style:none;margin-left:-1.4em}
 ";
 
 /// Arrow keys move the step, and a line in the picture with it.
 const SCRIPT: &str = "
 const all=q=>[...document.querySelectorAll(q)],steps=all('li[data-at]'),parts=all('section'),marks=all('svg text[text-anchor]');
-const line=document.querySelector('svg').appendChild(document.createElementNS('http://www.w3.org/2000/svg','line'));
-line.setAttribute('class','k');const end=document.querySelector(`svg line[stroke-dasharray='2 3']`);let now=steps.length-1;
+const line=document.createElementNS('http://www.w3.org/2000/svg','line');
+document.querySelector('svg>rect').after(line);line.id='cursor';
+line.style='stroke:var(--now);stroke-width:24';const end=document.querySelector(`svg line[stroke-dasharray='2 3']`);let now=steps.length-1;
 function show(at){const open=parts[now].querySelector('details').open;now=Math.max(0,Math.min(steps.length-1,at));parts[now].querySelector('details').open=open;
 for(const l of [steps,parts])l.forEach((s,i)=>s.classList.toggle('now',i===now));
 const mark=marks.find(m=>(+m.textContent||0)>=now),x=mark.getAttribute('x'),of=k=>end.getAttribute(k);
@@ -37,17 +40,28 @@ onkeydown=e=>{const by={ArrowDown:1,ArrowRight:1,ArrowUp:-1,ArrowLeft:-1}[e.key]
 
 /// The page of a trace whose steps were taken in the world.
 pub fn page(world: &World, taken: &[Taken], trace: &Trace) -> String {
-    write(world, taken, trace, None)
+    page_with_command(world, taken, trace, &format!("overtake replay {}", shell(&trace.file_name(""))))
+}
+
+/// Like [`page`], with the command that reproduces the run.
+pub fn page_with_command(world: &World, taken: &[Taken], trace: &Trace, command: &str) -> String {
+    write(world, taken, trace, Some(command), None)
 }
 
 /// The same for the explorer: with notes on the run, each with whether it is bad news, and with links to the runs beside it. The address
 /// of a run is made of the numbers of its steps among those that were possible.
 #[cfg(feature = "explorer")]
 pub(crate) fn linked_page(world: &World, taken: &[Taken], trace: &Trace, notes: &[(bool, String)]) -> String {
-    write(world, taken, trace, Some(notes))
+    write(world, taken, trace, None, Some(notes))
 }
 
-fn write(world: &World, taken: &[Taken], trace: &Trace, notes: Option<&[(bool, String)]>) -> String {
+fn write(
+    world: &World,
+    taken: &[Taken],
+    trace: &Trace,
+    command: Option<&str>,
+    notes: Option<&[(bool, String)]>,
+) -> String {
     let mut timeline = Timeline::new(world, taken, trace.cycle.len(), &trace.because);
     timeline.title = match trace.violates.is_empty() {
         true => trace.scenario.clone(),
@@ -60,7 +74,7 @@ fn write(world: &World, taken: &[Taken], trace: &Trace, notes: Option<&[(bool, S
         let mut here = None;
         let mut items = String::new();
         for (number, step) in enabled(&mut engine, state).steps.into_iter().enumerate() {
-            let text = escaped(&step.text);
+            let text = step_text(&step);
             if but == Some(&step.text) {
                 here = Some(number);
             } else if notes.is_some() {
@@ -90,7 +104,7 @@ fn write(world: &World, taken: &[Taken], trace: &Trace, notes: Option<&[(bool, S
         parts.push(format!(
             "<p><b>Step {}.</b> {said}<br><code class=\"faint\">{}</code></p>{}{}{}",
             moment.number,
-            escaped(&moment.taken.text),
+            step_text(moment.taken),
             block("What it changed", &changed.collect::<String>()),
             block("What else could have happened", &others),
             state(world, &taken[..moment.number])
@@ -100,8 +114,8 @@ fn write(world: &World, taken: &[Taken], trace: &Trace, notes: Option<&[(bool, S
     if let (Some(notes), Some(last)) = (notes, parts.last_mut()) {
         let next = possible(before, None, &mut run);
         let notes = notes.iter().map(|(bad, note)| {
-            let class = if *bad { " class=\"bad\"" } else { "" };
-            format!("<li{class}>{}</li>", escaped(note))
+            let class = if *bad { "property bad" } else { "property" };
+            format!("<li class=\"{class}\">{}</li>", escaped(note))
         });
         *last += &block("What can happen next", &next);
         *last += &block("Properties so far", &notes.collect::<String>());
@@ -109,9 +123,13 @@ fn write(world: &World, taken: &[Taken], trace: &Trace, notes: Option<&[(bool, S
     let parts: String = parts.into_iter().map(|part| format!("<section>{part}</section>")).collect();
     format!(
         "<!doctype html><html lang=\"en\"><meta charset=\"utf-8\"><title>{title}</title><link rel=\"icon\" href=\"data:,\"><style>{STYLE}</style>\
-         <header>{svg}</header><main><ol start=\"0\">{list}</ol><div>{parts}<p class=\"faint\">Arrow keys go from step to step.</p></div></main>\
+         <header>{svg}</header><nav><span><b>Bounds</b> {bounds}</span>{command}</nav>\
+         <main><ol start=\"0\">{list}</ol><div>{parts}<p class=\"faint\">Arrow keys go from step to step.</p></div></main>\
          <script>{SCRIPT}</script></html>\n",
         title = escaped(&trace.title),
+        bounds = escaped(&bounds(trace)),
+        command =
+            command.map(|command| format!("<b>Reproduce</b> <code>{}</code>", escaped(command))).unwrap_or_default(),
         svg = timeline.svg()
     )
 }
@@ -124,15 +142,28 @@ pub fn text_page(title: &str, text: &str) -> String {
     )
 }
 
+/// The clients and faults that the trace allows.
+fn bounds(trace: &Trace) -> String {
+    let clients = format!("{} client{}", trace.clients, if trace.clients == 1 { "" } else { "s" });
+    let faults = trace.faults.iter().map(|(kind, count)| {
+        let single = Fault::ALL.into_iter().find(|fault| *count == 1 && fault.name() == kind);
+        format!("{count} {}", single.map_or(kind.as_str(), |fault| fault.singular()))
+    });
+    std::iter::once(clients).chain(faults).collect::<Vec<_>>().join(", ")
+}
+
+/// A step as HTML. What traces call the resource is the storage everywhere on the page.
+fn step_text(step: &Taken) -> String {
+    match step.detail.action {
+        Action::Write { .. } | Action::Receipt { .. } => escaped(&step.text.replacen(" resource:", " storage:", 1)),
+        _ => escaped(&step.text),
+    }
+}
+
 fn block(head: &str, items: &str) -> String {
     if items.is_empty() { String::new() } else { format!("<div><h2>{head}</h2><ul>{items}</ul></div>") }
 }
 
 fn state(world: &World, taken: &[Taken]) -> String {
     format!("<details><summary>The state</summary><pre>{}</pre></details>", escaped(&standing(world, taken).join("\n")))
-}
-
-/// Text that HTML and SVG take as text.
-pub(super) fn escaped(text: &str) -> String {
-    text.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;").replace('"', "&quot;")
 }

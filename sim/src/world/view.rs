@@ -335,7 +335,7 @@ impl<'a> ClientView<'a> {
                 OpView::Work(label) => format!("its own work ({label})"),
                 OpView::Choice(_) => "a choice".into(),
                 OpView::Call(call, _) => format!("the answer to {call}"),
-                OpView::Effect(effect) => format!("the resource to answer its write ({})", effect.token),
+                OpView::Effect(effect) => format!("the storage to answer its write ({})", effect.token),
             })
         });
         ops.collect()

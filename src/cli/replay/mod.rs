@@ -10,7 +10,7 @@ use overtake_checker::finding::former;
 use overtake_checker::finding::guard::judge_scenario;
 use overtake_checker::finding::stored::{Replayed, Run, replay_stored};
 use overtake_checker::finding::trace::excerpt;
-use overtake_checker::story::{Timeline, page, text_page};
+use overtake_checker::story::{Timeline, headline, page_with_command, text_page};
 use overtake_checker::{Options, Trace};
 use overtake_threads::checker::{Limits, Program, judge_program};
 use serde_json::json;
@@ -18,7 +18,7 @@ use serde_json::json;
 use super::check::explain;
 use super::exit::{Exit, Failure, Outcome};
 use super::files::{self, read_trace};
-use super::screen::{BAD, BUG, FAINT, STRONG, say, styled};
+use super::screen::{BAD, BUG, FAINT, STRONG, quoted, say, styled};
 use super::{CommandLine, junit, screen, stored, units};
 use report::Report;
 pub(super) use report::stale_sentence;
@@ -145,7 +145,8 @@ fn replay_scenario(line: &CommandLine, file: &Path, trace: &Trace, how: &Replayi
         }
     }
     if let (true, Replayed::Violates(run)) = (how.html, &replay.outcome) {
-        write_page(file, &page(&run.world, &run.taken, &replay.trace), how)?;
+        let command = format!("{} replay {}", line.program, quoted(&file.display().to_string()));
+        write_page(file, &page_with_command(&run.world, &run.taken, &replay.trace, &command), how)?;
     }
     let judged = how.guard.then(|| guarded(|| judge_scenario(&line.scenarios, &replay, &how.options())));
     conclude(Report::of(&replay, judged.transpose().map_err(Failure::bad_input)?), &replay.trace, how)
@@ -199,7 +200,7 @@ fn write_page(file: &Path, page: &str, how: &Replaying) -> Outcome<()> {
 fn print_run(run: &Run, because: &str) -> Outcome<()> {
     say(format!("{} {}", styled(STRONG, run.scenario.name()), styled(FAINT, format!("({})", run.scenario.bounds()))))?;
     say("")?;
-    screen::paragraph(2, &styled(BUG, because))?;
+    screen::paragraph(2, &styled(BUG, headline(because)))?;
     say("")?;
     let timeline = Timeline::new(&run.world, &run.taken, run.cycle, because);
     screen::drawing(&timeline.text(screen::width() - 2))?;

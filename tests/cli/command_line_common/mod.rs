@@ -22,6 +22,11 @@ impl Folder {
         ran(overtake(self).args(args))
     }
 
+    /// Runs a command on a scenario or a file, with flags that are separated by spaces.
+    pub fn run_on(&self, command: &str, name: &str, flags: &str) -> Ran {
+        ran(overtake(self).args([command, name]).args(flags.split_whitespace()))
+    }
+
     pub fn write(&self, name: &str, text: &str) {
         std::fs::write(self.path().join(name), text).expect("a file");
     }

@@ -3,6 +3,7 @@
 use std::fmt::Write as _;
 
 use overtake_checker::finding::trace::Trace;
+use overtake_checker::output::escape::terminal;
 use overtake_checker::prove::{folder, save};
 use overtake_checker::story::Timeline;
 
@@ -20,7 +21,7 @@ impl Program {
         let mut message = format!("{}: {outcome}", self.name());
         match &outcome.verdict {
             Verdict::Proved => {
-                println!("{message}");
+                println!("{}", terminal(&message));
                 return outcome;
             }
             Verdict::Falsified(trace) => {
@@ -31,7 +32,7 @@ impl Program {
             }
             _ => {}
         }
-        panic!("{message}");
+        panic!("{}", terminal(&message));
     }
 
     /// Checks that the property of that name is violated, and returns how, made small; for use in a test.
@@ -43,7 +44,11 @@ impl Program {
         let outcome = search(self, self.engine(), &Limits::default());
         match &outcome.verdict {
             Verdict::Falsified(trace) if trace.violates == property => shrink(self, trace, &Limits::default()).trace,
-            _ => panic!("{property:?} was not seen to be violated in {:?}: {outcome}", self.name()),
+            _ => panic!(
+                "{property:?} was not seen to be violated in {:?}: {}",
+                self.name(),
+                terminal(&outcome.to_string())
+            ),
         }
     }
 }

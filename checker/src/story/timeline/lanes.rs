@@ -24,12 +24,25 @@ pub(super) fn spans<T: PartialEq>(values: impl Iterator<Item = Option<T>>) -> Ve
     spans
 }
 
+/// Whether any client holds a lock during the run.
+fn has_lock(views: &[View<'_>]) -> bool {
+    views.iter().any(|view| view.clients().any(|client| client.is_marked("holds")))
+}
+
 /// What a client believes or shows in each state: the lock first, or else what it has shown last.
 fn beliefs(views: &[View<'_>], slot: usize) -> impl Iterator<Item = Option<String>> {
     let mut shown: Vec<(&str, Option<Text>)> = Vec::new();
+    // Beside a lock, a mark that never changes only identifies the client to a property.
+    let has_lock = has_lock(views);
+    let is_constant = move |mark: &str| {
+        has_lock && views.iter().all(|view| view.client(slot).mark(mark) == views[0].client(slot).mark(mark))
+    };
     views.iter().map(move |view| {
         let client = view.client(slot);
-        let marks = client.marks().filter(|mark| *mark != "wants").map(|mark| (mark, client.mark(mark).flatten()));
+        let marks = client
+            .marks()
+            .filter(|mark| *mark != "wants" && !is_constant(mark))
+            .map(|mark| (mark, client.mark(mark).flatten()));
         let marks: Vec<_> = marks.collect();
         shown.retain(|mark| marks.contains(mark));
         let new: Vec<_> = marks.into_iter().rev().filter(|mark| !shown.contains(mark)).collect();
@@ -48,7 +61,12 @@ pub(super) fn client_lane(views: &[View<'_>], moments: &[Moment<'_>], slot: usiz
         from,
         to,
         text,
-        tone: Tone::Client(slot),
+        // Where there is a lock, only holding it has the client's colour.
+        tone: if views[from].client(slot).is_marked("holds") || !has_lock(views) {
+            Tone::Client(slot)
+        } else {
+            Tone::Quiet
+        },
     }));
     let away =
         |view: &View<'_>| (view.client(slot).link() != Link::Up && !view.client(slot).is_crashed()).then_some(());

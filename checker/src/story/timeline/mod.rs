@@ -103,7 +103,7 @@ impl Timeline {
     pub fn new(world: &World, taken: &[Taken], cycle: usize, because: &str) -> Self {
         let moments = moments(world, taken);
         let views = states(world, taken);
-        let mut timeline = Self { because: because.into(), last: taken.len(), ..Self::default() };
+        let mut timeline = Self { because: super::headline(because), last: taken.len(), ..Self::default() };
         timeline.cycle = (cycle > 0).then(|| taken.len() - cycle + 1);
         timeline.clients = world.setup().clients.len();
         timeline.lanes.extend((0..timeline.clients).map(|slot| client_lane(&views, &moments, slot)));
@@ -381,7 +381,7 @@ fn looks_at_its_lock(moment: &Moment<'_>, slot: usize, request: &str) -> Option<
 /// Since when the client has had its write to the resource on its way.
 fn writes_since(moments: &[Moment<'_>], slot: usize, at: usize) -> usize {
     let waits = |moment: &&Moment<'_>| {
-        moment.after.client(slot).waits_for().iter().any(|what| what.starts_with("the resource to answer"))
+        moment.after.client(slot).waits_for().iter().any(|what| what.starts_with("the storage to answer"))
     };
     let earlier = moments[..at - 1].iter().rev().take_while(waits);
     earlier.last().map_or(at, |moment| moment.number)

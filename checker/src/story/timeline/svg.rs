@@ -4,8 +4,8 @@ use std::fmt::Write;
 
 use textwrap::wrap;
 
-use super::super::page::escaped;
 use super::{Timeline, Tone, head};
+use crate::output::escape::markup as escaped;
 
 /// Room for the names of the lanes, and for what the last bars say.
 const LEFT: (usize, usize) = (130, 240);
@@ -24,7 +24,9 @@ const STYLE: &str = "<style>
 .on{fill:#fff}
 @media(prefers-color-scheme:dark){.t{fill:#f0f6fc}.f{fill:#9198a1}.b{fill:#ff7b72}.s{stroke:#3d444d}.p{fill:#0d1117}.k{stroke:#9198a1}
 .c0{fill:#f0883e;stroke:#f0883e}.c1{fill:#58a6ff;stroke:#58a6ff}.c2{fill:#3fb950;stroke:#3fb950}.c3{fill:#bc8cff;stroke:#bc8cff}.q{fill:#656c76;stroke:#656c76}.on{fill:#0d1117}}
-.x{stroke:none}.m{text-anchor:middle}.e{text-anchor:end}
+.x{stroke:none}text.h{stroke:#fff;stroke-width:4;stroke-linejoin:round;paint-order:stroke}
+@media(prefers-color-scheme:dark){text.h{stroke:#0d1117}}
+.m{text-anchor:middle}.e{text-anchor:end}
 </style>";
 
 impl Timeline {
@@ -58,6 +60,13 @@ impl Timeline {
         for (line, because) in because.iter().enumerate() {
             text(&mut out, (16, 50 + 18 * line), "f", "font-size=\"14\"", because);
         }
+        // The line of the last step lies behind the bars and labels.
+        let end = x(self.last);
+        let _ = write!(
+            out,
+            "<line x1=\"{end}\" x2=\"{end}\" y1=\"{}\" y2=\"{bottom}\" stroke=\"#cf222e\" stroke-dasharray=\"2 3\"/>",
+            top - 16
+        );
         if let Some((from, to, who)) = &self.wrong {
             let (from, to) = (x(*from), until(*to));
             let _ = write!(
@@ -68,7 +77,7 @@ impl Timeline {
                 bottom - top + 16
             );
             let belief = format!("{who} wrongly believes that it holds the lock");
-            let (at, class) = if width - from > 300 { (from + 6, "b") } else { (width - 6, "b e") };
+            let (at, class) = if width - from > 300 { (from + 6, "b h") } else { (width - 6, "b e h") };
             text(&mut out, (at, top - 4), class, "", &belief);
         }
         for (at, lane) in self.lanes.iter().enumerate() {
@@ -105,7 +114,13 @@ impl Timeline {
             for (nth, note) in lane.notes.iter().enumerate() {
                 let below = row + 26 + if nth % 2 == 1 && note.text.len() > 14 { 12 } else { 0 };
                 let at = x(note.at) - 4;
-                text(&mut out, (at, below), class(note.tone), "font-size=\"12\"", &cut(&note.text, width - at));
+                text(
+                    &mut out,
+                    (at, below),
+                    &format!("{} h", class(note.tone)),
+                    "font-size=\"12\"",
+                    &cut(&note.text, width - at),
+                );
             }
         }
         for arrow in &self.arrows {
@@ -118,7 +133,7 @@ impl Timeline {
             let end = to.1 - edge(arrow.to);
             let violates = arrow.to.0 == self.last;
             let (tone, radius) = if violates { ("b", 7) } else { (class(arrow.tone), 5) };
-            text(&mut out, (to.0, to.1 + 26), &format!("{tone} m"), "font-size=\"12\"", &arrow.what);
+            text(&mut out, (to.0, to.1 + 26), &format!("{tone} m h"), "font-size=\"12\"", &arrow.what);
             let _ = write!(
                 out,
                 "<line x1=\"{}\" y1=\"{}\" x2=\"{}\" y2=\"{}\" class=\"{}\" stroke-width=\"2\"{}/><circle cx=\"{}\" cy=\"{end}\" r=\"{radius}\" class=\"{tone}\"/>",
@@ -131,12 +146,6 @@ impl Timeline {
                 to.0,
             );
         }
-        let end = x(self.last);
-        let _ = write!(
-            out,
-            "<line x1=\"{end}\" x2=\"{end}\" y1=\"{}\" y2=\"{bottom}\" stroke=\"#cf222e\" stroke-dasharray=\"2 3\"/>",
-            top - 16
-        );
         for at in &steps {
             let bad = if *at == self.last { ("b", "font-weight=\"700\"") } else { ("f", "") };
             let label = if *at == 0 { "start".to_owned() } else { at.to_string() };

@@ -1,0 +1,161 @@
+//! The flags for other bounds: `--clients`, and one for each builder method that allows a fault.
+
+use clap::{Arg, ArgMatches, Args, FromArgMatches};
+use overtake_checker::Scenario;
+use overtake_sim::world::{Budget, Fault};
+
+use super::exit::{Failure, Outcome};
+use crate::traces::with_clients;
+
+/// A flag that allows faults.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Flag {
+    Of(Fault),
+    Pauses,
+    ConnectionLosses,
+    Failovers,
+}
+
+impl Flag {
+    fn all() -> impl Iterator<Item = Self> {
+        Fault::ALL.into_iter().map(Self::Of).chain([Self::Pauses, Self::ConnectionLosses, Self::Failovers])
+    }
+
+    fn name(self) -> &'static str {
+        match self {
+            Self::Of(fault) => fault.name(),
+            Self::Pauses => "pauses",
+            Self::ConnectionLosses => "connection-losses",
+            Self::Failovers => "failovers",
+        }
+    }
+
+    /// The kinds of faults whose bound it may set.
+    fn faults(self) -> Vec<Fault> {
+        match self {
+            Self::Of(fault) => vec![fault],
+            Self::Pauses => vec![Fault::Interrupt],
+            Self::ConnectionLosses => vec![Fault::Timeout, Fault::Disconnect],
+            Self::Failovers => vec![Fault::NodeLoss],
+        }
+    }
+
+    fn arg(self) -> Arg {
+        let help = match self {
+            Self::Of(fault) => return number(fault.name(), fault.about()),
+            Self::Pauses => "Pauses of production code, as in a Full GC",
+            Self::ConnectionLosses => "Connections of client libraries that may be lost, with the requests in flight",
+            Self::Failovers => "Primaries that may fail over to a replica, which may lack the latest writes",
+        };
+        number(self.name(), help).conflicts_with_all(self.faults().into_iter().map(Fault::name))
+    }
+
+    /// Calls the builder method of the same name.
+    fn apply(self, scenario: Scenario, count: u8) -> Scenario {
+        let budget = scenario.budget();
+        match self {
+            Self::Of(Fault::KeyExpiry) => scenario.key_expiries(count),
+            Self::Of(fault) => scenario.with_budget(budget.with(fault, count)),
+            Self::Pauses => scenario.pauses(count),
+            Self::ConnectionLosses => scenario.connection_losses(count),
+            Self::Failovers => scenario.failovers(count),
+        }
+    }
+}
+
+fn number(name: &'static str, help: &'static str) -> Arg {
+    Arg::new(name).long(name).value_name("N").value_parser(clap::value_parser!(usize)).help(help).help_heading("Bounds")
+}
+
+/// Bounds that replace those of a scenario. `odds` has a `--pauses` of its own, and sets `PAUSES` to false.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Bounds<const PAUSES: bool = true> {
+    clients: Option<usize>,
+    faults: Vec<(Flag, usize)>,
+}
+
+impl<const PAUSES: bool> Bounds<PAUSES> {
+    fn flags() -> impl Iterator<Item = Flag> {
+        Flag::all().filter(|flag| PAUSES || *flag != Flag::Pauses)
+    }
+
+    /// Whether any bound was given.
+    pub fn any(&self) -> bool {
+        self.clients.is_some() || self.any_fault()
+    }
+
+    /// Whether a bound was given for any fault.
+    pub fn any_fault(&self) -> bool {
+        !self.faults.is_empty()
+    }
+
+    /// Whether a bound was given for this fault.
+    pub fn sets(&self, fault: Fault) -> bool {
+        self.faults.iter().any(|(flag, _)| flag.faults().contains(&fault))
+    }
+
+    /// The flags that rule faults out. A command that reproduces a result needs them to override the scenario.
+    pub fn zeros(&self) -> impl Iterator<Item = String> {
+        self.faults.iter().filter(|(_, count)| *count == 0).map(|(flag, _)| format!("--{} 0", flag.name()))
+    }
+
+    /// The scenario with these bounds.
+    pub fn apply(&self, scenario: &Scenario) -> Outcome<Scenario> {
+        let mut scenario = scenario.clone();
+        if let Some(clients) = self.clients {
+            scenario = with_clients(scenario, clients).map_err(Failure::bad_input)?;
+        }
+        for &(flag, count) in &self.faults {
+            if flag == Flag::Pauses && !scenario.counts_pauses() {
+                return Err(Failure::bad_input(format!(
+                    "`--pauses` applies only to production code\n  note: {:?} already covers pauses at every point\n  \
+                     help: use `--expiries` or `--key-expiries` to let sessions or keys expire during a pause",
+                    scenario.name()
+                )));
+            }
+            if count > Budget::MOST.into() {
+                return Err(Failure::bad_input(format!(
+                    "--{} {count} is too many: a world takes 0 to 15",
+                    flag.name()
+                )));
+            }
+            scenario = flag.apply(scenario, count as u8);
+        }
+        scenario.faults_can_strike().map_err(Failure::bad_input)?;
+        Ok(scenario)
+    }
+}
+
+impl<const PAUSES: bool> Args for Bounds<PAUSES> {
+    fn augment_args(command: clap::Command) -> clap::Command {
+        command.arg(number("clients", "Number of clients")).args(Self::flags().map(Flag::arg))
+    }
+
+    fn augment_args_for_update(command: clap::Command) -> clap::Command {
+        Self::augment_args(command)
+    }
+}
+
+impl<const PAUSES: bool> FromArgMatches for Bounds<PAUSES> {
+    fn from_arg_matches(matches: &ArgMatches) -> Result<Self, clap::Error> {
+        let number = |name| matches.get_one::<usize>(name).copied();
+        let faults = Self::flags().filter_map(|flag| Some((flag, number(flag.name())?))).collect();
+        Ok(Self { clients: number("clients"), faults })
+    }
+
+    fn update_from_arg_matches(&mut self, matches: &ArgMatches) -> Result<(), clap::Error> {
+        *self = Self::from_arg_matches(matches)?;
+        Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn pauses_are_interrupts_of_production_code() {
+        let scenario = Flag::Pauses.apply(overtake_checker::scenario("a service"), 2);
+        assert_eq!(scenario.budget(), Budget::NONE.with(Fault::Interrupt, 2));
+    }
+}
