@@ -15,7 +15,7 @@ use super::check::verdict;
 use super::exit::{Exit, Failure, Outcome};
 use super::result::{ScenarioResult, Written};
 use super::run_all::{THREADS, print_each, summary};
-use super::screen::{self, BUG, STRONG, counted, field, notice, paragraph, quoted, say, seconds, styled};
+use super::screen::{self, BUG, counted, field, notice, paragraph, quoted, say, seconds, styled};
 use super::{CommandLine, interrupts, junit, list, names};
 
 /// How to search schedules.

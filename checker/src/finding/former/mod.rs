@@ -123,6 +123,7 @@ pub struct Translated {
 pub fn translate(trace: &Trace, scenario: &str, properties: &[&str]) -> Translated {
     let former = lookup(&trace.scenario).filter(|former| former.replays_in() == Some(scenario));
     let mut trace = Trace { scenario: scenario.into(), ..trace.clone() };
+    trace.steps = without_times(&trace.steps).unwrap_or(trace.steps);
     let mut notes = Vec::new();
     if let Some(former) = &former {
         notes.extend((former.name != scenario).then(|| former.notice()));
@@ -142,6 +143,15 @@ pub fn translate(trace: &Trace, scenario: &str, properties: &[&str]) -> Translat
     let is_old = !notes.is_empty()
         || former.is_some_and(|former| former.changes.is_empty() || former.lender_of(&trace.violates).is_some());
     Translated { trace, notes, tolerance: if is_old { Tolerance::Granularity } else { Tolerance::Wording } }
+}
+
+/// The steps without the times, such as `[1.25 ms]`, that timed hunts used to put in front of each one.
+fn without_times(steps: &[String]) -> Option<Vec<String>> {
+    let without_time = |step: &String| {
+        let (time, step) = step.strip_prefix('[')?.split_once(" ms] ")?;
+        time.parse::<f64>().is_ok().then(|| step.to_owned())
+    };
+    steps.iter().map(without_time).collect()
 }
 
 pub(crate) fn renamed_property(former: Option<&Former>, old: &str, properties: &[&str]) -> Option<&'static str> {

@@ -94,12 +94,10 @@ impl Timeline {
             for bar in &lane.bars {
                 let (from, room) = (x(bar.from), until(bar.to).saturating_sub(x(bar.from)).max(4));
                 let opacity = if matches!(bar.tone, Tone::Client(_)) && at < self.clients { "1" } else { ".45" };
-                let _ = write!(
-                    out,
-                    "<rect x=\"{from}\" y=\"{}\" width=\"{room}\" height=\"24\" rx=\"4\" class=\"{} x\" opacity=\"{opacity}\"/>",
-                    row - 12,
-                    class(bar.tone)
-                );
+                let rect = format!("<rect x=\"{from}\" y=\"{}\" width=\"{room}\" height=\"24\" rx=\"4\"", row - 12);
+                // The first one is opaque, so that no line runs through the label.
+                let _ =
+                    write!(out, "{rect} class=\"p\"/>{rect} class=\"{} x\" opacity=\"{opacity}\"/>", class(bar.tone));
                 let class = if opacity == "1" { "on" } else { "t" };
                 text(&mut out, (from + 6, row + 5), class, "", &cut(&bar.text, room.saturating_sub(6)));
             }
