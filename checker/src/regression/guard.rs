@@ -9,6 +9,7 @@ use crate::finding::stored::{
     Replay, Replayed, Run, bounded_as, property, replay_in, scenario_of, translate, with_clients,
 };
 use crate::finding::trace::{Trace, excerpt};
+use crate::output::escape::terminal;
 use crate::scenario::{Expected, Scenario};
 
 /// The result of a trace as a regression test.
@@ -82,7 +83,7 @@ impl Guarded {
     /// # Errors
     /// If the test fails.
     pub fn into_test_result<R>(self, replay: &Replay<R>) -> Result<(), String> {
-        let message = self.message(replay);
+        let message = terminal(&self.message(replay));
         match self {
             Self::Reproduced => Ok(()),
             Self::NotReproduced | Self::StillBreaks => Err(message),
@@ -92,7 +93,9 @@ impl Guarded {
                     let _ = writeln!(std::io::stderr(), "overtake: {message}");
                     Ok(())
                 }
-                Verdict::Falsified(found) => Err(format!("{message}\nhelp: replace the trace by this one\n\n{found}")),
+                Verdict::Falsified(found) => {
+                    Err(format!("{message}\nhelp: replace the trace by this one\n\n{}", terminal(&found.to_string())))
+                }
                 Verdict::Inconclusive(_) | Verdict::NotCheckable(_) => Err(message),
             },
         }

@@ -15,7 +15,8 @@ const STYLE: &str = "
 @media(prefers-color-scheme:dark){:root{--line:#3d444d;--faint:#9198a1;--now:#0c2d6b;--bad:#ff7b72}}
 body{font:15px/1.45 system-ui,Segoe UI,Helvetica,Arial,sans-serif;margin:0;height:100vh;display:flex;flex-direction:column}
 header{border-bottom:1px solid var(--line);padding:8px 16px;overflow:auto;max-height:60vh;flex:none}svg{max-width:none;display:block}
-main{display:grid;grid-template-columns:minmax(18em,3fr) 2fr;flex:1;min-height:0}main>*{overflow:auto;padding:8px 16px;margin:0}
+main{display:grid;grid-template-columns:minmax(18em,3fr) 2fr;flex:1;min-height:0}
+main>*{overflow:auto;padding:8px 16px;margin:0}
 main>ol{padding-left:3em}li{padding:3px 6px}li[data-at]{border-radius:4px;cursor:pointer}li.now{background:var(--now)}
 section{display:none;}section.now{display:grid}section>*{margin:.2em 0}section>details{order:1}
 h2{font-size:1em;margin:.8em 0 .2em}ul{margin:.2em 0;padding-left:1.4em}.faint{color:var(--faint)}.bad{color:var(--bad)}code,pre{font-size:.92em}pre{white-space:pre-wrap}
@@ -28,7 +29,8 @@ const SCRIPT: &str = "
 const all=q=>[...document.querySelectorAll(q)],steps=all('li[data-at]'),parts=all('section'),marks=all('svg text[text-anchor]');
 const line=document.createElementNS('http://www.w3.org/2000/svg','line');
 document.querySelector('svg>rect').after(line);line.id='cursor';
-line.style='stroke:var(--now);stroke-width:24';const end=document.querySelector(`svg line[stroke-dasharray='2 3']`);let now=steps.length-1;
+line.style='stroke:var(--now);stroke-width:24';
+const end=document.querySelector(`svg line[stroke-dasharray='2 3']`);let now=steps.length-1;
 function show(at){const open=parts[now].querySelector('details').open;now=Math.max(0,Math.min(steps.length-1,at));parts[now].querySelector('details').open=open;
 for(const l of [steps,parts])l.forEach((s,i)=>s.classList.toggle('now',i===now));
 const mark=marks.find(m=>(+m.textContent||0)>=now),x=mark.getAttribute('x'),of=k=>end.getAttribute(k);
@@ -124,7 +126,8 @@ fn write(
     format!(
         "<!doctype html><html lang=\"en\"><meta charset=\"utf-8\"><title>{title}</title><link rel=\"icon\" href=\"data:,\"><style>{STYLE}</style>\
          <header>{svg}</header><nav><span><b>Bounds</b> {bounds}</span>{command}</nav>\
-         <main><ol start=\"0\">{list}</ol><div>{parts}<p class=\"faint\">Arrow keys go from step to step.</p></div></main>\
+         <main><ol start=\"0\">{list}</ol><div>{parts}\
+         <p class=\"faint\">Arrow keys go from step to step.</p></div></main>\
          <script>{SCRIPT}</script></html>\n",
         title = escaped(&trace.title),
         bounds = escaped(&bounds(trace)),

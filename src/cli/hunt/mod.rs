@@ -94,7 +94,10 @@ fn bounded(scenario: &Scenario, bounds: &Bounds, hunting: &Hunting) -> Outcome<S
 fn folder_of(out: &Path, name: &str, typed: &str) -> PathBuf {
     let was_renamed =
         |old: &str| former::lookup(old).is_some_and(|old| matches!(old.fate, Fate::Renamed(new) if new == name));
-    let is_its_hunt = |folder: &PathBuf| matches!(Progress::read(folder), Ok(Some(stored)) if stored.scenario == name || was_renamed(&stored.scenario));
+    let is_its_hunt = |folder: &PathBuf| {
+        let stored = Progress::read(folder).ok().flatten();
+        stored.is_some_and(|stored| stored.scenario == name || was_renamed(&stored.scenario))
+    };
     let (usual, as_typed) = (out.join(slug(name)), out.join(slug(typed)));
     if is_its_hunt(&as_typed) {
         return as_typed;
