@@ -1,9 +1,9 @@
 //! The deterministic world: servers, connections, faults, and programs that run in it.
+mod base;
 pub mod heap;
 pub mod names;
 pub mod program;
 pub mod stores;
-mod text;
 pub mod time;
 pub mod world;
 pub mod zookeeper;

@@ -17,9 +17,9 @@ use super::node::Obs;
 use super::ops::{Inner, Kind};
 use super::run::Task;
 use super::stores::Service;
+use crate::base::fenced_write::Effect;
 use crate::heap;
 use crate::names::{LIMIT, Text, many_ids, who};
-use crate::world::resource::Effect;
 
 /// Gives a program its services, time, randomness, tasks and marks, and nothing else.
 #[derive(Clone)]

@@ -6,10 +6,10 @@ use std::hash::{Hash, Hasher};
 use overtake_recipes::{EventKind, SessionState, StoreError, ZkError};
 use smallvec::SmallVec;
 
+use crate::base::fenced_write::Effect;
 use crate::heap::{Image, Value};
 use crate::names::{Id, OwnerId, Text, VisitIds};
 use crate::stores::{Answer, Call};
-use crate::world::resource::Effect;
 use crate::zookeeper::{Request, Response, WatchTable};
 
 /// A fact that a program shows to the properties: `("holds", Some("/lock/n-0000000003"))`.

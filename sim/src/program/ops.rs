@@ -10,10 +10,10 @@ use super::machine::{Learnt, RealServers};
 use super::node::{Obs, OpView, Unread};
 use super::run::Task;
 use super::uuids;
+use crate::base::fenced_write::Effect;
 use crate::heap;
 use crate::names::{LIMIT, OwnerId, Text};
 use crate::stores::{Call, HashTable};
-use crate::world::resource::Effect;
 use crate::zookeeper::{Request, Response, WatchTable};
 
 /// What an operation is, beyond its being open.

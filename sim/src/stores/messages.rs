@@ -20,9 +20,9 @@ use overtake_recipes::client::stores::messages::Settle;
 
 use super::value::inside;
 use super::{Served, Service, Value};
+use crate::base::access_log as looks;
+use crate::base::fault::Fault;
 use crate::names::{Id, LIMIT, OwnerId, Text, VisitIds};
-use crate::world::Fault;
-use crate::world::looks;
 
 /// A request.
 pub type Request = wire::Request<Text>;

@@ -26,8 +26,8 @@ pub use self::messages::Queues;
 pub use self::redis::Redis;
 use self::value::short;
 pub use self::value::{inside, outside};
+use crate::base::fault::Fault;
 use crate::names::{Id, OwnerId, Text, VisitIds};
-use crate::world::Fault;
 
 /// A value as stores hold it: the names in its texts are kept apart. [`outside`] makes an ordinary one of it.
 pub type StoredValue = overtake_recipes::client::stores::Value<Text>;

@@ -4,7 +4,6 @@
 //! for an interned value, and what a step does to a value is worked out once and then looked up.
 
 mod arrival;
-mod budget;
 mod calls;
 mod client;
 mod detail;
@@ -12,7 +11,6 @@ mod engine;
 mod fairness;
 mod imagined;
 mod intern;
-pub mod looks;
 mod reduce;
 pub mod resource;
 mod serve;
@@ -22,7 +20,8 @@ mod started_waits;
 mod step;
 mod view;
 
-pub use budget::{Budget, Fault};
+pub use crate::base::access_log as looks;
+pub use crate::base::fault::{Budget, Fault};
 pub use client::{CRASHED, Client, Flight, Frame, LateCall, Link};
 pub use detail::{Action, Detail, NODE_FIRST, UNPOLLED, Unanswered, server_name};
 pub use engine::{Engine, EngineStats, StepFacts};

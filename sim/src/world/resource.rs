@@ -2,48 +2,13 @@
 
 use std::hash::{Hash, Hasher};
 
-use overtake_recipes::Token as Shown;
 use smallvec::SmallVec;
 
 use super::client::Client;
-use super::looks;
+use crate::base::access_log;
+pub use crate::base::fenced_write::{Effect, Token};
 use crate::names::{Id, OwnerId, Text, VisitIds};
 use crate::program::{Automaton, Obs, OpView};
-
-/// A token on the wire, with names kept apart.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
-pub enum Token {
-    /// No token.
-    None,
-    /// The number behind a lock node's name.
-    Suffix(i32),
-    /// A lock node's czxid.
-    Czxid(u32),
-    /// A number of the holders' own.
-    Counter(i64),
-}
-
-impl From<Shown> for Token {
-    fn from(token: Shown) -> Self {
-        match token {
-            Shown::None => Token::None,
-            Shown::Suffix(number) => Token::Suffix(number),
-            Shown::Czxid(zxid) => Token::Czxid(zxid as u32),
-            Shown::Counter(number) => Token::Counter(number),
-        }
-    }
-}
-
-/// A write of the holder of a lock.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub struct Effect {
-    /// The session in which the holder got the lock.
-    pub session: OwnerId,
-    /// The node by which it holds.
-    pub path: Text,
-    /// What it shows to the resource.
-    pub token: Token,
-}
 
 /// The resource's answers on their way to a client: whether each of its open writes was taken, `None` while it has not arrived.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -155,50 +120,19 @@ impl Resource {
 
     /// The node of the earlier holder whose write was taken after one of a later holder, and the later holder's node.
     pub fn overtaken(&self) -> Option<(Text, Text)> {
-        looks::writes();
+        access_log::writes();
         self.overtaken
     }
 
     /// The node of a holder that was refused although no later holder had written.
     pub fn wrongly_refused(&self) -> Option<Text> {
-        looks::writes();
+        access_log::writes();
         self.refused
     }
 
     /// The transactions that created the node at the path, the oldest first (several, if its parent was created again).
     pub fn births(&self, path: Text) -> impl Iterator<Item = u32> + '_ {
         self.grants.iter().filter(move |g| g.path == path).map(|g| g.czxid)
-    }
-}
-
-impl std::fmt::Display for Token {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        match self {
-            Token::None => write!(f, "no token"),
-            Token::Suffix(number) => write!(f, "suffix {number}"),
-            Token::Czxid(zxid) => write!(f, "czxid {zxid}"),
-            Token::Counter(number) => write!(f, "counter {number}"),
-        }
-    }
-}
-
-impl VisitIds for Token {
-    fn names(&mut self, visit: &mut dyn FnMut(Id<'_>)) {
-        match self {
-            Token::Suffix(number) => visit(Id::Sequence(number)),
-            Token::Czxid(zxid) => visit(Id::Zxid(zxid)),
-            Token::None | Token::Counter(_) => {}
-        }
-    }
-}
-
-impl VisitIds for Effect {
-    fn names(&mut self, visit: &mut dyn FnMut(Id<'_>)) {
-        if self.session != 0 {
-            visit(Id::Owner(&mut self.session));
-        }
-        self.path.names(visit);
-        self.token.names(visit);
     }
 }
 

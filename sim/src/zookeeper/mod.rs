@@ -17,6 +17,7 @@
 //!   3.8.0, `exists` and events need no permission;
 //! - there are no quotas, TTL nodes, times or digests.
 
+mod display;
 pub mod ensemble;
 mod order;
 mod protocol;
@@ -39,8 +40,8 @@ use std::hash::{BuildHasher, Hash, Hasher};
 
 use rustc_hash::FxBuildHasher;
 
+use crate::base::access_log as looks;
 use crate::names::{Id, OwnerId, Text, VisitIds};
-use crate::world::looks;
 use sessions::Session;
 use tree::Node;
 use watches::Watch;

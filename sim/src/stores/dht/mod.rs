@@ -26,9 +26,9 @@ use self::rules::Rules;
 pub use self::rules::{Versions, exptime};
 use super::value::{inside, outside};
 use super::{Served, Service, Value};
+use crate::base::access_log as looks;
+use crate::base::fault::Fault;
 use crate::names::{Id, OwnerId, Text, VisitIds, slot_of};
-use crate::world::Fault;
-use crate::world::looks;
 
 /// A request.
 pub type Request = wire::Request<Text>;

@@ -45,8 +45,8 @@ use self::reply::{Code, Detail};
 use self::transactions::Transaction;
 use super::Value;
 use super::value::inside;
+use crate::base::access_log as looks;
 use crate::names::{OwnerId, Text};
-use crate::world::looks;
 
 pub use self::change::{Change, NOW};
 pub use self::filter::{Filter, matches};

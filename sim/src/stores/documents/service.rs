@@ -14,8 +14,8 @@ use super::reply::{Code, Detail, Reply};
 use super::{
     At, Data, Documents, Filter, Halt, Inner, Progress, Request, Response, Step, Value, Write, language, pipeline,
 };
+use crate::base::fault::Fault;
 use crate::names::{Id, OwnerId, Text, VisitIds, slot_of};
-use crate::world::Fault;
 
 impl Documents {
     pub(super) fn step(&mut self, caller: OwnerId, request: &Command<'_>, at: Option<&At>) -> Result<Step, Halt> {

@@ -42,9 +42,9 @@ pub use self::stream::Stream;
 use self::transient::Transient;
 pub use self::value::{Item, Value};
 use super::Value as Stored;
+use crate::base::access_log as looks;
 use crate::heap::STILL;
 use crate::names::{Data, OwnerId, Text};
-use crate::world::looks;
 
 /// A command with its arguments.
 pub type Command = Vec<Data>;

@@ -25,7 +25,7 @@ pub(super) enum Replica {
 }
 
 impl Redis {
-    /// The same with a replica: as a fault of the kind [`NodeLoss`](crate::world::Fault::NodeLoss) it falls behind, and the master fails.
+    /// The same with a replica: as a fault of the kind [`NodeLoss`](crate::base::fault::Fault::NodeLoss) it falls behind, and the master fails.
     /// What was written in between is lost, whether it was answered or not.
     #[must_use]
     pub fn with_replica(mut self) -> Self {

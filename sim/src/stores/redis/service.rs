@@ -6,9 +6,9 @@ use super::replica::Replica;
 use super::table::find;
 use super::turn::READS;
 use super::{Command, ConnectionId, Redis, Reply, Seized, Value, reply};
+use crate::base::fault::Fault;
 use crate::names::{Data, Id, OwnerId, VisitIds};
 use crate::stores::{Call, Served, Service};
-use crate::world::Fault;
 
 /// What a client asks a server for.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]

@@ -3,9 +3,9 @@
 use super::info::{End, WORK};
 use super::outcomes::Simple;
 use super::{Engine, HotClient, HotService, Words};
+use crate::base::fault::Fault;
 use crate::names::{OwnerId, slot_of, who};
 use crate::program::{OpView, local_ops};
-use crate::world::budget::Fault;
 use crate::world::client::Link;
 use crate::world::step::{Step, StepKind};
 use crate::zookeeper::ensemble::LEADER;

@@ -86,30 +86,30 @@ impl Fault {
     }
 
     /// The bits of its number in its word.
-    pub(super) const fn mask(self) -> u32 {
+    pub(crate) const fn mask(self) -> u32 {
         15 << self.shift()
     }
 
     /// How many are left in the word that it is in.
     #[inline]
-    pub(super) fn left(self, word: impl Into<u64>) -> u8 {
+    pub(crate) fn left(self, word: impl Into<u64>) -> u8 {
         (word.into() >> self.shift() & 15) as u8
     }
 
     /// How many are left in the first word of a state and the word of its services.
     #[inline]
-    pub(super) fn left_in(self, words: (u32, u64)) -> u8 {
+    pub(crate) fn left_in(self, words: (u32, u64)) -> u8 {
         if (self as u32) < AT_HAND { self.left(words.0) } else { self.left(words.1) }
     }
 
     /// The kind of which the second pair of packed budgets has one less than the first.
-    pub(super) fn spent(before: (u32, u64), after: (u32, u64)) -> Option<Self> {
+    pub(crate) fn spent(before: (u32, u64), after: (u32, u64)) -> Option<Self> {
         Self::ALL.into_iter().find(|fault| fault.left_in(before) != fault.left_in(after))
     }
 
     /// Takes one off the word that it is in.
     #[inline]
-    pub(super) fn spend<W: SubAssign + Copy + Into<u64> + TryFrom<u64, Error: Debug>>(self, word: &mut W) {
+    pub(crate) fn spend<W: SubAssign + Copy + Into<u64> + TryFrom<u64, Error: Debug>>(self, word: &mut W) {
         debug_assert!(self.left(*word) > 0, "no {} left", self.name());
         *word -= W::try_from(1 << self.shift()).expect("the word that the kind is in");
     }
