@@ -1,8 +1,11 @@
 //! The deterministic world: servers, connections, faults, and programs that run in it.
+mod automaton;
 mod base;
+mod client;
 pub mod heap;
 pub mod names;
 pub mod program;
+mod runner;
 pub mod stores;
 pub mod time;
 pub mod world;

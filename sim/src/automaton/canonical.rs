@@ -1,0 +1,161 @@
+//! Where a run ends, in the numbering of the node that it ends in.
+
+use std::collections::BTreeSet;
+
+use smallvec::SmallVec;
+
+use crate::client::observation::Obs;
+use crate::names::{Id, PER_CLIENT, VisitIds, slot_of, who};
+use crate::runner::executor::RunEnd;
+use crate::runner::history::Naming;
+use crate::runner::state::NodeKey;
+
+/// The canonical form of where a run ended.
+#[derive(Debug, PartialEq, Eq)]
+pub(super) struct Landing {
+    pub key: NodeKey,
+    pub sent: SmallVec<[u8; 2]>,
+    pub made: u8,
+    pub seq: SmallVec<[u8; 6]>,
+    pub zxid: SmallVec<[u8; 2]>,
+    pub who: SmallVec<[u8; 2]>,
+}
+
+/// The numbers of a run: what the names of its node and its last observation are, in order.
+pub(super) type Numbers<'a> = (&'a [i64], &'a [i64], &'a [u16]);
+
+/// Brings the end of a run into the node's own numbering. `Err` names a number that came from nowhere.
+pub(super) fn landing(
+    naming: Naming,
+    end: RunEnd,
+    slot: usize,
+    (seq, zxid, slots): Numbers<'_>,
+) -> Result<Landing, String> {
+    let RunEnd { mut key, sent, made, .. } = end;
+    let (mut seqs, mut zxids) = (BTreeSet::new(), BTreeSet::new());
+    let mut whos: Vec<u16> = Vec::new();
+    key.names(&mut |name| match name {
+        Id::Sequence(v) => drop(seqs.insert(i64::from(*v))),
+        Id::Zxid(v) if *v != 0 => drop(zxids.insert(i64::from(*v))),
+        Id::Zxid(_) => {}
+        Id::Owner(w) => {
+            let s = slot_of(*w) as u16;
+            if s != slot as u16 && !whos.contains(&s) {
+                whos.push(s);
+            }
+        }
+    });
+    if naming.literal_numbers {
+        (seqs, zxids) = (BTreeSet::new(), BTreeSet::new());
+    }
+    if naming.literal_owners {
+        whos.clear();
+    }
+    let seqs: Vec<i64> = seqs.into_iter().collect();
+    let zxids: Vec<i64> = zxids.into_iter().collect();
+    key.names(&mut |name| match name {
+        Id::Sequence(v) if !naming.literal_numbers => {
+            *v = seqs.binary_search(&i64::from(*v)).expect("collected") as i32;
+        }
+        Id::Zxid(v) if !naming.literal_numbers && *v != 0 => {
+            *v = 1 + zxids.binary_search(&i64::from(*v)).expect("collected") as u32;
+        }
+        Id::Owner(w) if !naming.literal_owners => {
+            let s = slot_of(*w) as u16;
+            let local = whos.iter().position(|o| *o == s).map_or(0, |i| i + 1);
+            *w = who(local, (*w % PER_CLIENT) as usize);
+        }
+        _ => {}
+    });
+    fn sources<T: PartialEq + std::fmt::Display, const N: usize>(
+        names: &[T],
+        from: &[T],
+    ) -> Result<SmallVec<[u8; N]>, String>
+    where
+        [u8; N]: smallvec::Array<Item = u8>,
+    {
+        let source = |name: &T| match from.iter().position(|f| f == name) {
+            Some(i) => Ok(i as u8),
+            None => Err(format!("{name}")),
+        };
+        names.iter().map(source).collect()
+    }
+    Ok(Landing {
+        seq: sources(&seqs, seq)?,
+        zxid: sources(&zxids, zxid)?,
+        who: sources(&whos, slots)?,
+        key,
+        sent,
+        made,
+    })
+}
+
+impl Landing {
+    /// What can be seen, with names as places among the numbers of the run. Ranks would do only if the same run left the same names in
+    /// memory each time; what it leaves in the padding of a value may be another one.
+    pub fn seen(&self, naming: Naming) -> NodeKey {
+        seen(&self.key, naming, (&self.seq, &self.zxid, &self.who))
+    }
+}
+
+/// What can be seen of a node, with names as places among those that an edge to it has: the places are the edge's.
+pub(super) fn seen(key: &NodeKey, naming: Naming, (seq, zxid, whos): (&[u8], &[u8], &[u8])) -> NodeKey {
+    let mut seen = key.seen();
+    seen.names(&mut |name| match name {
+        Id::Sequence(v) if !naming.literal_numbers => *v = seq[*v as usize].into(),
+        Id::Zxid(v) if !naming.literal_numbers && *v != 0 => *v = 1 + u32::from(zxid[*v as usize - 1]),
+        Id::Owner(w) if !naming.literal_owners => {
+            let local = slot_of(*w);
+            let place = if local == 0 { 0 } else { 1 + usize::from(whos[local - 1]) };
+            *w = who(place, (*w % PER_CLIENT) as usize);
+        }
+        _ => {}
+    });
+    seen
+}
+
+/// Whether each name inside the marks is still the one it was. `moved` says which sequence number of the node before each one of
+/// the next node was, `owners` where its owners come from.
+pub(super) fn same_marks(before: &NodeKey, after: &NodeKey, owners: &[u8], moved: &[Option<usize>]) -> bool {
+    let list = |key: &NodeKey| {
+        let mut names = Vec::new();
+        for (_, value) in &key.marks {
+            let mut value = *value;
+            value.names(&mut |name| match name {
+                Id::Sequence(v) => names.push((0, *v as usize)),
+                Id::Owner(w) => names.push((1, slot_of(*w))),
+                Id::Zxid(_) => {}
+            });
+        }
+        names
+    };
+    let (before, after) = (list(before), list(after));
+    after.iter().zip(before).all(|(&(kind, now), (_, old))| match (kind, now) {
+        (0, now) => moved.get(now).is_none_or(|m| *m == Some(old)),
+        // The client itself, or a foreign owner: the node's own come first in the order.
+        (_, 0) => old == 0,
+        (_, now) => owners.get(now - 1).is_none_or(|&source| old > 0 && usize::from(source) == old - 1),
+    })
+}
+
+/// Puts the literal numbers (or owners) back into an encoded observation.
+pub(super) fn restore(encoded: &mut Obs, literal: &mut Obs, numbers: bool) {
+    let mut kept = Vec::new();
+    literal.names(&mut |name| {
+        kept.push(match name {
+            Id::Sequence(v) => i64::from(*v),
+            Id::Zxid(v) => i64::from(*v),
+            Id::Owner(w) => i64::from(*w),
+        });
+    });
+    let mut kept = kept.into_iter();
+    encoded.names(&mut |name| {
+        let value = kept.next().expect("as many names as before");
+        match name {
+            Id::Sequence(v) if numbers => *v = value as i32,
+            Id::Zxid(v) if numbers => *v = value as u32,
+            Id::Owner(w) if !numbers => *w = value as u16,
+            _ => {}
+        }
+    });
+}

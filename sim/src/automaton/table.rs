@@ -1,0 +1,451 @@
+//! What programs do: a table of the states that their memory was seen in, filled as the search asks for it.
+
+mod coalesced_wakeups;
+mod deadline;
+mod nondeterminism;
+mod shared_state;
+mod start;
+
+use std::hash::BuildHasher;
+use std::sync::atomic::{AtomicBool, AtomicU8, AtomicU64, AtomicUsize, Ordering};
+use std::sync::{Arc, Mutex, OnceLock, RwLock};
+use std::time::Instant;
+
+use rustc_hash::{FxBuildHasher, FxHashMap};
+use smallvec::SmallVec;
+
+use self::coalesced_wakeups::Coalesced;
+pub use self::deadline::End;
+use self::nondeterminism::{alike_but_for_words, last};
+use crate::automaton::bind::{Bind, Item, Merged};
+use crate::automaton::canonical::{Landing, landing, restore, same_marks};
+use crate::client::observation::Obs;
+use crate::client::operations::Disguise;
+use crate::heap::{FIRST_SEQ, FIRST_ZXID, Room, Statics, Surroundings};
+use crate::names::{Id, PER_CLIENT, VisitIds, slot_of, who};
+use crate::runner::executor::{RunEnd, RunSpec, run};
+use crate::runner::history::Naming;
+use crate::runner::history::{History, place_numbers};
+use crate::runner::state::NodeKey;
+use crate::runner::{Program, ProgramError};
+use crate::stores::HashTable;
+
+/// Number of a node.
+pub type NodeId = u32;
+
+/// An observation from a node, and where it led.
+pub(super) type Known = Arc<(EdgeKey, Edge)>;
+
+/// How a history is run.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Again {
+    AsItWas,
+    /// With other values in place of what programs must not look at.
+    Disguised,
+    /// So, and with another clock and other random numbers: others for each of these.
+    Elsewhere(u16),
+    /// As it was, but that each `select!` begins with another branch, as it does elsewhere.
+    OtherStart(u16),
+    /// As it was, but that what is in hash maps comes in another order.
+    OtherKeys(u16),
+}
+
+/// A first node, and positions among its operations of the requests that were made.
+type Start = (NodeId, SmallVec<[u8; 2]>);
+
+/// Counters of the work done and the checks made.
+#[derive(Debug, Default)]
+pub struct AutomatonStats {
+    /// Runs of a program from its start, those of the checks left out.
+    pub runs: AtomicU64,
+    /// Observations in these runs.
+    pub observed: AtomicU64,
+    /// Nanoseconds that they took.
+    pub nanos: AtomicU64,
+}
+
+pub(super) struct Node {
+    pub key: NodeKey,
+    /// Hash of what can be seen of the key: unlike the node's number the same in every run.
+    pub print: u64,
+    pub history: History,
+    pub known: Mutex<Vec<Known>>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(super) struct EdgeKey {
+    node: NodeId,
+    pub obs: Obs,
+    /// Where the node's own names stand in the merged order.
+    pub seq: SmallVec<[u8; 6]>,
+    pub zxid: SmallVec<[u8; 2]>,
+    new_seq: u8,
+    new_zxid: u8,
+    new_who: u8,
+}
+
+/// What an observation does.
+#[derive(Debug)]
+pub(super) struct Edge {
+    /// Whether the run was repeated, and nothing else came of it.
+    pub repeated: AtomicBool,
+    /// The next node.
+    pub to: NodeId,
+    /// Positions, among the operations of the next node, of the requests that were made.
+    pub sent: SmallVec<[u8; 2]>,
+    /// How many of the next node's last waits of its own (timers, work, choices …) are new.
+    pub made: u8,
+    /// Whether marks and outcome stayed as they were.
+    pub silent: bool,
+    /// Where the next node's names come from, among those of this node and the observation.
+    pub seq: SmallVec<[u8; 6]>,
+    pub zxid: SmallVec<[u8; 2]>,
+    pub who: SmallVec<[u8; 2]>,
+}
+
+/// How often a client can observe what only faults bring about, at the most.
+#[derive(Clone, Copy, Debug)]
+pub struct Faults {
+    /// Its connection breaks.
+    pub disconnected: u8,
+    /// Its session is over.
+    pub expired: u8,
+    /// It is interrupted.
+    pub interrupted: u8,
+    /// A call gets no answer.
+    pub unanswered: u8,
+}
+
+/// Programs as a lazily filled table.
+pub(super) struct Table {
+    pub faults: Faults,
+    /// In how many orders lists of children come: in more than one where a program was seen to go on differently then.
+    pub orders_of_lists: AtomicU8,
+    /// A counter of sequence numbers begins anew when its node is deleted, so names may come again: how far numbers are apart matters then.
+    pub names_return: AtomicBool,
+    /// Where a program goes on differently when it is polled only once for two things that have come.
+    pub coalesced: Coalesced,
+    programs: Vec<Program>,
+    /// What they share without a word in the world, as it was before they ran.
+    statics: Statics,
+    /// Where they run.
+    room: Room,
+    naming: Naming,
+    restarts: bool,
+    dht: Option<Arc<HashTable>>,
+    pub nodes: boxcar::Vec<Node>,
+    /// Nodes by the hash of their keys.
+    by_key: Mutex<FxHashMap<u64, SmallVec<[NodeId; 1]>>>,
+    edges: RwLock<FxHashMap<EdgeKey, Known>>,
+    /// The first node of each program and life, and the requests made there.
+    starts: Mutex<FxHashMap<(u16, usize, u8), Start>>,
+    error: OnceLock<ProgramError>,
+    pub end: OnceLock<End>,
+    bytes: AtomicUsize,
+    /// Work done so far.
+    pub stats: AutomatonStats,
+}
+
+impl Table {
+    /// A table for the programs, numbered in this order. `restarts`: whether one may be started again.
+    pub fn new(
+        programs: Vec<Program>,
+        naming: Naming,
+        restarts: bool,
+        dht: Option<Arc<HashTable>>,
+        faults: Faults,
+    ) -> Self {
+        Self {
+            faults,
+            orders_of_lists: AtomicU8::new(1),
+            names_return: AtomicBool::new(false),
+            coalesced: Coalesced::default(),
+            restarts,
+            statics: Statics::now(),
+            programs,
+            room: Room::new(),
+            naming,
+            dht,
+            nodes: boxcar::Vec::new(),
+            by_key: Mutex::default(),
+            edges: RwLock::default(),
+            starts: Mutex::default(),
+            error: OnceLock::new(),
+            end: OnceLock::new(),
+            bytes: AtomicUsize::new(0),
+            stats: AutomatonStats::default(),
+        }
+    }
+
+    /// The first rule that a program was caught breaking. Every later answer is worthless.
+    pub fn error(&self) -> Option<&ProgramError> {
+        self.error.get()
+    }
+
+    /// Records that a program was caught breaking a rule.
+    pub fn fail(&self, error: ProgramError) {
+        let _ = self.error.set(error);
+    }
+
+    /// Whether a program has a machine of its own.
+    pub fn has_machines(&self) -> bool {
+        self.programs.iter().any(|program| program.machine.is_some())
+    }
+
+    /// The naming in use.
+    pub fn naming(&self) -> Naming {
+        self.naming
+    }
+
+    /// Bytes held, roughly: nodes with their histories, and edges.
+    pub fn bytes(&self) -> usize {
+        self.bytes.load(Ordering::Relaxed)
+    }
+
+    /// Whether the program finds a session open when it starts.
+    pub fn starts_connected(&self, program: u16) -> bool {
+        self.programs[program as usize].starts_connected()
+    }
+
+    /// The program's name.
+    pub fn program_name(&self, program: u16) -> &str {
+        self.programs[program as usize].name()
+    }
+
+    fn spec(&self, program: u16, slot: usize, born: u8, again: Again) -> RunSpec {
+        let hidden = match again {
+            Again::AsItWas | Again::OtherStart(_) | Again::OtherKeys(_) => 0,
+            Again::Disguised | Again::Elsewhere(0) => 7,
+            Again::Elsewhere(way) => way.into(),
+        };
+        RunSpec {
+            program,
+            slot,
+            born,
+            restarts: self.restarts,
+            literal_owners: self.naming.literal_owners,
+            count_requests: self.naming.count_requests,
+            timed: self.naming.timed,
+            whole_histories: self.naming.whole_histories || hidden > 0,
+            on_machine: self.programs[program as usize].machine.is_some(),
+            literal_numbers: self.naming.literal_numbers,
+            disguise: Disguise {
+                untracked_zxid: i64::from(hidden) << 32,
+                cversion: (!self.naming.literal_numbers).then_some(hidden),
+                jitter: match again {
+                    Again::Elsewhere(0) if !self.naming.timed => u32::MAX,
+                    Again::Elsewhere(way) if !self.naming.timed => way.into(),
+                    _ => 0,
+                },
+            },
+            surroundings: match again {
+                Again::AsItWas | Again::Disguised => Surroundings::Still,
+                Again::Elsewhere(way) => Surroundings::Other { way, turns_ids: !self.naming.literal_owners },
+                Again::OtherStart(way) => Surroundings::OtherStart(way),
+                Again::OtherKeys(way) => Surroundings::OtherKeys(way),
+            },
+        }
+    }
+
+    /// The node in which the program waits at its start, with the binding and the requests it made. `born` is the index
+    /// of the session that it finds: higher in a second life.
+    pub fn start(&self, program: u16, slot: usize, born: u8) -> (NodeId, Bind, SmallVec<[u8; 2]>) {
+        let slot = if self.naming.literal_owners { slot } else { 0 };
+        let mut starts = self.starts.lock().expect("starts");
+        let (node, sent) = starts.entry((program, slot, born)).or_insert_with(|| self.run_start(program, slot, born));
+        (*node, Bind::default(), sent.clone())
+    }
+
+    /// Moves a client from node to node. `obs` names the world's numbers, the own client as [`OWN`](super::bind::OWN).
+    pub fn step(&self, node: NodeId, bind: &Bind, mut obs: Obs, sure: bool) -> (Bind, Known) {
+        if self.naming.literal_numbers && self.naming.literal_owners {
+            let key = self.edge_key(node, obs, &Merged::default());
+            return (Bind::default(), self.edge(key, sure));
+        }
+        let mut merged = Merged::new(bind, &mut obs);
+        let mut literal = obs.clone();
+        merged.encode(bind, &mut obs);
+        if self.naming.literal_numbers {
+            (merged.seq, merged.zxid) = (Vec::new(), Vec::new());
+            restore(&mut obs, &mut literal, true);
+        }
+        if self.naming.literal_owners {
+            merged.who.clear();
+            restore(&mut obs, &mut literal, false);
+        }
+        let known = self.edge(self.edge_key(node, obs, &merged), sure);
+        let edge = &known.1;
+        let seq = edge.seq.iter().map(|&i| match merged.seq[i as usize] {
+            Item::Local(j) => bind.seq[j],
+            Item::New(v) => v,
+        });
+        let zxid = edge.zxid.iter().map(|&i| match merged.zxid[i as usize] {
+            Item::Local(j) => bind.zxid[j],
+            Item::New(v) => v,
+        });
+        let bound = Bind {
+            seq: seq.collect(),
+            zxid: zxid.collect(),
+            who: edge.who.iter().map(|&i| merged.who[i as usize]).collect(),
+        };
+        (bound, known)
+    }
+
+    fn edge_key(&self, node: NodeId, obs: Obs, merged: &Merged) -> EdgeKey {
+        fn places<T, const N: usize>(items: &[Item<T>]) -> (SmallVec<[u8; N]>, u8)
+        where
+            [u8; N]: smallvec::Array<Item = u8>,
+        {
+            let mut local: Vec<(usize, u8)> = Vec::new();
+            for (at, item) in items.iter().enumerate() {
+                if let Item::Local(j) = item {
+                    local.push((*j, at as u8));
+                }
+            }
+            local.sort_unstable();
+            let new = (items.len() - local.len()) as u8;
+            (local.into_iter().map(|(_, at)| at).collect(), new)
+        }
+        let (seq, new_seq) = places(&merged.seq);
+        let (zxid, new_zxid) = places(&merged.zxid);
+        let old_who = self.nodes[node as usize].history.who.len();
+        let new_who = merged.who.len().saturating_sub(old_who) as u8;
+        EdgeKey { node, obs, seq, zxid, new_seq, new_zxid, new_who }
+    }
+
+    /// `sure`: a search goes this way, so the run is repeated.
+    fn edge(&self, key: EdgeKey, sure: bool) -> Known {
+        let node = &self.nodes[key.node as usize];
+        let known = self.edges.read().expect("edge table").get(&key).cloned();
+        if let Some(edge) = known {
+            if sure && !edge.1.repeated.swap(true, Ordering::Relaxed) {
+                let history = self.extended(&node.history, &key);
+                let repeated =
+                    self.follow(node, &history, Again::AsItWas).and_then(|end| self.repeat(node, &history, &end, 0));
+                repeated.unwrap_or_else(|error| self.fail(error));
+            }
+            return edge;
+        }
+        let edge = self.compute(node, &key, sure).unwrap_or_else(|error| {
+            self.fail(error);
+            // The search ends as soon as it sees the error; until then this stands in.
+            Edge {
+                repeated: AtomicBool::new(true),
+                to: self.broken(node.key.program),
+                sent: SmallVec::new(),
+                made: 0,
+                silent: true,
+                seq: SmallVec::new(),
+                zxid: SmallVec::new(),
+                who: SmallVec::new(),
+            }
+        });
+        self.bytes.fetch_add(2 * size_of::<EdgeKey>() + size_of::<Edge>(), Ordering::Relaxed);
+        let mut edges = self.edges.write().expect("edge table");
+        if let Some(known) = edges.get(&key) {
+            return known.clone();
+        }
+        let edge = Arc::new((key.clone(), edge));
+        node.known.lock().expect("known edges").push(edge.clone());
+        edges.insert(key, edge.clone());
+        edge
+    }
+
+    fn compute(&self, node: &Node, key: &EdgeKey, sure: bool) -> Result<Edge, ProgramError> {
+        self.goes_on()?;
+        let mut history = self.extended(&node.history, key);
+        let begun = Instant::now();
+        let end = self.follow(node, &history, Again::AsItWas)?;
+        self.stats.nanos.fetch_add(begun.elapsed().as_nanos() as u64, Ordering::Relaxed);
+        self.stats.runs.fetch_add(1, Ordering::Relaxed);
+        self.stats.observed.fetch_add(history.observations.len() as u64, Ordering::Relaxed);
+        if sure {
+            self.repeat(node, &history, &end, 0)?;
+        }
+        let Landing { key: to, sent, made, seq, zxid, who } = self.land(node, &history, end)?;
+        // Marks may keep their rank while other names come and go; compare what they are bound to.
+        let moved: Vec<_> = seq.iter().map(|s| key.seq.iter().position(|p| p == s)).collect();
+        let silent = to.marks == node.key.marks
+            && to.outcome == node.key.outcome
+            && (to.marks.is_empty() || same_marks(&node.key, &to, &who, &moved));
+        history.keep(&seq, &zxid, &who);
+        Ok(Edge { repeated: AtomicBool::new(sure), to: self.intern(to, history), sent, made, silent, seq, zxid, who })
+    }
+
+    /// Where the run of the history has ended, in the numbering of the next node.
+    fn land(&self, node: &Node, history: &History, end: RunEnd) -> Result<Landing, ProgramError> {
+        let land = |end, history: &History| {
+            let numbers = (&history.seq[..], &history.zxid[..], &history.who[..]);
+            landing(self.naming, end, node.key.slot as usize, numbers)
+                .map_err(|name| self.made_up(node.key.program, &last(history), &name))
+        };
+        let landed = land(end.clone(), history)?;
+        if landed.key.memory.is_some() && !history.met.is_empty() {
+            let disguised = history.disguised(self.naming);
+            let again = self.follow(node, &disguised, Again::AsItWas)?;
+            if land(again, &disguised).is_ok_and(|again| again.key.memory != landed.key.memory) {
+                // The program has made something of a name (a number, a hash), in which nobody can find the name again.
+                return land(end.with_names(history), history);
+            }
+        }
+        Ok(landed)
+    }
+
+    /// A history of the node and the observation, with numbers for the names that are new.
+    fn extended(&self, history: &History, key: &EdgeKey) -> History {
+        let naming = self.naming;
+        let mut history = history.clone();
+        if !naming.literal_numbers {
+            let room = |h: &History| {
+                let seq = place_numbers(&h.seq, &key.seq, key.new_seq, FIRST_SEQ.into(), &h.met.seq)?;
+                let zxid = place_numbers(&h.zxid, &key.zxid, key.new_zxid, FIRST_ZXID.into(), &h.met.zxid)?;
+                Some((seq, zxid))
+            };
+            (history.seq, history.zxid) = room(&history).unwrap_or_else(|| {
+                history = history.spread(naming);
+                room(&history).expect("there is room after spreading")
+            });
+        }
+        if !naming.literal_owners {
+            let free = history.met.who.last().copied().unwrap_or(0) + 1;
+            history.who.extend(free..free + u16::from(key.new_who));
+        }
+        let mut obs = key.obs.clone();
+        obs.names(&mut |name| match name {
+            Id::Sequence(v) if !naming.literal_numbers => *v = history.seq[*v as usize] as i32,
+            Id::Zxid(v) if !naming.literal_numbers && *v != 0 => *v = history.zxid[*v as usize - 1] as u32,
+            Id::Owner(w) if !naming.literal_owners => {
+                let local = slot_of(*w);
+                let global = if local == 0 { 0 } else { history.who[local - 1] as usize };
+                *w = who(global, (*w % PER_CLIENT) as usize);
+            }
+            _ => {}
+        });
+        history.push(obs);
+        history
+    }
+
+    /// Runs the node's program through a history.
+    fn follow(&self, node: &Node, history: &History, again: Again) -> Result<RunEnd, ProgramError> {
+        self.follow_in(&self.room, node, history, again)
+    }
+
+    fn follow_in(&self, room: &Room, node: &Node, history: &History, again: Again) -> Result<RunEnd, ProgramError> {
+        let program = node.key.program;
+        let spec = self.spec(program, (node.key.slot + history.own).into(), node.key.born, again);
+        run(room, &self.programs[program as usize], spec, self.dht.as_ref(), history)
+    }
+
+    fn intern(&self, key: NodeKey, history: History) -> NodeId {
+        let hash = FxBuildHasher.hash_one(&key);
+        let mut by_key = self.by_key.lock().expect("node table");
+        let alike = by_key.entry(hash).or_default();
+        if let Some(&id) = alike.iter().find(|&&id| self.nodes[id as usize].key == key) {
+            return id;
+        }
+        let print = FxBuildHasher.hash_one(key.seen());
+        let id = self.nodes.push(Node { print, key, history, known: Mutex::default() }) as NodeId;
+        alike.push(id);
+        id
+    }
+}

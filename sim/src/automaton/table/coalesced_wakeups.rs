@@ -1,0 +1,209 @@
+//! Wake-ups that are coalesced: two things have come before a task is polled, which then sees both at once. Most programs go on as if they had
+//! looked in between; where one does not, the world shows it both.
+
+use std::collections::VecDeque;
+use std::hash::{Hash, Hasher};
+use std::mem::discriminant;
+use std::sync::RwLock;
+use std::sync::atomic::{AtomicBool, Ordering};
+
+use overtake_recipes::EventKind;
+use rustc_hash::{FxHashSet, FxHasher};
+
+use super::{Again, EdgeKey, Known, Node, Table};
+use crate::client::observation::{Obs, OpView};
+use crate::runner::executor::RunEnd;
+use crate::runner::history::History;
+use crate::runner::state::NodeKey;
+use crate::zookeeper::WatchTable;
+
+/// Where it makes a difference to some program that what comes is seen together with what comes next.
+#[derive(Default)]
+pub struct Coalesced {
+    places: RwLock<FxHashSet<u64>>,
+    everywhere: AtomicBool,
+}
+
+impl Coalesced {
+    /// Nodes that look alike are one place: more states, but none is missed.
+    fn place(key: &NodeKey, obs: &Obs) -> u64 {
+        let mut hash = FxHasher::default();
+        (key.program, discriminant(obs), key.ops.len(), key.unpolled).hash(&mut hash);
+        key.ops.iter().for_each(|op| discriminant(op).hash(&mut hash));
+        key.marks.iter().for_each(|mark| mark.0.hash(&mut hash));
+        hash.finish()
+    }
+
+    /// Whether it does at the node.
+    pub fn at(&self, key: &NodeKey, obs: &Obs) -> bool {
+        self.everywhere.load(Ordering::Relaxed) || {
+            let places = self.places.read().expect("places");
+            !places.is_empty() && places.contains(&Self::place(key, obs))
+        }
+    }
+
+    /// At how many places it was learnt that it does.
+    pub fn len(&self) -> usize {
+        self.places.read().expect("places").len()
+    }
+
+    /// Whether it is shown anywhere.
+    pub fn is_anywhere(&self) -> bool {
+        self.everywhere.load(Ordering::Relaxed) || self.len() > 0
+    }
+
+    /// Takes over what another table has learnt of the same programs.
+    pub fn learn_from(&self, other: &Self) {
+        let places = other.places.read().expect("places").clone();
+        self.places.write().expect("places").extend(places);
+    }
+
+    /// Shows it everywhere, whether or not it makes a difference.
+    pub fn everywhere(&self) {
+        self.everywhere.store(true, Ordering::Relaxed);
+    }
+}
+
+impl Table {
+    /// Lets programs see two things at once that a search has shown them one after the other, and notes where they go on as they would in no
+    /// order of the two.
+    pub(super) fn coalesce(&self) {
+        if self.has_machines() {
+            return;
+        }
+        for (_, node) in self.nodes.iter().collect::<Vec<_>>() {
+            let known = node.known.lock().expect("known edges").clone();
+            for first in known.iter().filter(|first| comes(&node.key, &first.0.obs)) {
+                if self.goes_on().is_err() {
+                    return;
+                }
+                if !self.coalesced.at(&node.key, &first.0.obs) && self.may_coalesce(node, &known, first) {
+                    let place = Coalesced::place(&node.key, &first.0.obs);
+                    self.coalesced.places.write().expect("places").insert(place);
+                }
+            }
+        }
+    }
+
+    /// Whether the program goes on differently when it sees the first only together with something else that it waits for.
+    fn may_coalesce(&self, node: &Node, known: &[Known], first: &Known) -> bool {
+        let (key, edge) = &**first;
+        let next = &self.nodes[edge.to as usize];
+        let mut history = self.extended(&node.history, key);
+        let alone = history.observations.last().expect("the first").clone();
+        history.keep(&edge.seq, &edge.zxid, &edge.who);
+        let after: Vec<Known> = next.known.lock().expect("known edges").clone();
+        let comes_after = after.iter().filter(|second| {
+            let sent = second.0.obs.places().iter().any(|at| edge.sent.contains(at));
+            !sent && comes(&next.key, &second.0.obs)
+        });
+        let mut comes_after = comes_after.peekable();
+        let beside = self.beside(node, known, key);
+        if comes_after.peek().is_none() && beside.is_empty() {
+            return false;
+        }
+        // Where the operations are now that were open when the first had come.
+        let Ok(RunEnd { places, .. }) = self.follow(node, &history, Again::AsItWas) else { return false };
+        let differs = |both: &History, early: Obs, turn: &[Obs], after: &[Known]| {
+            self.differs(node, both, &early, turn, &self.after(both, after)).unwrap_or(false)
+        };
+        comes_after.any(|second| {
+            let mut both = self.extended(&history, &second.0);
+            let late = both.observations.pop().expect("the second");
+            both.keep(&second.1.seq, &second.1.zxid, &second.1.who);
+            let early = late.clone().moved(|at| Some(places.iter().position(|place| *place == Some(at))? as u8));
+            let after = self.nodes[second.1.to as usize].known.lock().expect("known edges").clone();
+            early.is_some_and(|early| differs(&both, early, &[alone.clone(), late], &after))
+        }) || beside.into_iter().any(|early| {
+            // Whether it does not wait for that any more once it has seen the first.
+            let is_dropped = early.places().iter().all(|at| places.get(usize::from(*at)) == Some(&None));
+            is_dropped && differs(&history, early, std::slice::from_ref(&alone), &after)
+        })
+    }
+
+    /// What may come next, each by itself, and some of what may come after that. `known`: the edges where the history has ended.
+    fn after(&self, history: &History, known: &[Known]) -> Vec<Vec<Obs>> {
+        const MOST: usize = 12;
+        const DEPTH: usize = 4;
+        let mut all: Vec<Vec<Obs>> = Vec::new();
+        let mut open = VecDeque::from([(history.clone(), Vec::new(), known.to_vec())]);
+        while let Some((history, before, known)) = open.pop_front() {
+            for known in known {
+                if !before.is_empty() && all.len() >= MOST {
+                    return all;
+                }
+                let mut next = self.extended(&history, &known.0);
+                let after: Vec<Obs> = before.iter().chain(next.observations.last()).cloned().collect();
+                all.push(after.clone());
+                if after.len() < DEPTH {
+                    next.keep(&known.1.seq, &known.1.zxid, &known.1.who);
+                    let known = self.nodes[known.1.to as usize].known.lock().expect("known edges").clone();
+                    open.push_back((next, after, known));
+                }
+            }
+        }
+        all
+    }
+
+    /// What may come to a program at the node beside the first: what has come there on other ways, and an event for each watch.
+    fn beside(&self, node: &Node, known: &[Known], first: &EdgeKey) -> Vec<Obs> {
+        let others = |at: &u8| !first.obs.places().contains(at);
+        let known =
+            known.iter().filter(|second| comes(&node.key, &second.0.obs) && second.0.obs.places().iter().all(others));
+        let known = known.map(|second| self.extended(&node.history, &second.0).observations.pop().expect("the second"));
+        let events = (0u8..).zip(&node.key.ops).filter_map(|(at, op)| {
+            let OpView::Watch(Some(table), ..) = op else { return None };
+            let (kind, lasts) = match table {
+                WatchTable::Data => (EventKind::DataChanged, false),
+                WatchTable::Exist => (EventKind::Created, false),
+                WatchTable::Child => (EventKind::ChildrenChanged, false),
+                WatchTable::Persistent | WatchTable::Recursive => (EventKind::DataChanged, true),
+            };
+            (lasts || others(&at)).then(|| Obs::Event([at].into_iter().collect(), kind, None))
+        });
+        known.chain(events).collect()
+    }
+
+    /// Whether a program with that history goes on as in no order of the two when it sees the last observation together with an early one.
+    /// `turn`: what it sees instead when it looks at the first by itself; `later`: what may come after that.
+    fn differs(&self, node: &Node, both: &History, early: &Obs, turn: &[Obs], later: &[Vec<Obs>]) -> Option<bool> {
+        let (first, before) = both.observations.split_last()?;
+        let run = |last: &[Obs]| -> Option<RunEnd> {
+            let observations = [before, last].concat();
+            self.follow(node, &History { observations, ..both.clone() }, Again::AsItWas).ok()
+        };
+        let at_once = [Obs::Unpolled(first.clone().into()), early.clone()];
+        let end = run(&at_once)?;
+        // Memories may differ in what nobody reads: what is read shows by what comes next.
+        let goes_on_alike = |in_turn: &[Obs]| {
+            let after = |last: &[Obs], later: &[Obs]| run(&[last, later].concat()).map(|end| end.key.seen());
+            run(in_turn).is_some_and(|other| {
+                other.key == end.key
+                    || other.key.seen() == end.key.seen()
+                        && later.iter().all(|later| after(in_turn, later) == after(&at_once, later))
+            })
+        };
+        if goes_on_alike(turn) {
+            return Some(false);
+        }
+        // The other way round, if that can be, and as far as it still waits for the first then.
+        let known = node.known.lock().expect("known edges").clone();
+        let is_early = |obs: &Obs| discriminant(obs) == discriminant(early) && obs.places() == early.places();
+        if !known.iter().any(|other| is_early(&other.0.obs)) {
+            return Some(true);
+        }
+        let places = run(std::slice::from_ref(early))?.places;
+        let late = first.clone().moved(|at| *places.get(usize::from(at))?);
+        let swapped: Vec<Obs> = [early.clone()].into_iter().chain(late).collect();
+        Some(!goes_on_alike(&swapped))
+    }
+}
+
+/// Whether it comes by itself, whatever the program does.
+fn comes(key: &NodeKey, obs: &Obs) -> bool {
+    match obs {
+        Obs::Reply(_, Some(_)) | Obs::Answer(_, Some(_)) | Obs::Event(..) | Obs::Written(..) => true,
+        Obs::Fire(at) => matches!(key.ops[usize::from(*at)], OpView::Timer(_) | OpView::Work(_)),
+        _ => false,
+    }
+}

@@ -1,0 +1,346 @@
+//! The only door between a program and the world.
+
+use std::cell::RefCell;
+use std::future::Future;
+use std::pin::Pin;
+use std::rc::Rc;
+use std::task::{Context as TaskContext, Poll, Waker, ready};
+use std::time::Duration;
+
+use futures_util::FutureExt;
+use futures_util::future::Map;
+use overtake_recipes::{Environment, FencedResource, Stale, Token};
+
+use super::current;
+use super::observation::Obs;
+use super::operations::Task;
+use super::operations::{Inner, Kind};
+use super::stores::Service;
+use super::zookeeper::SimZooKeeper;
+use crate::base::fenced_write::Effect;
+use crate::heap;
+use crate::names::{LIMIT, Text, many_ids, who};
+
+/// Gives a program its services, time, randomness, tasks and marks, and nothing else.
+#[derive(Clone)]
+pub struct Context {
+    pub(crate) inner: Rc<RefCell<Inner>>,
+}
+
+impl Context {
+    pub(crate) fn new(inner: Rc<RefCell<Inner>>) -> Self {
+        Self { inner }
+    }
+
+    /// Shows a fact to the properties, with a value that says more (the path of the lock node).
+    pub fn mark_with(&self, name: &'static str, value: &str) {
+        heap::wiped(|| {
+            let mut value = value.as_bytes().to_vec();
+            current::inside(&mut value);
+            self.set_mark(name, Some(Text::from_bytes(&value)));
+        });
+    }
+
+    /// Shows a fact to the properties.
+    pub fn mark(&self, name: &'static str) {
+        self.set_mark(name, None);
+    }
+
+    /// Takes a fact back.
+    pub fn unmark(&self, name: &'static str) {
+        self.inner.borrow_mut().marks.remove(name);
+    }
+
+    fn set_mark(&self, name: &'static str, value: Option<Text>) {
+        let mut inner = self.inner.borrow_mut();
+        heap::simulator(|| inner.marks.insert(name, value));
+    }
+
+    /// A step of the program's own that takes time: the work inside a critical section.
+    pub fn work(&self, label: &'static str) -> impl Future<Output = ()> + use<> {
+        let op = self.op(Kind::Work(label));
+        op.give(drop)
+    }
+
+    /// The resource that the lock protects, in a world that has one.
+    pub fn resource(&self) -> SimResource {
+        SimResource { ctx: self.clone() }
+    }
+
+    /// A free choice of a number below `n`: the search tries each.
+    pub fn choose(&self, n: u8) -> impl Future<Output = u8> + use<> {
+        let op = self.op(Kind::Choice(n));
+        op.give(|obs| match obs {
+            Obs::Choice(_, value) => value,
+            other => unreachable!("a choice answered with {other}"),
+        })
+    }
+
+    /// Completes when the caller is interrupted (a fault with a budget of its own).
+    pub fn interrupted(&self) -> impl Future<Output = ()> + use<> {
+        let op = self.op(Kind::Interrupt);
+        op.give(drop)
+    }
+
+    /// Runs a call that may be cancelled at any of its awaits: `None` when it was, its future dropped.
+    pub async fn cancellable<F: Future>(&self, call: F) -> Option<F::Output> {
+        let call = std::pin::pin!(call);
+        let interrupted = std::pin::pin!(self.interrupted());
+        match futures_util::future::select(call, interrupted).await {
+            futures_util::future::Either::Left((output, _)) => Some(output),
+            futures_util::future::Either::Right(((), _)) => None,
+        }
+    }
+
+    /// Runs a future beside the others of this client and hands out its result. The program is over when all its tasks are.
+    pub fn spawn_task<T: 'static>(&self, task: impl Future<Output = T> + 'static) -> JoinHandle<T> {
+        self.start_task(task, false)
+    }
+
+    /// As [`spawn_task`](Self::spawn_task), for a task that may watch for ever: the program is over although it still waits. What it
+    /// does otherwise it does to its end, as in a process that lives on after its job. A real one may exit instead, so a task
+    /// that still writes then is proved only where crashes are allowed.
+    ///
+    /// ```
+    /// use overtake_recipes::{Environment, SessionState, Watch, WatchedEvent, ZooKeeper};
+    /// use overtake_sim::program::Context;
+    ///
+    /// async fn program(ctx: Context) {
+    ///     let watches = ctx.clone();
+    ///     let listener = ctx.spawn_background(async move {
+    ///         let mut events = watches.zookeeper().session_events();
+    ///         while events.next().await != WatchedEvent::Session(SessionState::Expired) {}
+    ///         watches.mark("expired");
+    ///     });
+    ///     // … what the program is there for; then, if nobody is to listen any more:
+    ///     listener.abort();
+    /// }
+    /// ```
+    pub fn spawn_background<T: 'static>(&self, task: impl Future<Output = T> + 'static) -> JoinHandle<T> {
+        self.start_task(task, true)
+    }
+
+    fn start_task<T: 'static>(&self, task: impl Future<Output = T> + 'static, background: bool) -> JoinHandle<T> {
+        let joint = Rc::new(RefCell::new(Joint { result: None, joins: None, runs: None, aborted: false }));
+        let shared = joint.clone();
+        let mut orders = Orders::new(self.clone());
+        let code = async move {
+            let mut task = std::pin::pin!(task);
+            let result = std::future::poll_fn(|cx| {
+                {
+                    let mut joint = shared.borrow_mut();
+                    if joint.aborted {
+                        return Poll::Ready(None);
+                    }
+                    joint.runs.get_or_insert_with(|| cx.waker().clone());
+                }
+                ready!(orders.poll(cx));
+                task.as_mut().poll(cx).map(Some)
+            });
+            let result = result.await;
+            let mut joint = shared.borrow_mut();
+            joint.result = result;
+            if let Some(joins) = joint.joins.take() {
+                joins.wake();
+            }
+            None
+        };
+        let task = Box::new(Task { code: Box::pin(code), background });
+        heap::simulator(|| self.inner.borrow_mut().spawned.push(task));
+        JoinHandle { joint }
+    }
+
+    pub(crate) fn op(&self, kind: Kind) -> OpFuture {
+        let id = self.inner.borrow_mut().issue(kind);
+        OpFuture { inner: self.inner.clone(), id, done: false }
+    }
+}
+
+impl Environment for Context {
+    type ZooKeeper = SimZooKeeper;
+
+    fn zookeeper(&self) -> SimZooKeeper {
+        self.needs(Service::ZooKeeper);
+        SimZooKeeper::new(self.clone())
+    }
+
+    fn sleep(&self, duration: Duration) -> impl Future<Output = ()> {
+        let op = self.op(Kind::Timer(u64::try_from(duration.as_nanos()).unwrap_or(u64::MAX)));
+        op.give(drop)
+    }
+
+    fn jitter(&self, below: u32) -> u32 {
+        self.inner.borrow().disguise.jitter.min(below.saturating_sub(1))
+    }
+
+    fn unique_id(&self) -> String {
+        let mut inner = self.inner.borrow_mut();
+        if inner.real.is_some() {
+            inner.drawn += 1;
+            return crate::names::unique_id(many_ids(inner.slot, inner.drawn - 1));
+        }
+        assert!(
+            inner.drawn < inner.ids_end,
+            "{LIMIT}a client draws more unique ids than a world can name; put a bound on its loop"
+        );
+        let id = who(inner.slot, inner.drawn);
+        inner.drawn += 1;
+        crate::names::unique_id(id.into())
+    }
+
+    fn spawn(&self, task: impl Future<Output = ()> + 'static) {
+        drop(self.spawn_task(task));
+    }
+}
+
+/// The resource, as a program reaches it. Its wire has nothing to do with the connection to ZooKeeper: a write goes through
+/// whatever has become of the session.
+#[derive(Clone)]
+pub struct SimResource {
+    ctx: Context,
+}
+
+impl std::fmt::Debug for SimResource {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str("SimResource")
+    }
+}
+
+impl FencedResource for SimResource {
+    fn write(&self, path: &str, token: Token) -> impl Future<Output = Result<(), Stale>> {
+        let session = self.ctx.inner.borrow().session;
+        let effect = || Effect { session, path: Text::new(path), token: token.into() };
+        let op = heap::wiped(|| self.ctx.op(Kind::Effect(effect())));
+        op.give(|obs| match obs {
+            Obs::Written(_, true) => Ok(()),
+            Obs::Written(_, false) => Err(Stale),
+            other => unreachable!("a write answered with {other}"),
+        })
+    }
+}
+
+/// In which order each `select!` looks at its branches is a choice of the search, before a task goes on, where it matters.
+pub(crate) struct Orders {
+    ctx: Context,
+    choice: Option<Pin<Box<dyn Future<Output = u8>>>>,
+}
+
+impl Orders {
+    pub fn new(ctx: Context) -> Self {
+        Self { ctx, choice: None }
+    }
+
+    pub fn poll(&mut self, cx: &mut TaskContext<'_>) -> Poll<()> {
+        if self.ctx.chooses_starts() {
+            let ctx = &self.ctx;
+            let choice = self.choice.get_or_insert_with(|| Box::pin(ctx.choose(heap::ORDERS)));
+            heap::pin_order(Some(ready!(choice.as_mut().poll(cx))));
+            self.choice = None;
+        }
+        Poll::Ready(())
+    }
+}
+
+/// What a task and its handle share.
+#[derive(Debug)]
+struct Joint<T> {
+    result: Option<T>,
+    /// Who waits for the result.
+    joins: Option<Waker>,
+    /// The task itself.
+    runs: Option<Waker>,
+    aborted: bool,
+}
+
+/// The result of a spawned task. Dropping it lets the task go on.
+#[derive(Debug)]
+pub struct JoinHandle<T> {
+    joint: Rc<RefCell<Joint<T>>>,
+}
+
+impl<T> JoinHandle<T> {
+    /// Ends the task where it waits, as soon as others have gone as far as they can. One that has ended keeps its result.
+    pub fn abort(&self) {
+        let mut joint = self.joint.borrow_mut();
+        joint.aborted = true;
+        if let Some(runs) = joint.runs.take() {
+            runs.wake();
+        }
+    }
+}
+
+impl<T> Future for JoinHandle<T> {
+    type Output = T;
+
+    /// # Panics
+    /// When the task was aborted: there will be no result.
+    fn poll(self: Pin<&mut Self>, cx: &mut TaskContext<'_>) -> Poll<T> {
+        let mut joint = self.joint.borrow_mut();
+        if let Some(result) = joint.result.take() {
+            return Poll::Ready(result);
+        }
+        assert!(!joint.aborted, "waits for the result of a task that it has aborted");
+        joint.joins = Some(cx.waker().clone());
+        Poll::Pending
+    }
+}
+
+/// What the simulator answers a program.
+pub(crate) trait Give: Future + Unpin + Sized {
+    /// Gives the program what it has asked for, and nothing of what that was made from.
+    fn give<T>(self, make: impl FnOnce(Self::Output) -> T) -> Given<Map<Self, impl FnOnce(Self::Output) -> T>> {
+        Given(self.map(make))
+    }
+}
+
+impl<F: Future + Unpin> Give for F {}
+
+/// A future of the simulator that leaves nothing over in the program's memory.
+pub(crate) struct Given<F>(F);
+
+impl<F: Future + Unpin> Future for Given<F> {
+    type Output = F::Output;
+
+    fn poll(mut self: Pin<&mut Self>, cx: &mut TaskContext<'_>) -> Poll<F::Output> {
+        heap::wiped(|| self.0.poll_unpin(cx))
+    }
+}
+
+/// An operation whose end the program waits for.
+pub(crate) struct OpFuture {
+    pub(crate) inner: Rc<RefCell<Inner>>,
+    pub(crate) id: usize,
+    pub(crate) done: bool,
+}
+
+impl Future for OpFuture {
+    type Output = Obs;
+
+    fn poll(mut self: Pin<&mut Self>, cx: &mut TaskContext<'_>) -> Poll<Obs> {
+        let id = self.id;
+        let mut inner = self.inner.borrow_mut();
+        inner.send(id);
+        let Some(obs) = inner.ops[id].take_or_wait(cx) else {
+            return Poll::Pending;
+        };
+        drop(inner);
+        self.done = true;
+        Poll::Ready(obs)
+    }
+}
+
+impl Drop for OpFuture {
+    fn drop(&mut self) {
+        // A future may be dropped while the run itself is being torn down.
+        let Ok(mut inner) = self.inner.try_borrow_mut() else { return };
+        inner.ops[self.id].held = false;
+        if !self.done {
+            let watch = inner.ops[self.id].watch;
+            inner.ops[self.id].dropped = true;
+            inner.ops[self.id].waker = None;
+            if let Some(watch) = watch {
+                (inner.ops[watch].dropped, inner.ops[watch].held) = (true, false);
+            }
+        }
+    }
+}

@@ -1,0 +1,55 @@
+//! Access to the run on the current thread, for protocol code and hooks that have no `Context` at hand.
+
+use std::cell::RefCell;
+use std::rc::Rc;
+
+use overtake_recipes::Environment;
+
+use super::context::Context;
+use super::operations::Inner;
+use super::uuids;
+
+/// Puts unique ids of its client in place of the UUIDs that the program on this thread has made of random numbers, in what it sends or shows.
+pub fn inside(frame: &mut [u8]) {
+    if let Some(inner) = RUNNING.with_borrow(Clone::clone) {
+        uuids::inside(&inner, frame);
+    }
+}
+
+/// Puts the program's own UUIDs back into what it is told.
+pub fn outside(frame: &mut [u8]) {
+    RUNNING.with_borrow(|running| running.iter().for_each(|inner| uuids::outside(&inner.borrow(), frame)));
+}
+
+/// Keeps a line that the program's code has logged, for whoever tells what happened.
+pub fn log(line: String) {
+    RUNNING.with_borrow(|running| running.iter().for_each(|inner| inner.borrow_mut().logged.push(line.clone())));
+}
+
+thread_local! {
+    /// The run that goes on on this thread.
+    static RUNNING: RefCell<Option<Rc<RefCell<Inner>>>> = const { RefCell::new(None) };
+}
+
+/// While it lives, ids are drawn from the run.
+pub(crate) struct Running;
+
+impl Running {
+    pub fn new(inner: Rc<RefCell<Inner>>) -> Self {
+        RUNNING.set(Some(inner));
+        Self
+    }
+}
+
+impl Drop for Running {
+    fn drop(&mut self) {
+        RUNNING.take();
+    }
+}
+
+/// A unique id as bytes, the last first: a UUID that the crate `uuid` makes of them has the text of [`Environment::unique_id`].
+pub(crate) fn unique_bytes() -> [u8; 16] {
+    let inner = RUNNING.with_borrow(Clone::clone).expect("a program runs");
+    let id = Context::new(inner).unique_id().replace('-', "");
+    std::array::from_fn(|at| u8::from_str_radix(&id[30 - 2 * at..][..2], 16).expect("hexadecimal digits"))
+}

@@ -1,0 +1,11 @@
+//! The interface that client code sees: the `Context`, its handles, and the operations behind them.
+
+pub mod context;
+pub mod current;
+pub mod learnt;
+pub mod observation;
+pub mod operations;
+pub mod real_servers;
+pub mod stores;
+pub mod uuids;
+pub mod zookeeper;

@@ -1,0 +1,303 @@
+//! The stores as a program sees them, inside the simulator.
+
+use std::fmt;
+use std::future::Future;
+
+use futures_util::FutureExt;
+use futures_util::future::Map;
+use overtake_recipes::client::stores as store;
+use overtake_recipes::client::stores::{Node, dht, documents, messages};
+use overtake_recipes::{DataEnvironment, StoreError};
+
+use super::context::{Context, Give as _, OpFuture};
+use super::observation::Obs;
+use super::operations::Kind;
+use crate::heap;
+use crate::names::{LIMIT, Text};
+use crate::stores::{Answer, Call, Documents, Stores, inside, outside, redis};
+
+/// What a program may ask its world for.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Service {
+    ZooKeeper,
+    HashTable,
+    Documents,
+    Queues,
+    Search,
+    Redis,
+}
+
+/// What protocol code needs to know about the stores and the network of its world.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Deployment {
+    repeats: bool,
+    duplicates: bool,
+    document_replica: bool,
+}
+
+impl Deployment {
+    pub fn new(stores: &Stores, repeats: bool, duplicates: bool) -> Self {
+        Self { repeats, duplicates, document_replica: stores.documents.as_ref().is_some_and(Documents::has_replica) }
+    }
+}
+
+type ToAnswer = fn(Obs) -> Result<Answer, StoreError>;
+
+/// How a panic begins that tells of a service that is not there.
+pub(crate) const ABSENT: &str = "absent: ";
+
+impl Context {
+    /// # Panics
+    /// When the world does not have the service; the run makes an error of it.
+    pub(crate) fn needs(&self, service: Service) {
+        let what = match service {
+            Service::ZooKeeper => "ZooKeeper, and this world has stores only: add .with_zookeeper()",
+            Service::HashTable => "a hash table, and this world has none: add .hash_table(…)",
+            Service::Documents => "a document store, and this world has none: add .documents(…)",
+            Service::Queues => "queues, and this world has none: add .queues(…)",
+            Service::Search => "a search endpoint, and this world has none: add .search()",
+            Service::Redis => "Redis, and this world has none: add .redis()",
+        };
+        assert!(self.inner.borrow().absent & 1 << service as u8 == 0, "{ABSENT}{what}");
+    }
+
+    /// Whether the search chooses with which branch a `select!` begins, since it matters.
+    pub fn chooses_starts(&self) -> bool {
+        self.inner.borrow().starts
+    }
+
+    /// Notes that a timer runs while the program waits for an answer: whoever asks for a proof has to say whether answers may take so long.
+    pub fn hurries(&self) {
+        self.inner.borrow().learnt.iter().for_each(|learnt| learnt.note_hurry());
+    }
+
+    /// Whether a timer lasts as long as it says. Elsewhere it may run out at any moment.
+    pub fn has_clock(&self) -> bool {
+        self.inner.borrow().timed
+    }
+
+    /// Whether the world has ZooKeeper.
+    pub fn has_zookeeper(&self) -> bool {
+        self.inner.borrow().absent & 1 << Service::ZooKeeper as u8 == 0
+    }
+
+    /// Where ZooKeeper is, as production code wants to be told.
+    pub fn zookeeper_address(&self) -> String {
+        if let Some(real) = &self.inner.borrow().real {
+            return real.zookeeper.clone().expect("the address of a ZooKeeper is given");
+        }
+        self.needs(Service::ZooKeeper);
+        "127.0.0.1:2181".into()
+    }
+
+    /// Whether the world has documents.
+    pub fn has_documents(&self) -> bool {
+        self.inner.borrow().absent & 1 << Service::Documents as u8 == 0
+    }
+
+    /// Whether a call to a store may be sent again, since its answer was lost.
+    pub fn may_repeat_calls(&self) -> bool {
+        self.inner.borrow().deployment.repeats
+    }
+
+    /// Whether the network may deliver a call twice without the caller's knowledge.
+    #[doc(hidden)]
+    pub fn may_duplicate_calls(&self) -> bool {
+        self.inner.borrow().deployment.duplicates
+    }
+
+    /// Whether the document store has a replica.
+    #[doc(hidden)]
+    pub fn has_document_replica(&self) -> bool {
+        self.inner.borrow().deployment.document_replica
+    }
+
+    /// Where the documents are, as production code wants to be told.
+    pub fn mongodb_url(&self) -> String {
+        if let Some(real) = &self.inner.borrow().real {
+            return real.mongodb.clone().expect("the address of a MongoDB server is given");
+        }
+        self.needs(Service::Documents);
+        "mongodb://127.0.0.1:27017/?directConnection=true".into()
+    }
+
+    /// How many nodes the hash table of the world has.
+    pub fn hash_table_nodes(&self) -> usize {
+        self.inner.borrow().nodes
+    }
+
+    /// Where the nodes of the hash table are, as a client library of memcached wants to be told.
+    pub fn memcached_addresses(&self) -> Vec<String> {
+        if let Some(real) = &self.inner.borrow().real {
+            return real.memcached.clone();
+        }
+        self.needs(Service::HashTable);
+        (11211..).take(self.hash_table_nodes()).map(|port: u16| format!("127.0.0.1:{port}")).collect()
+    }
+
+    /// How many Redis servers the world has.
+    pub fn redis_servers(&self) -> usize {
+        self.inner.borrow().redis
+    }
+
+    /// Whether a replica may take over from one of them, which ends all connections.
+    pub fn redis_fails_over(&self) -> bool {
+        self.inner.borrow().fails_over
+    }
+
+    /// Where the (first) Redis server is, as production code wants to be told.
+    pub fn redis_url(&self) -> String {
+        self.redis_url_of(0)
+    }
+
+    /// Where the Redis server of that number is.
+    pub fn redis_url_of(&self, server: u16) -> String {
+        if let Some(real) = &self.inner.borrow().real {
+            return real.redis.get(usize::from(server)).expect("an address of a Redis server is given").clone();
+        }
+        self.needs(Service::Redis);
+        format!("redis://127.0.0.1:{}", 6379 + server)
+    }
+
+    /// Asks a Redis server. Client libraries do so by their own protocol, through the machine on which they run.
+    pub fn redis(&self, request: redis::Request) -> impl Future<Output = Result<redis::Response, StoreError>> + use<> {
+        self.needs(Service::Redis);
+        let call = self.call(|| Call::Redis(request));
+        call.give(|answer| match answer? {
+            Answer::Redis(replies) => Ok(replies),
+            other => unreachable!("Redis answered with {other}"),
+        })
+    }
+
+    /// Sends the call once it is awaited. Dropping the future then gives the answer up, not the call.
+    fn call(&self, call: impl FnOnce() -> Call) -> Map<OpFuture, ToAnswer> {
+        let op = heap::wiped(|| self.op(Kind::Call(call())));
+        op.map(|obs| match obs {
+            Obs::Answer(_, Some(result)) => result,
+            other => unreachable!("a call answered with {other}"),
+        })
+    }
+}
+
+impl DataEnvironment for Context {
+    type HashTable = SimHashTable;
+    type Documents = SimDocuments;
+    type Queues = SimQueues;
+    type Search = SimSearch;
+
+    fn hash_table(&self) -> SimHashTable {
+        self.needs(Service::HashTable);
+        SimHashTable { ctx: self.clone() }
+    }
+
+    fn documents(&self) -> SimDocuments {
+        self.needs(Service::Documents);
+        SimDocuments { ctx: self.clone() }
+    }
+
+    fn queues(&self) -> SimQueues {
+        self.needs(Service::Queues);
+        SimQueues { ctx: self.clone() }
+    }
+
+    fn search(&self) -> SimSearch {
+        self.needs(Service::Search);
+        SimSearch { ctx: self.clone() }
+    }
+}
+
+macro_rules! handle {
+    ($(#[$doc:meta])* $name:ident) => {
+        $(#[$doc])*
+        #[derive(Clone)]
+        pub struct $name {
+            ctx: Context,
+        }
+
+        impl fmt::Debug for $name {
+            fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+                f.write_str(stringify!($name))
+            }
+        }
+    };
+}
+
+handle!(
+    /// The hash table's client.
+    SimHashTable
+);
+handle!(
+    /// The document store's client.
+    SimDocuments
+);
+handle!(
+    /// The queues' client.
+    SimQueues
+);
+handle!(
+    /// The search endpoint's client.
+    SimSearch
+);
+
+impl store::HashTableClient for SimHashTable {
+    fn request(&self, request: dht::Request) -> impl Future<Output = Result<dht::Response, StoreError>> {
+        let call = self.ctx.call(|| Call::HashTable(inside(request)));
+        call.give(|answer| match answer? {
+            Answer::HashTable(response) => Ok(outside(response)),
+            other => unreachable!("a node of the hash table answered with {other}"),
+        })
+    }
+
+    fn owner(&self, key: &str) -> Node {
+        heap::wiped(|| {
+            let inner = self.ctx.inner.borrow();
+            let table = inner.table.as_ref().unwrap_or_else(|| panic!("{LIMIT}a hash table, and the world has none"));
+            table.owner(inner.ring, key)
+        })
+    }
+}
+
+impl store::DocumentsClient for SimDocuments {
+    fn request(&self, request: documents::Request) -> impl Future<Output = Result<documents::Response, StoreError>> {
+        let call = self.ctx.call(|| Call::Documents(inside(request)));
+        call.give(|answer| match answer? {
+            Answer::Documents(response) => Ok(outside(response)),
+            other => unreachable!("the document store answered with {other}"),
+        })
+    }
+
+    fn reserve_transaction(&self) -> u8 {
+        let mut inner = self.ctx.inner.borrow_mut();
+        let number = inner.transactions.trailing_ones() as u8;
+        assert!(
+            number < 64,
+            "{LIMIT}a client has 64 transactions that are open, or of which something may still arrive"
+        );
+        inner.transactions |= 1 << number;
+        number
+    }
+
+    fn release_transaction(&self, number: u8) {
+        self.ctx.inner.borrow_mut().transactions &= !(1 << number);
+    }
+}
+
+impl store::QueuesClient for SimQueues {
+    fn request(&self, request: messages::Request) -> impl Future<Output = Result<messages::Response, StoreError>> {
+        let call = self.ctx.call(|| Call::Queues(inside(request)));
+        call.give(|answer| match answer? {
+            Answer::Queues(response) => Ok(outside(response)),
+            other => unreachable!("the queues answered with {other}"),
+        })
+    }
+}
+
+impl store::SearchClient for SimSearch {
+    fn query(&self, text: &str) -> impl Future<Output = Result<String, StoreError>> {
+        let call = self.ctx.call(|| Call::Search(Text::new(text)));
+        call.give(|answer| match answer? {
+            Answer::Search(results) => Ok(results.full()),
+            other => unreachable!("the search endpoint answered with {other}"),
+        })
+    }
+}

@@ -1,0 +1,26 @@
+//! Programs as automata: what a client's code has observed is all that it can be.
+//!
+//! A [`Program`] is the `async fn` of one client. It sees the world through its [`Context`] only, so it
+//! is a function of its history of observations. The [`Automaton`] runs it once for each history that
+//! is new, hash-conses the outcomes into numbered nodes, and answers every later visit from a table.
+
+pub use crate::automaton::bind::{Bind, OWN};
+pub use crate::automaton::classes::Effort;
+pub use crate::automaton::table::{End, Faults, NodeId};
+pub use crate::automaton::{Automaton, Step, local_ops};
+pub use crate::client::context::{Context, JoinHandle, SimResource};
+pub use crate::client::observation::{Obs, OpView, Unread};
+pub use crate::client::stores::{SimDocuments, SimHashTable, SimQueues, SimSearch};
+pub use crate::client::zookeeper::{SimWatch, SimZooKeeper};
+pub use crate::runner::history::Naming;
+pub use crate::runner::state::{Mark, NodeKey, Outcome};
+pub use crate::runner::{Program, ProgramError, ProgramResult};
+
+/// What a host runtime, such as the one in `overtake-host`, needs from the simulator.
+pub mod machine {
+    pub use crate::client::current::{inside, log, outside};
+    pub use crate::client::real_servers::RealServers;
+    pub use crate::heap::{STILL, Variables, days_ahead, is_on_machine, other_start, pass};
+    pub use crate::runner::hosted::{Code, Ends, Machine};
+    pub use crate::runner::panics::take_panic;
+}

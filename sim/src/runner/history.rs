@@ -1,0 +1,198 @@
+//! Histories that lead to a node, and the numbers they use.
+
+use std::collections::BTreeSet;
+
+use crate::client::observation::Obs;
+use crate::heap::{FIRST_SEQ, FIRST_ZXID};
+use crate::names::{Id, PER_CLIENT, VisitIds, slot_of, who};
+
+/// Distance between the numbers that stand for names in representative histories. It is odd, so that whoever looks at a number's last
+/// bit is caught when names are numbered anew.
+pub(crate) const SPREAD: i64 = 1001;
+
+/// Which names a program may only compare.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
+pub struct Naming {
+    /// Sequence numbers and zxids are what they are, not just an order (the program reads them as numbers).
+    pub literal_numbers: bool,
+    /// Sessions and ids are what they are (the program orders by them), so clients are not interchangeable.
+    pub literal_owners: bool,
+    /// Programs see no zxids, even where the world keeps them.
+    pub hides_zxids: bool,
+    /// Timers keep their durations, so that a clock can let them run out.
+    pub timed: bool,
+    /// Nodes count requests since the last event.
+    pub count_requests: bool,
+    /// A node is a whole history, whatever the program's memory is: for comparing with direct execution.
+    pub whole_histories: bool,
+}
+
+/// A history that leads to a node, with numbers of its own.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct History {
+    pub observations: Vec<Obs>,
+    /// The numbers of the node's names, by rank.
+    pub seq: Vec<i64>,
+    pub zxid: Vec<i64>,
+    pub who: Vec<u16>,
+    /// The slot of the client itself, where owners are renamed.
+    pub own: u16,
+    /// All numbers and slots that occur in the observations.
+    pub met: Met,
+}
+
+/// Names that a program has met.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Met {
+    pub seq: BTreeSet<i64>,
+    pub zxid: BTreeSet<i64>,
+    pub who: BTreeSet<u16>,
+}
+
+impl Met {
+    /// How many numbers there are.
+    pub fn numbers(&self) -> usize {
+        self.seq.len() + self.zxid.len()
+    }
+
+    /// Whether there are none.
+    pub fn is_empty(&self) -> bool {
+        self.seq.is_empty() && self.zxid.is_empty() && self.who.is_empty()
+    }
+}
+
+impl History {
+    /// Only the names at these places are still the node's.
+    pub fn keep(&mut self, seq: &[u8], zxid: &[u8], who: &[u8]) {
+        self.seq = seq.iter().map(|&i| self.seq[i as usize]).collect();
+        self.zxid = zxid.iter().map(|&i| self.zxid[i as usize]).collect();
+        self.who = who.iter().map(|&i| self.who[i as usize]).collect();
+    }
+
+    /// The program observes something more.
+    pub fn push(&mut self, mut obs: Obs) {
+        obs.names(&mut |name| match name {
+            Id::Sequence(v) => drop(self.met.seq.insert(i64::from(*v))),
+            Id::Zxid(v) if *v != 0 => drop(self.met.zxid.insert(i64::from(*v))),
+            Id::Zxid(_) => {}
+            Id::Owner(w) => drop(self.met.who.insert(slot_of(*w) as u16)),
+        });
+        self.observations.push(obs);
+    }
+
+    /// The same history with room between the numbers.
+    pub fn spread(&self, naming: Naming) -> Self {
+        let mut to = self.clone();
+        to.number(naming, |rank| {
+            [i64::from(FIRST_SEQ), i64::from(FIRST_ZXID)].map(|first| first + (rank + 1) * SPREAD)
+        });
+        to
+    }
+
+    /// The same history as a server would number it that has just begun, with the owners the other way round: nothing may depend on it.
+    /// `way`: how many others have come before and between, so that whoever looks for a certain number, or at what is left over when it is
+    /// divided, meets it.
+    pub fn renamed(&self, naming: Naming, way: u16) -> Self {
+        let mut to = self.clone();
+        to.number(naming, |rank| {
+            let number = match way {
+                0 => rank,
+                1 => 2 * rank + 1,
+                // Where a number gets another digit, texts are in another order than numbers.
+                2 => rank * (rank + 1) / 2 + 9,
+                _ => rank + 2 * ((rank + 1) / 2) + i64::from(way - 1),
+            };
+            [number, number + 1]
+        });
+        if !naming.literal_owners {
+            let most = self.met.who.last().copied().unwrap_or(0);
+            let turned = |slot: u16| if slot == 0 { most + 1 + 37 * way } else { most + 1 - slot };
+            to.own = turned(0);
+            to.met.who = self.met.who.iter().map(|slot| turned(*slot)).collect();
+            to.who.iter_mut().for_each(|slot| *slot = turned(*slot));
+            to.observations.names(&mut |name| {
+                if let Id::Owner(w) = name {
+                    *w = who(turned(slot_of(*w) as u16) as usize, (*w % PER_CLIENT) as usize);
+                }
+            });
+        }
+        to
+    }
+
+    /// The same history with names that have no digit in common with its own, in the same order. Whatever a program has made of a name is
+    /// another value then.
+    pub fn disguised(&self, naming: Naming) -> Self {
+        let mut to = self.clone();
+        to.number(naming, |rank| [987_654_321 + 1303 * rank, 4_001_002_003 + 1303 * rank]);
+        if !naming.literal_owners {
+            let other = |slot: u16| if slot == 0 { 0 } else { slot + 300 };
+            to.met.who = self.met.who.iter().map(|slot| other(*slot)).collect();
+            to.who.iter_mut().for_each(|slot| *slot = other(*slot));
+            to.observations.names(&mut |name| {
+                if let Id::Owner(w) = name {
+                    *w = who(other(slot_of(*w) as u16) as usize, (*w % PER_CLIENT) as usize);
+                }
+            });
+        }
+        to
+    }
+
+    /// The same history with lists of children in another order, which is as good as the first to a real server. `way`: one of the others.
+    pub fn reordered(&self, way: u16) -> Self {
+        let mut to = self.clone();
+        for obs in &mut to.observations {
+            let obs = if let Obs::Unpolled(obs) = obs { &mut **obs } else { obs };
+            if let Obs::Reply(_, Some(Ok(response))) = obs {
+                response.reorder_children(way as u8 + 1);
+            }
+        }
+        to
+    }
+
+    /// Numbers the names anew, by their rank: sequence numbers and zxids.
+    fn number(&mut self, naming: Naming, number: impl Fn(i64) -> [i64; 2]) {
+        if naming.literal_numbers {
+            return;
+        }
+        let Met { seq: seqs, zxid: zxids, .. } = std::mem::take(&mut self.met);
+        let seq = |v: i64| number(seqs.range(..v).count() as i64)[0];
+        let zxid = |v: i64| number(zxids.range(..v).count() as i64)[1];
+        self.met.seq = seqs.iter().map(|v| seq(*v)).collect();
+        self.met.zxid = zxids.iter().map(|v| zxid(*v)).collect();
+        self.seq.iter_mut().for_each(|v| *v = seq(*v));
+        self.zxid.iter_mut().for_each(|v| *v = zxid(*v));
+        self.observations.names(&mut |name| match name {
+            Id::Sequence(v) => *v = seq(i64::from(*v)) as i32,
+            Id::Zxid(v) if *v != 0 => *v = zxid(i64::from(*v)) as u32,
+            _ => {}
+        });
+    }
+}
+
+/// Finds numbers for the new names between the old ones. `None` when there is no room.
+pub(crate) fn place_numbers(old: &[i64], places: &[u8], new: u8, first: i64, used: &BTreeSet<i64>) -> Option<Vec<i64>> {
+    let len = places.len() + new as usize;
+    let mut numbers: Vec<Option<i64>> = vec![None; len];
+    for (j, &at) in places.iter().enumerate() {
+        numbers[at as usize] = Some(old[j]);
+    }
+    let top = used.last().copied().unwrap_or(first);
+    let mut low = first;
+    for at in 0..len {
+        if let Some(number) = numbers[at] {
+            low = number;
+            continue;
+        }
+        let mut above = numbers[at..].iter().copied().enumerate().filter_map(|(i, n)| Some((i, n?)));
+        let number = match above.next() {
+            None => top.max(low) + SPREAD,
+            Some((gap, high)) => {
+                let wish = low + (high - low) / (gap as i64 + 1);
+                (wish.max(low + 1)..high).find(|n| !used.contains(n))?
+            }
+        };
+        numbers[at] = Some(number);
+        low = number;
+    }
+    numbers.into_iter().collect()
+}

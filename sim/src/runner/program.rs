@@ -1,0 +1,174 @@
+//! The code of one client.
+
+use std::fmt;
+use std::future::Future;
+use std::pin::Pin;
+use std::sync::Arc;
+
+use super::hosted::Machine;
+use crate::client::context::Context;
+use crate::client::learnt::Learnt;
+use crate::client::stores::{Deployment, Service};
+use crate::heap::Captured;
+use crate::stores::{Redis, Stores};
+
+/// What a program ends with: nothing, or a result whose error is reported as a failure.
+pub trait ProgramResult {
+    /// `Err` carries the reason why the program gave up.
+    fn into_outcome(self) -> Result<(), String>;
+}
+
+impl ProgramResult for () {
+    fn into_outcome(self) -> Result<(), String> {
+        Ok(())
+    }
+}
+
+impl<E: fmt::Display> ProgramResult for Result<(), E> {
+    fn into_outcome(self) -> Result<(), String> {
+        self.map_err(|e| e.to_string())
+    }
+}
+
+type Body = dyn Fn(Context) -> Pin<Box<dyn Future<Output = Result<(), String>>>> + Send + Sync;
+
+/// The code of one client, ready to be run from its start as often as needed.
+#[derive(Clone)]
+pub struct Program {
+    pub(crate) name: Arc<str>,
+    body: Arc<Body>,
+    pub(crate) captured: Arc<Captured>,
+    connected: bool,
+    pub(crate) absent: u8,
+    pub(crate) redis: usize,
+    pub(crate) fails_over: bool,
+    pub(crate) nodes: usize,
+    pub(crate) deployment: Deployment,
+    pub(crate) machine: Option<Machine>,
+    /// What was learnt of how to run it.
+    pub(crate) learnt: Arc<Learnt>,
+}
+
+impl Program {
+    /// Wraps an `async fn(Context)`.
+    pub fn new<F, Fut>(name: impl Into<Arc<str>>, body: F) -> Self
+    where
+        F: Fn(Context) -> Fut + Send + Sync + 'static,
+        Fut: Future + 'static,
+        Fut::Output: ProgramResult,
+    {
+        let body = Arc::new(body);
+        Self {
+            name: name.into(),
+            captured: Arc::new(Captured::of(&*body)),
+            body: Arc::new(move |ctx| {
+                let future = body(ctx);
+                Box::pin(async move { future.await.into_outcome() })
+            }),
+            connected: true,
+            absent: 0,
+            redis: 0,
+            fails_over: false,
+            nodes: 0,
+            deployment: Deployment::default(),
+            machine: None,
+            learnt: Arc::default(),
+        }
+    }
+
+    /// There is no ZooKeeper for it.
+    pub fn without_zookeeper(self) -> Self {
+        self.without(Service::ZooKeeper, true).unconnected()
+    }
+
+    pub(crate) fn has_zookeeper(&self) -> bool {
+        self.absent & 1 << Service::ZooKeeper as u8 == 0
+    }
+
+    /// Knows which stores there are, and whether calls to them may be sent again.
+    pub(crate) fn with_stores(mut self, stores: &Stores, repeats: bool, duplicates: bool) -> Self {
+        self.redis = stores.redis.len();
+        self.fails_over = stores.redis.iter().any(Redis::has_replica);
+        self.nodes = stores.dht.as_ref().map_or(0, |table| table.nodes().len());
+        self.deployment = Deployment::new(stores, repeats, duplicates);
+        self.without(Service::HashTable, stores.dht.is_none())
+            .without(Service::Documents, stores.documents.is_none())
+            .without(Service::Queues, stores.messages.is_none())
+            .without(Service::Search, stores.search.is_none())
+            .without(Service::Redis, stores.redis.is_empty())
+    }
+
+    fn without(mut self, service: Service, absent: bool) -> Self {
+        self.absent |= u8::from(absent) << service as u8;
+        self
+    }
+
+    /// Starts without a session; the program opens one itself.
+    pub fn unconnected(mut self) -> Self {
+        self.connected = false;
+        self
+    }
+
+    /// Runs on a machine of its own, with a runtime and libraries.
+    pub fn on(self, machine: Machine) -> Self {
+        Self { machine: Some(machine), ..self }
+    }
+
+    /// Whether it matters in which order its hash maps are: each client then has an order of its own.
+    pub fn orders_maps(&self) -> bool {
+        self.learnt.has_turned()
+    }
+
+    /// Whether it was seen to draw random numbers other than ids. Then each client needs a program of its own, since each draws others.
+    pub fn draws_numbers(&self) -> bool {
+        self.learnt.draws()
+    }
+
+    /// The same program with other random numbers from now on, if it was seen to draw any.
+    pub fn draw_others(&self) {
+        self.learnt.stream.fetch_add(1, std::sync::atomic::Ordering::Relaxed);
+    }
+
+    /// An independent copy that draws from this stream of random numbers; `None` if the program has drawn none.
+    #[doc(hidden)]
+    pub fn with_stream(&self, stream: u64) -> Option<Self> {
+        if !self.learnt.has_drawn() && !self.learnt.draws() {
+            return None;
+        }
+        let copy = Self { learnt: Arc::default(), ..self.clone() };
+        copy.learnt.learn_draws();
+        copy.learnt.stream.store(stream, std::sync::atomic::Ordering::Relaxed);
+        Some(copy)
+    }
+
+    /// Whether a background task was seen to write after the program had returned.
+    pub fn writes_after_its_end(&self) -> bool {
+        self.learnt.writes_late.load(std::sync::atomic::Ordering::Relaxed)
+    }
+
+    /// Whether the program finds a session open when it starts.
+    pub fn starts_connected(&self) -> bool {
+        self.connected
+    }
+
+    /// The name that messages use.
+    pub fn name(&self) -> &str {
+        &self.name
+    }
+
+    pub(super) fn start(&self, ctx: Context) -> Pin<Box<dyn Future<Output = Result<(), String>>>> {
+        match self.machine {
+            None => (self.body)(ctx),
+            Some(machine) => {
+                let body = self.body.clone();
+                machine(ctx, Box::new(move |ctx| body(ctx)))
+            }
+        }
+    }
+}
+
+impl fmt::Debug for Program {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_tuple("Program").field(&self.name).finish()
+    }
+}

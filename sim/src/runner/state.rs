@@ -1,0 +1,170 @@
+//! The state of a quiescent client, as a runner reports it.
+
+use std::fmt;
+use std::hash::{Hash, Hasher};
+
+use smallvec::SmallVec;
+
+use crate::client::observation::{Obs, OpView};
+use crate::heap::{Image, Value};
+use crate::names::{Id, OwnerId, Text, VisitIds};
+use crate::stores::Call;
+
+/// A fact that a program shows to the properties: `("holds", Some("/lock/n-0000000003"))`.
+pub type Mark = (&'static str, Option<Text>);
+
+/// How a program ended.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub enum Outcome {
+    /// It returned.
+    Finished,
+    /// It returned an error.
+    Failed(String),
+    /// It panicked.
+    Panicked(String),
+}
+
+/// The identity of a node: everything that the program's future can depend on, and what the world sees of it.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub struct NodeKey {
+    /// Number of the program.
+    pub program: u16,
+    /// The client's slot where owners are literal, else 0.
+    pub slot: u16,
+    /// Index of the session that the program found at its start.
+    pub born: u8,
+    /// What the program's tasks can reach.
+    pub(crate) memory: Option<Box<Image>>,
+    /// All that the program has observed, where its memory is not known.
+    pub history: Vec<Obs>,
+    /// Operations that are not over, in the order of their making.
+    pub ops: Vec<OpView>,
+    /// Marks, by name.
+    pub marks: SmallVec<[Mark; 2]>,
+    /// The end, if it has come.
+    pub outcome: Option<Outcome>,
+    /// All tasks are over but those that may watch for ever.
+    pub idle: bool,
+    /// All tasks are over.
+    pub ended: bool,
+    /// The session that the client library has, 0 for none.
+    pub session: OwnerId,
+    /// The handle is dead: requests are answered with SessionExpired by the library itself.
+    pub dead: bool,
+    /// Unique ids drawn so far.
+    pub drawn: u8,
+    /// Requests since the last event or change of marks, if they are counted.
+    pub since: u8,
+    /// The newest ring of the hash table that the client has heard of.
+    pub ring: u16,
+    /// Tasks are woken, and not yet polled.
+    pub unpolled: Unpolled,
+}
+
+/// Whether tasks are woken, and not yet polled.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Unpolled(pub bool);
+
+/// Hashes decide which of several counterexamples of the same length is told; what is the same nearly everywhere has no part in that.
+impl Hash for Unpolled {
+    fn hash<H: Hasher>(&self, state: &mut H) {
+        if self.0 {
+            state.write_u8(1);
+        }
+    }
+}
+
+impl NodeKey {
+    /// The same without what only the program knows.
+    pub(crate) fn seen(&self) -> Self {
+        Self {
+            memory: None,
+            history: Vec::new(),
+            ops: self.ops.clone(),
+            marks: self.marks.clone(),
+            outcome: self.outcome.clone(),
+            ..*self
+        }
+    }
+
+    /// The value of a mark; `None` when it is not set.
+    pub fn mark(&self, name: &str) -> Option<Option<Text>> {
+        self.marks.iter().find(|m| m.0 == name).map(|m| m.1)
+    }
+
+    /// Positions of the calls to stores without an answer, the oldest first.
+    pub fn calls(&self) -> impl Iterator<Item = (u8, &Call, bool)> {
+        self.ops.iter().enumerate().filter_map(|(pos, op)| match op {
+            OpView::Call(call, dropped) => Some((pos as u8, call, *dropped)),
+            _ => None,
+        })
+    }
+
+    /// Position of the oldest request without an answer.
+    pub fn first_request(&self) -> Option<u8> {
+        let at = self.ops.iter().position(|op| matches!(op, OpView::Request(..)));
+        at.map(|i| i as u8)
+    }
+}
+
+impl VisitIds for Box<Image> {
+    fn names(&mut self, visit: &mut dyn FnMut(Id<'_>)) {
+        for (_, name) in &mut self.names {
+            match name {
+                Value::Seq(v) => visit(Id::Sequence(v)),
+                Value::Zxid(v) => visit(Id::Zxid(v)),
+                Value::OwnerId(w) => visit(Id::Owner(w)),
+            }
+        }
+    }
+}
+
+impl VisitIds for NodeKey {
+    fn names(&mut self, visit: &mut dyn FnMut(Id<'_>)) {
+        self.history.names(visit);
+        self.memory.names(visit);
+        self.ops.names(visit);
+        for (_, value) in &mut self.marks {
+            value.names(visit);
+        }
+        if self.session != 0 {
+            visit(Id::Owner(&mut self.session));
+        }
+    }
+}
+
+/// What the node shows: for error messages that compare two of them.
+impl fmt::Display for NodeKey {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "[")?;
+        for (i, op) in self.ops.iter().enumerate() {
+            let comma = if i == 0 { "" } else { ", " };
+            match op {
+                OpView::Request(request, false) => write!(f, "{comma}{request}")?,
+                OpView::Request(request, true) => write!(f, "{comma}dropped {request}")?,
+                OpView::Ready(obs) => write!(f, "{comma}unread {obs}")?,
+                OpView::Watch(_, path, _) => write!(f, "{comma}watch {}", path.short())?,
+                OpView::Timer(_) => write!(f, "{comma}timer")?,
+                OpView::Work(label) => write!(f, "{comma}{label}")?,
+                OpView::Choice(n) => write!(f, "{comma}choice of {n}")?,
+                OpView::Effect(effect) => write!(f, "{comma}write as {} with {}", effect.path.short(), effect.token)?,
+                OpView::Call(call, false) => write!(f, "{comma}{call}")?,
+                OpView::Call(call, true) => write!(f, "{comma}dropped {call}")?,
+                OpView::Interrupt => write!(f, "{comma}interruptible")?,
+            }
+        }
+        write!(f, "]")?;
+        for (name, value) in &self.marks {
+            match value {
+                Some(value) => write!(f, " {name} {}", value.short())?,
+                None => write!(f, " {name}")?,
+            }
+        }
+        match &self.outcome {
+            Some(Outcome::Finished) => write!(f, " finished"),
+            Some(Outcome::Failed(why)) => write!(f, " failed ({why})"),
+            Some(Outcome::Panicked(why)) => write!(f, " panicked ({why})"),
+            None => Ok(()),
+        }
+    }
+}
