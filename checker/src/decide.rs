@@ -2,7 +2,7 @@
 
 use overtake_sim::world::World;
 
-use crate::check::{Finding, NEVER_STRUCK, Options, VACUOUS, Verdict, check, guarded};
+use crate::check::{CheckError, Finding, Options, Reason, Vacuity, Verdict, try_check};
 use crate::scenario::Scenario;
 use crate::search::Limits;
 
@@ -33,17 +33,23 @@ impl Decided {
 /// A sentence, when a program broke the rules.
 pub(crate) fn decide(scenario: &Scenario, limits: &Limits) -> Result<Decided, String> {
     let scenario = scenario.clone().with_budget(scenario.that_may_strike(scenario.budget()));
-    let checked = match guarded(|| check(&scenario, &Options { limits: limits.clone(), ..Options::default() })) {
+    let checked = match try_check(&scenario, &Options { limits: limits.clone(), ..Options::default() }) {
         Ok(checked) => checked,
-        Err(why) => return Ok(Decided::Cut(why)),
+        Err(error @ (CheckError::InvalidScenario(_) | CheckError::Refused(_))) => {
+            return Ok(Decided::Cut(error.to_string()));
+        }
+        Err(error) => return Err(error.to_string()),
     };
-    Ok(match checked.verdict {
-        Verdict::Proved => Decided::Proved,
-        Verdict::Falsified(findings) => Decided::Violated(Box::new(checked.world), findings),
-        Verdict::Inconclusive(why) if checked.taken_to_be_alike > 0 && !scenario.may_grow() => Decided::Cut(why),
-        Verdict::Inconclusive(why) if why.starts_with(VACUOUS) && why.contains(NEVER_STRUCK) => Decided::Unstruck,
-        Verdict::Inconclusive(why) if why.starts_with(VACUOUS) => Decided::Vacuous(why),
-        Verdict::NotCheckable(why) if checked.world.error().is_some() => return Err(why),
-        Verdict::Inconclusive(why) | Verdict::NotCheckable(why) => Decided::Cut(why),
+    if let Verdict::Falsified(findings) = checked.verdict {
+        return Ok(Decided::Violated(Box::new(checked.world), findings));
+    }
+    let Some(reason) = checked.reason else { return Ok(Decided::Proved) };
+    let is_unused_fault = |vacuity: &Vacuity| matches!(vacuity, Vacuity::UnusedFault { .. });
+    Ok(match &reason {
+        Reason::Client(error) => return Err(error.to_string()),
+        _ if checked.taken_to_be_alike > 0 && !scenario.may_grow() => Decided::Cut(reason.to_string()),
+        Reason::Vacuous(all) if all.iter().any(is_unused_fault) => Decided::Unstruck,
+        Reason::Vacuous(_) => Decided::Vacuous(reason.to_string()),
+        _ => Decided::Cut(reason.to_string()),
     })
 }

@@ -1,4 +1,5 @@
 //! Does it ever go wrong: scenarios, the searches over them, verdicts and findings.
+mod batch;
 pub mod check;
 mod compat;
 mod decide;

@@ -142,8 +142,9 @@ fn names(scenario: &Scenario) -> String {
 }
 
 fn proof(scenario: &Scenario, checked: &Checked) -> String {
+    let assumptions: String = checked.assumptions().iter().map(|it| format!("\n  assumes: {it}")).collect();
     format!(
-        "{}: proved for {}: {} states, {} steps between them, depth {}; odds of a confusion {:.0e}",
+        "{}: proved for {}: {} states, {} transitions, depth {}; hash collision probability {:.0e}{assumptions}",
         scenario.name(),
         scenario.bounds(),
         checked.seen.states,

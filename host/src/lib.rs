@@ -2,13 +2,12 @@
 //!
 //! A program of a world is a function of what it has observed, run from its start as often as needed. Production code brings a runtime, client
 //! libraries with their sockets and tasks, a clock and random numbers. Here these are real (tokio's runtime, the library as it is on
-//! crates.io) and yet under control: `kernel` answers where they ask the operating system, and a socket ends at a simulated server, which
+//! crates.io) and yet under control: `overtake-platform` answers where they ask the operating system, and a socket ends at a simulated server, which
 //! speaks the library's protocol. What a handshake, a heartbeat or a segment of TCP carries is never observed by the search; requests
 //! and replies are.
 //!
 //! What stays real is said in `docs/production.md`.
 
-mod kernel;
 mod logs;
 mod machine;
 pub mod memcached;
@@ -20,7 +19,6 @@ mod proptests;
 mod redis;
 mod serve;
 mod socket;
-mod start;
 mod zookeeper;
 
 pub use machine::machine;

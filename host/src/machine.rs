@@ -8,19 +8,20 @@ use std::rc::Rc;
 use std::task::{Context as TaskContext, Poll, Waker};
 use std::time::Duration;
 
+use overtake_platform::io::{self, Idle};
+use overtake_platform::seeds::tokio_select;
+use overtake_platform::{Refusal, panics};
 use overtake_recipes::Environment;
-use overtake_sim::names::LIMIT;
 use overtake_sim::program::Context;
 use overtake_sim::program::machine::{Code, Ends, other_start, pass, take_panic};
 use tokio::runtime::{Builder, Runtime};
 use tracing_core::Dispatch;
 
-use crate::kernel::{self, Idle};
 use crate::logs::Events;
 #[cfg(feature = "mongodb")]
 use crate::mongodb;
 use crate::socket::{Peer, Socket};
-use crate::{logs, memcached, redis, start, zookeeper};
+use crate::{logs, memcached, redis, zookeeper};
 
 /// Looks once whether the future is ready. The machine looks again after each observation.
 pub(crate) fn look<T>(future: Pin<&mut (impl Future<Output = T> + ?Sized)>) -> Option<T> {
@@ -73,7 +74,7 @@ pub fn machine(ctx: Context, code: Code) -> Ends {
     let mongodb = ctx.has_documents().then(|| Rc::new(RefCell::new(mongodb::Client::new(ctx.clone()))));
     #[cfg(feature = "mongodb")]
     ports.extend(mongodb.as_ref().map(|_| mongodb::PORT));
-    kernel::listen(ports);
+    io::listen(ports);
     logs::take_logs();
     // It looks for news after each task, which tells whether a task has run: see `Machine::has_rested`.
     let runtime =
@@ -111,13 +112,13 @@ impl Machine {
         let Self { runtime, main, logs, .. } = self;
         let runtime = runtime.as_ref().expect("it runs");
         let (mut is_pinned, mut polls) = (false, 0);
-        kernel::glances();
+        io::take_nonblocking_polls();
         let logs = tracing_core::dispatcher::set_default(logs);
         let tasks = poll_fn(|cx| {
             if !std::mem::replace(&mut is_pinned, true) {
-                start::pin(last);
+                tokio_select::pin(last);
             }
-            match kernel::idle(cx.waker()) {
+            match io::poll_idle(cx.waker()) {
                 Some(idle) => Poll::Ready(Ok(idle)),
                 None => {
                     polls += 1;
@@ -129,9 +130,9 @@ impl Machine {
         let end = catch_unwind(AssertUnwindSafe(|| runtime.block_on(tasks)));
         drop(logs);
         // The runtime glances once at the timers that have run out, and once more after each task.
-        self.has_rested = polls == 1 && kernel::glances() == 1;
-        if let Some(what) = kernel::refused() {
-            panic!("{LIMIT}{what}");
+        self.has_rested = polls == 1 && io::take_nonblocking_polls() == 1;
+        if let Some(refusal) = Refusal::take_recorded() {
+            refusal.raise();
         }
         if let Some(panic) = take_panic() {
             resume_unwind(Box::new(panic));
@@ -142,8 +143,8 @@ impl Machine {
     /// Carries over what is on the wires; answers whether there was anything.
     fn carry(&mut self) -> bool {
         let mut moved = false;
-        for (port, end) in kernel::connections() {
-            let socket = Socket::new(end.into());
+        for (port, end) in io::accept() {
+            let socket = Socket::new(end);
             #[cfg(feature = "mongodb")]
             if let Some(client) = self.mongodb.as_ref().filter(|_| port == mongodb::PORT) {
                 self.peers.push(mongodb::connect(client, socket));
@@ -158,7 +159,7 @@ impl Machine {
             moved = true;
         }
         for peer in &mut self.peers {
-            moved |= peer.work();
+            moved |= panics::in_checker(|| peer.work());
         }
         self.peers.retain(|peer| !peer.is_over());
         moved
@@ -245,12 +246,12 @@ impl Future for Machine {
                 Idle::For(after) if rang && self.has_rested && !self.ctx.has_clock() => pass(after + TICK),
                 Idle::For(after) if self.is_time_over(after) => rang = true,
                 Idle::For(_) => return Poll::Pending,
-                Idle::ForEver => {
+                Idle::Forever => {
                     self.timer = None;
                     return Poll::Pending;
                 }
             }
         }
-        panic!("{LIMIT}timers that run out at once, again and again");
+        Refusal::limit("the client's timers keep firing without any effect", "give them a longer period").raise()
     }
 }

@@ -13,8 +13,9 @@ use std::collections::VecDeque;
 use std::pin::Pin;
 use std::rc::Rc;
 
+use overtake_platform::Refusal;
 use overtake_recipes::StoreError;
-use overtake_sim::names::{Data, LIMIT};
+use overtake_sim::names::Data;
 use overtake_sim::program::Context;
 use overtake_sim::stores::Redis;
 use overtake_sim::stores::redis::{Ask, Command, ConnectionId, Reply, Request, Response};
@@ -53,7 +54,9 @@ impl Numbers {
         taken.resize(len, false);
         taken[free] = true;
         let number = u8::try_from(free).ok().filter(|number| *number < ANY);
-        number.unwrap_or_else(|| panic!("{LIMIT}more than {ANY} connections of one client at once"))
+        number.unwrap_or_else(|| {
+            Refusal::limit(format!("the client has more than {ANY} connections at once"), "use a smaller pool").raise()
+        })
     }
 }
 

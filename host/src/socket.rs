@@ -1,7 +1,7 @@
 //! The server's end of a connection.
 
 use std::io::{ErrorKind, Read, Write};
-use std::os::unix::net::UnixStream;
+use std::net::TcpStream;
 use std::pin::Pin;
 
 use crate::machine::look;
@@ -69,7 +69,7 @@ impl<F: FnMut(&mut Vec<u8>) -> Option<Reply>> Peer for InTurn<F> {
 
 /// A connection over something that never blocks.
 #[derive(Debug)]
-pub struct Socket<S = UnixStream> {
+pub struct Socket<S = TcpStream> {
     stream: S,
     /// What has come and was not taken.
     pub input: Vec<u8>,

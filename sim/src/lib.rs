@@ -5,7 +5,8 @@ mod client;
 pub mod heap;
 pub mod names;
 pub mod program;
-mod runner;
+#[doc(hidden)]
+pub mod runner;
 pub mod stores;
 pub mod time;
 pub mod world;

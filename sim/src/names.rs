@@ -12,16 +12,18 @@ mod template;
 #[cfg(test)]
 mod tests;
 
-use crate::heap;
 use std::cell::RefCell;
 use std::fmt;
 use std::hash::{Hash, Hasher};
 
+use overtake_platform::environment::{self, Perturbation};
+use overtake_platform::{Refusal, sandbox};
+
 #[doc(hidden)]
 pub use bytes::{decode_bytes, encode_bytes};
 pub use data::Data;
+pub(crate) use digits::parse_id;
 use digits::{Form, is_seq, parse_seq, parse_session, push_decimal};
-pub(crate) use digits::{LOOKS as LOOKS_OF_IDS, parse_id};
 use template::{Hole, Key, intern, template};
 
 /// A session or unique id: `slot * 16 + index`, where the slot is the client's place in the world and
@@ -29,17 +31,34 @@ use template::{Hole, Key, intern, template};
 pub type OwnerId = u16;
 
 /// How the panics start that say what a world cannot hold. They are no outcome of a program.
-pub const LIMIT: &str = "limit of the checker: ";
+pub const LIMIT: &str = overtake_platform::refusal::PANIC_PREFIX;
+
+/// Histories number their names from here on, so that other numbers in a program's memory are hardly taken for names.
+pub(crate) const FIRST_SEQ: i32 = 708_450_000;
+/// The same for transaction numbers.
+pub(crate) const FIRST_ZXID: u32 = 3_456_700_000;
+
+/// Selects the digits of the unique ids that the running client sees: 0 as in the first run, 1 with another suffix, and
+/// from 2 on in another order too.
+fn look_of_ids() -> usize {
+    match environment::perturbation() {
+        Perturbation::All { .. } if environment::is_hosted_thread() => 1,
+        Perturbation::All { variant: variant @ 1.., reorders_ids: true } => {
+            2 + usize::from(variant - 1) % (digits::LOOKS - 2)
+        }
+        _ => 0,
+    }
+}
 
 /// How many sessions, and how many unique ids, one client may draw.
 pub const PER_CLIENT: u16 = 16;
 
 /// The [`OwnerId`] of the `index`-th session or id of the client at `slot`.
 pub fn who(slot: usize, index: usize) -> OwnerId {
-    assert!(
-        index < PER_CLIENT as usize,
-        "{LIMIT}client {slot} drew more than {PER_CLIENT} sessions or unique ids: put a bound on its loop"
-    );
+    if index >= PER_CLIENT as usize {
+        let evidence = format!("a client drew more than {PER_CLIENT} sessions or unique ids");
+        Refusal::limit(evidence, "bound the loop that draws them").raise();
+    }
     (slot as u16) * PER_CLIENT + index as u16
 }
 
@@ -50,12 +69,12 @@ pub fn slot_of(who: OwnerId) -> usize {
 
 /// The number of a session as the running program sees it: where its ids are turned, so is this, in its last four digits.
 pub(crate) fn shown_session(session: OwnerId) -> i64 {
-    session_number(if heap::look_of_ids() == 2 { !session } else { session })
+    session_number(if look_of_ids() == 2 { !session } else { session })
 }
 
 /// The session behind the last four digits of a number that the running program was shown.
 pub(crate) fn session_behind(digits: OwnerId) -> OwnerId {
-    let is_turned = digits > OwnerId::MAX / 2 && heap::look_of_ids() == 2;
+    let is_turned = digits > OwnerId::MAX / 2 && look_of_ids() == 2;
     if is_turned { !digits } else { digits }
 }
 
@@ -68,8 +87,8 @@ pub fn session_number(session: OwnerId) -> i64 {
 /// The text of a unique id, in the form of a UUID. Ids above 16 bits are for runs that are not searched.
 pub fn unique_id(id: u32) -> String {
     let mut text = String::with_capacity(36);
-    heap::note_id();
-    Form::Usual.push(&mut text, id, heap::look_of_ids());
+    environment::record(|usage| usage.ids = true);
+    Form::Usual.push(&mut text, id, look_of_ids());
     text
 }
 
@@ -87,10 +106,7 @@ const WIDE_BITS: u32 = 20;
 /// # Panics
 /// When the client has drawn all of its ids, or the slot is above 4094.
 pub fn many_ids(slot: usize, index: usize) -> u32 {
-    assert!(
-        slot < 4095 && index < 1 << WIDE_BITS,
-        "{LIMIT}client {slot} has drawn all of its 2^{WIDE_BITS} unique ids"
-    );
+    assert!(slot < 4095 && index < 1 << WIDE_BITS, "client {slot} has drawn all of its 2^{WIDE_BITS} unique ids");
     match index < PER_CLIENT.into() {
         true => who(slot, index).into(),
         false => (slot as u32 + 1) << WIDE_BITS | index as u32,
@@ -172,8 +188,11 @@ impl Text {
     /// # Panics
     /// When one text holds more than [`HOLES`] sequence numbers or owners.
     pub fn new(text: &str) -> Self {
-        let found = heap::forever(|| Self::parse(text));
-        found.unwrap_or_else(|| panic!("{LIMIT}{text:?} holds more than {HOLES} sequence numbers or owners"))
+        let found = sandbox::forever(|| Self::parse(text));
+        found.unwrap_or_else(|| {
+            Refusal::limit(format!("{text:?} holds more than {HOLES} sequence numbers or owners"), "split the value")
+                .raise()
+        })
     }
 
     fn parse(text: &str) -> Option<Self> {
@@ -231,13 +250,16 @@ impl Text {
     pub fn with_seq(self, number: i32) -> Self {
         let t = template(self.template);
         let used = t.seqs;
-        assert!(used < HOLES, "{LIMIT}{self}: a path may hold {HOLES} sequence numbers at most");
+        if used >= HOLES {
+            let evidence = format!("{self}: a path may hold {HOLES} sequence numbers at most");
+            Refusal::limit(evidence, "nest fewer sequential nodes").raise();
+        }
         if !t.takes_seq || !(0..1_000_000_000).contains(&number) || !is_seq(number) {
             return Self::new(&format!("{self}{number:010}"));
         }
         let mut text = self;
         text.template = *t.with_seq.get_or_init(|| {
-            heap::forever(|| {
+            sandbox::forever(|| {
                 let mut key = t.key();
                 key.hole(Hole::Seq);
                 key.intern()
@@ -324,7 +346,7 @@ impl Text {
 
     /// The full text, as a program sees it: what [`fmt::Display`] writes, without the machinery of formatting.
     pub fn full(self) -> String {
-        let (mut out, look) = (String::with_capacity(64), heap::look_of_ids());
+        let (mut out, look) = (String::with_capacity(64), look_of_ids());
         self.fill(
             &mut out,
             |out, number| match u32::try_from(number) {

@@ -21,6 +21,5 @@ pub mod machine {
     pub use crate::client::current::{inside, log, outside};
     pub use crate::client::real_servers::RealServers;
     pub use crate::heap::{STILL, Variables, days_ahead, is_on_machine, other_start, pass};
-    pub use crate::runner::hosted::{Code, Ends, Machine};
-    pub use crate::runner::panics::take_panic;
+    pub use crate::runner::hosted::{Code, Ends, Machine, take_panic};
 }

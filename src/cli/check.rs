@@ -176,14 +176,8 @@ pub(super) fn verdict(result: &ScenarioResult, about: &str) -> Outcome<()> {
         paragraph(2, about)?;
     }
     paragraph(2, &result.bounds)?;
-    if result.taken_to_be_alike > 0 {
-        let alike = grouped(result.taken_to_be_alike);
-        paragraph(
-            2,
-            &format!(
-                "The memory of a program never repeats: {alike} of its states were assumed to behave like others."
-            ),
-        )?;
+    for assumption in &result.assumptions {
+        paragraph(2, &format!("assumes: {assumption}"))?;
     }
     match &result.why {
         Some(why) => paragraph(2, why),

@@ -42,6 +42,7 @@ pub(super) struct ScenarioResult {
     pub program_runs: u64,
     pub run_time: Duration,
     pub taken_to_be_alike: usize,
+    pub assumptions: Vec<String>,
     pub findings: Vec<Written>,
     /// The exit code that the verdict alone stands for.
     pub verdict_exit: Exit,
@@ -73,6 +74,7 @@ impl ScenarioResult {
             program_runs: checked.program_runs,
             run_time: checked.run_time,
             taken_to_be_alike: checked.taken_to_be_alike,
+            assumptions: checked.assumptions().iter().map(ToString::to_string).collect(),
             findings: findings(checked),
             verdict_exit: verdict_exit(checked, interrupted),
             other_bounds: if bounds == typed_bounds(own) { String::new() } else { bounds.join(" ") },
@@ -131,6 +133,7 @@ impl ScenarioResult {
             "collision_odds": self.collision_odds,
             "program_runs": self.program_runs,
             "taken_to_be_alike": self.taken_to_be_alike,
+            "assumptions": self.assumptions,
             "findings": findings.collect::<Vec<_>>(),
         })
     }

@@ -8,7 +8,9 @@ use std::sync::Arc;
 
 pub use outcome::{everybody_is_done, no_program_fails, no_program_panics};
 pub use requirement::Requirement;
+pub(crate) use requirement::Unused;
 
+use overtake_platform::panics::in_callback;
 use overtake_sim::world::View;
 
 type Check = dyn Fn(&View<'_>) -> Result<(), String> + Send + Sync;
@@ -74,7 +76,7 @@ impl Property {
         source: &'static str,
         check: impl Fn(&View<'_>) -> Result<(), String> + Send + Sync + 'static,
     ) -> Self {
-        Self::new(name, source, Kind::Always(Arc::new(check)))
+        Self::new(name, source, Kind::Always(Arc::new(move |view| in_callback(name, || check(view)))))
     }
 
     /// A property of every state at rest.
@@ -83,7 +85,7 @@ impl Property {
         source: &'static str,
         check: impl Fn(&View<'_>) -> Result<(), String> + Send + Sync + 'static,
     ) -> Self {
-        Self::new(name, source, Kind::AtRest(Arc::new(check)))
+        Self::new(name, source, Kind::AtRest(Arc::new(move |view| in_callback(name, || check(view)))))
     }
 
     /// No step that takes nodes away (a release, the end of a session) sends more watch events than that.
@@ -93,7 +95,11 @@ impl Property {
 
     /// Something that must happen somewhere.
     pub fn sometimes(name: &'static str, reach: impl Fn(&View<'_>) -> bool + Send + Sync + 'static) -> Self {
-        Self::new(name, "nothing may pass vacuously", Kind::Sometimes(Arc::new(reach)))
+        Self::new(
+            name,
+            "nothing may pass vacuously",
+            Kind::Sometimes(Arc::new(move |view| in_callback(name, || reach(view)))),
+        )
     }
 
     /// Something that every fair run reaches, faults or not.
@@ -102,7 +108,7 @@ impl Property {
         source: &'static str,
         goal: impl Fn(&View<'_>) -> bool + Send + Sync + 'static,
     ) -> Self {
-        Self::new(name, source, Kind::Eventually(Arc::new(goal)))
+        Self::new(name, source, Kind::Eventually(Arc::new(move |view| in_callback(name, || goal(view)))))
     }
 
     /// Says that the answer does not depend on *which* of several clients with the same program does what: on their slots, names or

@@ -33,6 +33,15 @@ pub enum Requirement {
     RecordedCalls,
 }
 
+/// A [`Requirement`] that the scenario provides and its clients never use.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Unused {
+    ZooKeeper,
+    MarkedNodes,
+    ExpiringKeys,
+    RecordedCalls,
+}
+
 /// Requirements by the address of a property's closure.
 ///
 /// Users can build a `Property` with a struct literal, so it cannot gain a field. Each entry keeps its closure alive,
@@ -71,17 +80,16 @@ impl Property {
         DECLARED.lock().unwrap_or_else(PoisonError::into_inner).get(&address).map(|(_, requirement)| *requirement)
     }
 
-    /// Explains why the property held vacuously, if no program in the searched world used what it requires.
-    pub(crate) fn unused_requirement(&self, world: &World) -> Option<String> {
+    /// What the property requires and no program in the searched world used.
+    pub(crate) fn unused_requirement(&self, world: &World) -> Option<Unused> {
         use Requirement::*;
-        let cause = match self.requirement()? {
-            ZooKeeper | MarkedNodes | Ensemble if !world.automaton().uses_zookeeper() => "no client uses ZooKeeper",
-            MarkedNodes if !self.had_marked_node(world) => "no mark names a node (pass its path to mark_with)",
-            ExpiringKeys if !world.ever_had_a_held_key() => "no client sets a key with an expiration",
-            RecordedCalls if !calls_a_recorded_store(world) => "no client calls a hash table or a document store",
-            _ => return None,
-        };
-        Some(format!("{:?} was never put to the test: {cause}", self.name))
+        match self.requirement()? {
+            ZooKeeper | MarkedNodes | Ensemble if !world.automaton().uses_zookeeper() => Some(Unused::ZooKeeper),
+            MarkedNodes if !self.had_marked_node(world) => Some(Unused::MarkedNodes),
+            ExpiringKeys if !world.ever_had_a_held_key() => Some(Unused::ExpiringKeys),
+            RecordedCalls if !calls_a_recorded_store(world) => Some(Unused::RecordedCalls),
+            _ => None,
+        }
     }
 
     fn had_marked_node(&self, world: &World) -> bool {

@@ -76,10 +76,12 @@ impl Scenario {
     /// One fault of the kind, and several, as the scenario's methods call them: what interrupts production code is a pause, and a call to its
     /// store has no answer when the connection is lost.
     pub fn fault_names(&self, fault: Fault) -> (&'static str, &'static str) {
-        match (fault, self.machine) {
-            (Fault::Interrupt, Some(_)) => ("pause", "pauses"),
-            (Fault::Timeout, Some(_)) => ("connection loss", "connection losses"),
-            (Fault::NodeLoss, _) if self.stores.dht.is_none() && self.stores.documents.is_none() => {
+        match fault {
+            Fault::Interrupt if self.counts_pauses() => ("pause", "pauses"),
+            Fault::Timeout if self.any_runner(|profile| profile.wire_protocols) => {
+                ("connection loss", "connection losses")
+            }
+            Fault::NodeLoss if self.stores.dht.is_none() && self.stores.documents.is_none() => {
                 ("failover", "failovers")
             }
             _ => (fault.singular(), fault.name()),
@@ -134,17 +136,17 @@ impl Scenario {
 
     /// Whether keys in Redis may expire, for all that was said.
     pub(crate) fn leaves_key_expiries_open(&self) -> bool {
-        self.machine.is_some() && !self.key_expiries_said && self.budget.key_expiries == 0
+        self.counts_pauses() && !self.key_expiries_said && self.budget.key_expiries == 0
     }
 
     /// Whether processes may stand still for longer than any key in Redis is allowed to take.
     pub(crate) fn pauses_without_expiries(&self) -> bool {
-        self.machine.is_some() && self.budget.interrupts > 0 && self.key_expiries_said && self.budget.key_expiries == 0
+        self.counts_pauses() && self.budget.interrupts > 0 && self.key_expiries_said && self.budget.key_expiries == 0
     }
 
     /// Whether [`pauses`](Self::pauses) are faults: where there are no machines, any client may stand still at any moment as it is.
     pub fn counts_pauses(&self) -> bool {
-        self.machine.is_some()
+        self.any_runner(|profile| profile.own_clock)
     }
 
     /// Redis servers that may fail, each with a replica that takes over and may lack the latest writes, answered or not. What is on its way then arrives

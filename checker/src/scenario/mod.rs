@@ -2,6 +2,7 @@
 
 mod faults;
 mod requirements;
+mod runners;
 mod stores;
 mod world;
 
@@ -61,6 +62,8 @@ struct Group {
     count: usize,
     program: Program,
     setup: ClientSetup,
+    /// The program keeps its runner, whichever servers the scenario has.
+    has_own_runner: bool,
 }
 
 /// A named world with bounds, properties and the expected verdict. Start one with [`scenario`]: the default has no server, and makes no world.
@@ -80,7 +83,8 @@ pub struct Scenario {
     resource: bool,
     stores: Stores,
     zookeeper_too: bool,
-    machine: Option<Machine>,
+    /// Runs the closures of a scenario for production code.
+    host_runtime: Option<Machine>,
     may_grow: bool,
     /// Whether it was said how many keys may expire.
     key_expiries_said: bool,
@@ -163,7 +167,7 @@ impl Scenario {
     {
         let name = name.into();
         let program = Program::new(name.clone(), program);
-        self.groups.push(Group { count: 1, program, setup: ClientSetup::new(name, 0) });
+        self.groups.push(Group { count: 1, program, setup: ClientSetup::new(name, 0), has_own_runner: false });
         self
     }
 
@@ -304,6 +308,22 @@ impl Scenario {
         check: impl Fn(&View<'_>) -> Result<(), String> + Send + Sync + 'static,
     ) -> Self {
         self.property(Property::at_rest(name, "", check))
+    }
+
+    /// Applies [`Property::seen_to_fail`] to the property added last.
+    pub fn seen_to_fail(self) -> Self {
+        self.last_property(Property::seen_to_fail)
+    }
+
+    /// Applies [`Property::even_without`] to the property added last.
+    pub fn even_without(self, names: &'static [&'static str]) -> Self {
+        self.last_property(|property| property.even_without(names))
+    }
+
+    fn last_property(mut self, change: impl FnOnce(Property) -> Property) -> Self {
+        let last = self.properties.pop();
+        self.properties.extend(last.map(change));
+        self
     }
 
     /// Several of them.

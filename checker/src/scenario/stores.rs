@@ -1,6 +1,5 @@
 //! What there is beside ZooKeeper, and what it holds at the start.
 
-use overtake_sim::program::machine::Machine;
 use overtake_sim::stores::{Documents, HashTable, Queues, Redis, Search, Stores};
 
 use super::Scenario;
@@ -100,13 +99,6 @@ impl Scenario {
     #[cfg(feature = "host")]
     pub fn zookeeper(self) -> Self {
         self.with_zookeeper().on_machines(overtake_host::machine)
-    }
-
-    /// Programs run on a machine of their own, with a runtime and libraries. Its memory is full of counters that never repeat, so
-    /// [`memory_may_grow`](Self::memory_may_grow) goes with it.
-    pub fn on_machines(mut self, machine: Machine) -> Self {
-        self.machine = Some(machine);
-        self.memory_may_grow()
     }
 
     /// Several Redis servers that know nothing of each other, as Redlock wants them.

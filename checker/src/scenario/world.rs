@@ -76,7 +76,7 @@ impl Scenario {
         // A machine never forgets a number that it was told, and each pair of them would be tried in either order.
         let only_stores = self.stores.any() && !self.zookeeper_too;
         let naming = Naming {
-            hides_zxids: self.machine.is_some() && !self.zxids,
+            hides_zxids: self.any_runner(|profile| profile.is_opaque()) && !self.zxids,
             // Without ZooKeeper a number in a text is nobody's name.
             literal_numbers: self.naming.literal_numbers || only_stores,
             ..self.naming
@@ -100,10 +100,9 @@ impl Scenario {
         let (mut clients, mut programs) = (Vec::new(), Vec::new());
         for group in &self.groups {
             let program = match only_stores {
-                true => group.program.clone().without_zookeeper(),
-                false => group.program.clone(),
+                true => self.program_of(group).without_zookeeper(),
+                false => self.program_of(group),
             };
-            let program = self.machine.map_or(program.clone(), |machine| program.on(machine));
             for at in 0..group.count {
                 if at == 0 || program.draws_numbers() {
                     programs.push(program.clone());

@@ -1,9 +1,9 @@
 //! Breadth first, level by level, on all threads, with fingerprints only.
 
-use std::any::Any;
-use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Barrier, Mutex, RwLock};
+
+use overtake_platform::panics::{self, Unwind};
 
 use super::table::{Table, fingerprint};
 use super::{Limits, Seen, Stopped, Watch, start_thread};
@@ -28,7 +28,7 @@ struct Shared<'a, S: Space> {
     seen: Mutex<Seen>,
     barrier: Barrier,
     own_bytes: AtomicUsize,
-    panic: Mutex<Option<Box<dyn Any + Send>>>,
+    panic: Mutex<Option<Unwind>>,
 }
 
 /// Visits every state once and judges the properties in it. Keeps 8 bytes a state and the frontier.
@@ -55,7 +55,7 @@ pub fn breadth_first<S: Space>(space: &S, limits: &Limits) -> Seen {
         work(&shared);
     });
     if let Some(panic) = shared.panic.into_inner().expect("panic") {
-        resume_unwind(panic);
+        panic.resume();
     }
     let table = shared.table.into_inner().expect("table");
     let mut seen = shared.seen.into_inner().expect("seen");
@@ -86,8 +86,7 @@ fn work<S: Space>(shared: &Shared<'_, S>) {
     loop {
         // A panic must not leave the other threads waiting at the barrier: it ends the search, and is raised again when all
         // have ended.
-        let level = AssertUnwindSafe(|| expand_level(shared, &mut worker, width, &mut spare));
-        if let Err(panic) = catch_unwind(level) {
+        if let Err(panic) = panics::catch(|| expand_level(shared, &mut worker, width, &mut spare)) {
             shared.watch.stop(Stopped::Error);
             shared.panic.lock().expect("panic").get_or_insert(panic);
         }

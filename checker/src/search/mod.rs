@@ -21,7 +21,7 @@ pub use liveness::{Lasso, Liveness, fair_liveness};
 pub use shortest::{Path, shortest};
 
 /// The name of threads that search.
-pub(crate) const SEARCHES: &str = "overtake searches";
+const SEARCHES: &str = "overtake searches";
 
 /// Starts one of them.
 fn start_thread<'scope>(scope: &'scope Scope<'scope, '_>, work: impl FnOnce() + Send + 'scope) {

@@ -1,46 +1,26 @@
 //! The set of visited states: 64-bit fingerprints in one open table, shared by all threads.
 
-use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
+mod probing;
 
-use memmap2::MmapMut;
+use std::sync::atomic::{AtomicUsize, Ordering};
+
+use overtake_platform::Refusal;
+use overtake_platform::memory::AtomicWords;
 
 /// Fingerprints of states, 8 bytes each. Grows between batches, when nobody else looks.
 #[derive(Debug)]
 pub struct Table {
-    slots: Slots,
+    slots: AtomicWords,
     len: AtomicUsize,
 }
 
 /// The table is doubled when more than 3/4 of it is full.
 const FULL: (usize, usize) = (3, 4);
 
-/// Zeroed slots in memory of their own: the kernel hands out zeroed pages only when they are touched, and large ones where
-/// it can. Look-ups go all over the table, and with small pages most of them miss the address cache too.
-#[derive(Debug)]
-struct Slots {
-    memory: MmapMut,
-}
-
-impl Slots {
-    fn zeroed(len: usize) -> Self {
-        let memory = MmapMut::map_anon(len * 8).unwrap_or_else(|error| {
-            panic!("no memory for {len} states: {error}; lower --memory or the bounds of the scenario")
-        });
-        #[cfg(target_os = "linux")]
-        let _ = memory.advise(memmap2::Advice::HugePage);
-        Self { memory }
-    }
-
-    /// The slots. One of two `unsafe` (the other is `prefetch`): large pages take a sixth off the time of a search of 8 million states.
-    #[inline]
-    #[allow(unsafe_code, reason = "a mapping is seen as atomics")]
-    fn get(&self) -> &[AtomicU64] {
-        let bytes: &[u8] = &self.memory;
-        // SAFETY: the mapping is private to this value, page-aligned, a multiple of 8 bytes long, readable and writable
-        // for as long as `self` lives, and nobody looks at it but through these atomics, for which every pattern of
-        // bits is a value.
-        unsafe { std::slice::from_raw_parts(bytes.as_ptr().cast(), bytes.len() / 8) }
-    }
+fn zeroed(len: usize) -> AtomicWords {
+    AtomicWords::zeroed(len).unwrap_or_else(|error| {
+        Refusal::limit(format!("there is no memory for {len} states: {error}"), "lower --memory or the bounds").raise()
+    })
 }
 
 impl Default for Table {
@@ -52,7 +32,7 @@ impl Default for Table {
 impl Table {
     /// A table with room for a few thousand states.
     pub fn new() -> Self {
-        Self { slots: Slots::zeroed(1 << 13), len: AtomicUsize::new(0) }
+        Self { slots: zeroed(1 << 13), len: AtomicUsize::new(0) }
     }
 
     #[inline]
@@ -69,22 +49,7 @@ impl Table {
     /// Adds a fingerprint (not 0); false when it was there.
     #[inline]
     pub fn insert(&self, fingerprint: u64) -> bool {
-        let slots = self.slots.get();
-        let mut at = self.place(fingerprint);
-        loop {
-            let found = slots[at].load(Ordering::Relaxed);
-            if found == fingerprint {
-                return false;
-            }
-            if found == 0 {
-                match slots[at].compare_exchange(0, fingerprint, Ordering::Relaxed, Ordering::Relaxed) {
-                    Ok(_) => return true,
-                    Err(other) if other == fingerprint => return false,
-                    Err(_) => {}
-                }
-            }
-            at = (at + 1) & (slots.len() - 1);
-        }
+        probing::insert(self.slots.get(), self.place(fingerprint), fingerprint)
     }
 
     /// Adds to the count what a thread has inserted.
@@ -114,7 +79,7 @@ impl Table {
 
     /// Doubles the table.
     pub fn grow(&mut self) {
-        let grown = Slots::zeroed(self.slots.get().len() * 2);
+        let grown = zeroed(self.slots.get().len() * 2);
         let old = std::mem::replace(&mut self.slots, grown);
         for slot in old.get() {
             let fingerprint = slot.load(Ordering::Relaxed);

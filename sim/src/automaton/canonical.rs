@@ -6,7 +6,7 @@ use smallvec::SmallVec;
 
 use crate::client::observation::Obs;
 use crate::names::{Id, PER_CLIENT, VisitIds, slot_of, who};
-use crate::runner::executor::RunEnd;
+use crate::runner::RunReport;
 use crate::runner::history::Naming;
 use crate::runner::state::NodeKey;
 
@@ -27,11 +27,11 @@ pub(super) type Numbers<'a> = (&'a [i64], &'a [i64], &'a [u16]);
 /// Brings the end of a run into the node's own numbering. `Err` names a number that came from nowhere.
 pub(super) fn landing(
     naming: Naming,
-    end: RunEnd,
+    end: RunReport,
     slot: usize,
     (seq, zxid, slots): Numbers<'_>,
 ) -> Result<Landing, String> {
-    let RunEnd { mut key, sent, made, .. } = end;
+    let RunReport { mut key, sent, made, .. } = end;
     let (mut seqs, mut zxids) = (BTreeSet::new(), BTreeSet::new());
     let mut whos: Vec<u16> = Vec::new();
     key.names(&mut |name| match name {
@@ -91,6 +91,12 @@ pub(super) fn landing(
 }
 
 impl Landing {
+    /// Whether everything but the key is equal.
+    pub fn has_same_edge(&self, other: &Self) -> bool {
+        (&self.sent, self.made) == (&other.sent, other.made)
+            && (&self.seq, &self.zxid, &self.who) == (&other.seq, &other.zxid, &other.who)
+    }
+
     /// What can be seen, with names as places among the numbers of the run. Ranks would do only if the same run left the same names in
     /// memory each time; what it leaves in the padding of a value may be another one.
     pub fn seen(&self, naming: Naming) -> NodeKey {

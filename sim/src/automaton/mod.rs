@@ -20,7 +20,7 @@ use self::table::{End, Faults, NodeId, Table};
 use crate::client::observation::{IDLE_TIMER, Obs, OpView};
 use crate::runner::history::Naming;
 use crate::runner::state::NodeKey;
-use crate::runner::{Program, ProgramError};
+use crate::runner::{Profile, Program, ProgramError};
 use crate::stores::HashTable;
 
 /// What an observation does to a client.
@@ -144,12 +144,24 @@ impl Automaton {
 
     /// What the program on its machine logs on its way from node to node; from nowhere: at its start.
     pub fn logged(&self, from: Option<NodeId>, to: NodeId) -> Vec<String> {
-        if self.classes.is_some() || !self.has_machines() { Vec::new() } else { self.table.logged(from, to) }
+        let has_logs = self.classes.is_none() && self.profile(self.node(to).program).captures_logs;
+        if has_logs { self.table.logged(from, to) } else { Vec::new() }
     }
 
     /// Whether the memory of a program is a machine's, which never repeats.
     pub fn has_machines(&self) -> bool {
-        self.table.has_machines()
+        self.any_runner(Profile::is_opaque)
+    }
+
+    /// The capabilities of a program's runner.
+    pub(crate) fn profile(&self, program: u16) -> Profile {
+        self.table.profile(program)
+    }
+
+    /// Whether the runner of any program passes the test.
+    #[doc(hidden)]
+    pub fn any_runner(&self, test: impl Fn(Profile) -> bool) -> bool {
+        self.table.any_runner(test)
     }
 
     /// Whether a program had a timer running while it waited for an answer.

@@ -5,28 +5,30 @@ mod deadline;
 mod nondeterminism;
 mod shared_state;
 mod start;
+mod substitution;
 
 use std::hash::BuildHasher;
 use std::sync::atomic::{AtomicBool, AtomicU8, AtomicU64, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, OnceLock, RwLock};
 use std::time::Instant;
 
+use overtake_platform::environment::Perturbation;
+use overtake_platform::sandbox::Sandbox;
+use overtake_platform::statics::Statics;
 use rustc_hash::{FxBuildHasher, FxHashMap};
 use smallvec::SmallVec;
 
 use self::coalesced_wakeups::Coalesced;
 pub use self::deadline::End;
-use self::nondeterminism::{alike_but_for_words, last};
 use crate::automaton::bind::{Bind, Item, Merged};
 use crate::automaton::canonical::{Landing, landing, restore, same_marks};
 use crate::client::observation::Obs;
 use crate::client::operations::Disguise;
-use crate::heap::{FIRST_SEQ, FIRST_ZXID, Room, Statics, Surroundings};
-use crate::names::{Id, PER_CLIENT, VisitIds, slot_of, who};
-use crate::runner::executor::{RunEnd, RunSpec, run};
+use crate::names::{FIRST_SEQ, FIRST_ZXID, Id, PER_CLIENT, VisitIds, slot_of, who};
 use crate::runner::history::Naming;
 use crate::runner::history::{History, place_numbers};
 use crate::runner::state::NodeKey;
+use crate::runner::{Profile, RunReport, RunRequest, RunSpec};
 use crate::runner::{Program, ProgramError};
 use crate::stores::HashTable;
 
@@ -129,7 +131,7 @@ pub(super) struct Table {
     /// What they share without a word in the world, as it was before they ran.
     statics: Statics,
     /// Where they run.
-    room: Room,
+    sandbox: Sandbox,
     naming: Naming,
     restarts: bool,
     dht: Option<Arc<HashTable>>,
@@ -161,9 +163,9 @@ impl Table {
             names_return: AtomicBool::new(false),
             coalesced: Coalesced::default(),
             restarts,
-            statics: Statics::now(),
+            statics: Statics::snapshot(),
             programs,
-            room: Room::new(),
+            sandbox: Sandbox::acquire(),
             naming,
             dht,
             nodes: boxcar::Vec::new(),
@@ -187,9 +189,12 @@ impl Table {
         let _ = self.error.set(error);
     }
 
-    /// Whether a program has a machine of its own.
-    pub fn has_machines(&self) -> bool {
-        self.programs.iter().any(|program| program.machine.is_some())
+    pub fn profile(&self, program: u16) -> Profile {
+        self.programs[usize::from(program)].profile()
+    }
+
+    pub fn any_runner(&self, test: impl Fn(Profile) -> bool) -> bool {
+        self.programs.iter().map(Program::profile).any(test)
     }
 
     /// The naming in use.
@@ -223,12 +228,7 @@ impl Table {
             slot,
             born,
             restarts: self.restarts,
-            literal_owners: self.naming.literal_owners,
-            count_requests: self.naming.count_requests,
-            timed: self.naming.timed,
-            whole_histories: self.naming.whole_histories || hidden > 0,
-            on_machine: self.programs[program as usize].machine.is_some(),
-            literal_numbers: self.naming.literal_numbers,
+            naming: Naming { whole_histories: self.naming.whole_histories || hidden > 0, ..self.naming },
             disguise: Disguise {
                 untracked_zxid: i64::from(hidden) << 32,
                 cversion: (!self.naming.literal_numbers).then_some(hidden),
@@ -238,11 +238,11 @@ impl Table {
                     _ => 0,
                 },
             },
-            surroundings: match again {
-                Again::AsItWas | Again::Disguised => Surroundings::Still,
-                Again::Elsewhere(way) => Surroundings::Other { way, turns_ids: !self.naming.literal_owners },
-                Again::OtherStart(way) => Surroundings::OtherStart(way),
-                Again::OtherKeys(way) => Surroundings::OtherKeys(way),
+            perturbation: match again {
+                Again::AsItWas | Again::Disguised => Perturbation::None,
+                Again::Elsewhere(way) => Perturbation::All { variant: way, reorders_ids: !self.naming.literal_owners },
+                Again::OtherStart(way) => Perturbation::SelectOrder(way),
+                Again::OtherKeys(way) => Perturbation::HashKeys(way),
             },
         }
     }
@@ -373,11 +373,11 @@ impl Table {
     }
 
     /// Where the run of the history has ended, in the numbering of the next node.
-    fn land(&self, node: &Node, history: &History, end: RunEnd) -> Result<Landing, ProgramError> {
+    fn land(&self, node: &Node, history: &History, end: RunReport) -> Result<Landing, ProgramError> {
         let land = |end, history: &History| {
             let numbers = (&history.seq[..], &history.zxid[..], &history.who[..]);
             landing(self.naming, end, node.key.slot as usize, numbers)
-                .map_err(|name| self.made_up(node.key.program, &last(history), &name))
+                .map_err(|name| self.made_up(node.key.program, &history.describe_last(), &name))
         };
         let landed = land(end.clone(), history)?;
         if landed.key.memory.is_some() && !history.met.is_empty() {
@@ -426,14 +426,17 @@ impl Table {
     }
 
     /// Runs the node's program through a history.
-    fn follow(&self, node: &Node, history: &History, again: Again) -> Result<RunEnd, ProgramError> {
-        self.follow_in(&self.room, node, history, again)
+    fn follow(&self, node: &Node, history: &History, again: Again) -> Result<RunReport, ProgramError> {
+        run(&self.request(self.spec_of(node, history, again), history))
     }
 
-    fn follow_in(&self, room: &Room, node: &Node, history: &History, again: Again) -> Result<RunEnd, ProgramError> {
-        let program = node.key.program;
-        let spec = self.spec(program, (node.key.slot + history.own).into(), node.key.born, again);
-        run(room, &self.programs[program as usize], spec, self.dht.as_ref(), history)
+    fn spec_of(&self, node: &Node, history: &History, again: Again) -> RunSpec {
+        self.spec(node.key.program, (node.key.slot + history.own).into(), node.key.born, again)
+    }
+
+    fn request<'a>(&'a self, spec: RunSpec, history: &'a History) -> RunRequest<'a> {
+        let (program, hash_table) = (&self.programs[usize::from(spec.program)], self.dht.as_ref());
+        RunRequest { program, spec, history, hash_table, sandbox: &self.sandbox, when_quiescent: &|| () }
     }
 
     fn intern(&self, key: NodeKey, history: History) -> NodeId {
@@ -448,4 +451,8 @@ impl Table {
         alike.push(id);
         id
     }
+}
+
+fn run(request: &RunRequest<'_>) -> Result<RunReport, ProgramError> {
+    request.program.runner.run(request)
 }

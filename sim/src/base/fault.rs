@@ -6,6 +6,8 @@
 use std::fmt::Debug;
 use std::ops::SubAssign;
 
+use overtake_platform::Refusal;
+
 /// Makes the kinds of faults, and a budget with a number for each.
 macro_rules! faults {
     ($($kind:ident $field:ident $name:literal $one:literal $about:literal;)*) => {
@@ -143,7 +145,11 @@ impl Budget {
     pub fn pack(self) -> (u32, u64) {
         let mut words = (0, 0);
         for (fault, n) in self.iter() {
-            assert!(n <= Self::MOST, "a fault budget is at most {}", Self::MOST);
+            if n > Self::MOST {
+                let evidence =
+                    format!("{n} {} are allowed, but a fault budget is at most {}", fault.name(), Self::MOST);
+                Refusal::invalid_scenario(evidence, "allow fewer").raise();
+            }
             let part = u64::from(n) << fault.shift();
             if (fault as u32) < AT_HAND { words.0 |= part as u32 } else { words.1 |= part }
         }

@@ -9,6 +9,9 @@ use std::time::Duration;
 
 use futures_util::FutureExt;
 use futures_util::future::Map;
+use overtake_platform::Refusal;
+use overtake_platform::sandbox;
+use overtake_platform::seeds::futures_select;
 use overtake_recipes::{Environment, FencedResource, Stale, Token};
 
 use super::current;
@@ -18,8 +21,7 @@ use super::operations::{Inner, Kind};
 use super::stores::Service;
 use super::zookeeper::SimZooKeeper;
 use crate::base::fenced_write::Effect;
-use crate::heap;
-use crate::names::{LIMIT, Text, many_ids, who};
+use crate::names::{Text, many_ids, who};
 
 /// Gives a program its services, time, randomness, tasks and marks, and nothing else.
 #[derive(Clone)]
@@ -34,7 +36,7 @@ impl Context {
 
     /// Shows a fact to the properties, with a value that says more (the path of the lock node).
     pub fn mark_with(&self, name: &'static str, value: &str) {
-        heap::wiped(|| {
+        sandbox::wiped(|| {
             let mut value = value.as_bytes().to_vec();
             current::inside(&mut value);
             self.set_mark(name, Some(Text::from_bytes(&value)));
@@ -53,7 +55,7 @@ impl Context {
 
     fn set_mark(&self, name: &'static str, value: Option<Text>) {
         let mut inner = self.inner.borrow_mut();
-        heap::simulator(|| inner.marks.insert(name, value));
+        sandbox::simulator(|| inner.marks.insert(name, value));
     }
 
     /// A step of the program's own that takes time: the work inside a critical section.
@@ -146,7 +148,7 @@ impl Context {
             None
         };
         let task = Box::new(Task { code: Box::pin(code), background });
-        heap::simulator(|| self.inner.borrow_mut().spawned.push(task));
+        sandbox::simulator(|| self.inner.borrow_mut().spawned.push(task));
         JoinHandle { joint }
     }
 
@@ -179,10 +181,10 @@ impl Environment for Context {
             inner.drawn += 1;
             return crate::names::unique_id(many_ids(inner.slot, inner.drawn - 1));
         }
-        assert!(
-            inner.drawn < inner.ids_end,
-            "{LIMIT}a client draws more unique ids than a world can name; put a bound on its loop"
-        );
+        if inner.drawn >= inner.ids_end {
+            Refusal::limit("the client draws more unique ids than a world can name", "bound the loop that draws them")
+                .raise();
+        }
         let id = who(inner.slot, inner.drawn);
         inner.drawn += 1;
         crate::names::unique_id(id.into())
@@ -210,7 +212,7 @@ impl FencedResource for SimResource {
     fn write(&self, path: &str, token: Token) -> impl Future<Output = Result<(), Stale>> {
         let session = self.ctx.inner.borrow().session;
         let effect = || Effect { session, path: Text::new(path), token: token.into() };
-        let op = heap::wiped(|| self.ctx.op(Kind::Effect(effect())));
+        let op = sandbox::wiped(|| self.ctx.op(Kind::Effect(effect())));
         op.give(|obs| match obs {
             Obs::Written(_, true) => Ok(()),
             Obs::Written(_, false) => Err(Stale),
@@ -233,8 +235,8 @@ impl Orders {
     pub fn poll(&mut self, cx: &mut TaskContext<'_>) -> Poll<()> {
         if self.ctx.chooses_starts() {
             let ctx = &self.ctx;
-            let choice = self.choice.get_or_insert_with(|| Box::pin(ctx.choose(heap::ORDERS)));
-            heap::pin_order(Some(ready!(choice.as_mut().poll(cx))));
+            let choice = self.choice.get_or_insert_with(|| Box::pin(ctx.choose(futures_select::ORDERS)));
+            futures_select::pin_order(Some(ready!(choice.as_mut().poll(cx))));
             self.choice = None;
         }
         Poll::Ready(())
@@ -302,7 +304,7 @@ impl<F: Future + Unpin> Future for Given<F> {
     type Output = F::Output;
 
     fn poll(mut self: Pin<&mut Self>, cx: &mut TaskContext<'_>) -> Poll<F::Output> {
-        heap::wiped(|| self.0.poll_unpin(cx))
+        sandbox::wiped(|| self.0.poll_unpin(cx))
     }
 }
 

@@ -69,6 +69,24 @@ pub enum OpView {
 }
 
 impl Obs {
+    /// The observation as a noun phrase, for diagnostics.
+    pub(crate) fn describe(&self) -> String {
+        match self {
+            Obs::Reply(_, Some(Ok(reply))) => format!("the reply `{reply}`"),
+            Obs::Answer(_, Some(Ok(reply))) => format!("the reply `{reply}`"),
+            Obs::Reply(_, Some(Err(error))) => format!("the error `{error}`"),
+            Obs::Answer(_, Some(Err(error))) => format!("the error `{error}`"),
+            Obs::Reply(_, None) | Obs::Answer(_, None) => "the reply to a cancelled request".into(),
+            Obs::Event(..) | Obs::Choice(..) => format!("the {self}"),
+            Obs::Session(state) => format!("the session event {state:?}"),
+            Obs::Fire(_) => "the end of a timer, a pause or a `work` step".into(),
+            Obs::Written(_, true) => "an accepted write".into(),
+            Obs::Written(_, false) => "a rejected write".into(),
+            Obs::Ring(_) => "a change of the hash ring".into(),
+            Obs::Unpolled(obs) => obs.describe(),
+        }
+    }
+
     /// The operations that it is about.
     pub(crate) fn places(&self) -> &[u8] {
         match self {

@@ -5,6 +5,8 @@ use std::pin::Pin;
 use std::sync::Arc;
 use std::task::{Context, Waker};
 
+use overtake_platform::Refusal;
+use overtake_platform::sandbox;
 use overtake_recipes::{SessionState, ZkError};
 
 use super::learnt::Learnt;
@@ -12,8 +14,7 @@ use super::observation::{Obs, OpView, Unread};
 use super::real_servers::RealServers;
 use super::uuids;
 use crate::base::fenced_write::Effect;
-use crate::heap;
-use crate::names::{LIMIT, OwnerId, Text};
+use crate::names::{OwnerId, Text};
 use crate::stores::{Call, HashTable};
 use crate::zookeeper::{Request, Response, WatchTable};
 
@@ -135,7 +136,7 @@ pub(crate) struct Inner {
 impl Inner {
     /// Begins an operation, at the first place that nobody looks at: places repeat when a program does.
     pub(crate) fn issue(&mut self, kind: Kind) -> usize {
-        heap::simulator(|| self.begin(kind))
+        sandbox::simulator(|| self.begin(kind))
     }
 
     fn begin(&mut self, kind: Kind) -> usize {
@@ -167,7 +168,11 @@ impl Inner {
                 Kind::Work(_) | Kind::Timer(_) => op.ends(Obs::Fire(0)),
                 Kind::Choice(_) => op.ends(Obs::Choice(0, 0)),
                 Kind::Interrupt => {}
-                _ => panic!("{LIMIT}on real servers only client libraries reach them, at the addresses of the host"),
+                _ => Refusal::unsupported(
+                    "the handles of the `Context` reach only simulated servers",
+                    "use a client library with an address such as `host.redis_url()`",
+                )
+                .raise(),
             }
             return id;
         }
@@ -189,7 +194,7 @@ impl Inner {
             op.answered = true;
             return;
         }
-        heap::simulator(|| self.sent.push(id));
+        sandbox::simulator(|| self.sent.push(id));
         self.since = self.since.saturating_add(1);
     }
 
@@ -232,7 +237,7 @@ impl Inner {
     /// Numbers the operations anew, in the order in which they were made. A count that goes on for ever would be left over on the stack, get
     /// into the padding of a program's values, and make a state of its own of each round of a loop.
     pub(crate) fn count_anew(&mut self) {
-        heap::simulator(|| {
+        sandbox::simulator(|| {
             let mut order: Vec<usize> = (0..self.ops.len()).collect();
             order.sort_unstable_by_key(|&op| self.ops[op].made);
             order.iter().enumerate().for_each(|(made, &op)| self.ops[op].made = made);
@@ -362,7 +367,7 @@ impl OpState {
 
     /// The watch is told of something.
     pub(crate) fn watch_matches(&mut self, event: Unread) {
-        heap::simulator(|| self.unread.push_back(event));
+        sandbox::simulator(|| self.unread.push_back(event));
         self.wake();
     }
 

@@ -5,6 +5,9 @@ use std::future::Future;
 
 use futures_util::FutureExt;
 use futures_util::future::Map;
+use overtake_platform::Refusal;
+use overtake_platform::refusal::Cause;
+use overtake_platform::sandbox;
 use overtake_recipes::client::stores as store;
 use overtake_recipes::client::stores::{Node, dht, documents, messages};
 use overtake_recipes::{DataEnvironment, StoreError};
@@ -12,8 +15,7 @@ use overtake_recipes::{DataEnvironment, StoreError};
 use super::context::{Context, Give as _, OpFuture};
 use super::observation::Obs;
 use super::operations::Kind;
-use crate::heap;
-use crate::names::{LIMIT, Text};
+use crate::names::Text;
 use crate::stores::{Answer, Call, Documents, Stores, inside, outside, redis};
 
 /// What a program may ask its world for.
@@ -43,22 +45,27 @@ impl Deployment {
 
 type ToAnswer = fn(Obs) -> Result<Answer, StoreError>;
 
-/// How a panic begins that tells of a service that is not there.
-pub(crate) const ABSENT: &str = "absent: ";
+impl Service {
+    fn missing(self) -> Refusal {
+        let (name, method) = match self {
+            Self::ZooKeeper => ("ZooKeeper", "`.with_zookeeper()`, or `.zookeeper()` for production code,"),
+            Self::HashTable => ("a hash table", "`.hash_table(…)`, or `.memcached(1)` for production code,"),
+            Self::Documents => ("a document store", "`.documents(…)`, or `.mongodb()` for production code,"),
+            Self::Queues => ("queues", "`.queues(…)`"),
+            Self::Search => ("a search endpoint", "`.search()`"),
+            Self::Redis => ("Redis", "`.redis()`"),
+        };
+        let evidence = format!("the client uses {name}, which the scenario does not have");
+        Refusal::new(Cause::MissingServer, "missing server", evidence, format!("add {method} to the scenario"))
+    }
+}
 
 impl Context {
-    /// # Panics
-    /// When the world does not have the service; the run makes an error of it.
+    /// Ends the check if the world does not have the service.
     pub(crate) fn needs(&self, service: Service) {
-        let what = match service {
-            Service::ZooKeeper => "ZooKeeper, and this world has stores only: add .with_zookeeper()",
-            Service::HashTable => "a hash table, and this world has none: add .hash_table(…)",
-            Service::Documents => "a document store, and this world has none: add .documents(…)",
-            Service::Queues => "queues, and this world has none: add .queues(…)",
-            Service::Search => "a search endpoint, and this world has none: add .search()",
-            Service::Redis => "Redis, and this world has none: add .redis()",
-        };
-        assert!(self.inner.borrow().absent & 1 << service as u8 == 0, "{ABSENT}{what}");
+        if self.inner.borrow().absent & 1 << service as u8 != 0 {
+            service.missing().raise();
+        }
     }
 
     /// Whether the search chooses with which branch a `select!` begins, since it matters.
@@ -171,7 +178,7 @@ impl Context {
 
     /// Sends the call once it is awaited. Dropping the future then gives the answer up, not the call.
     fn call(&self, call: impl FnOnce() -> Call) -> Map<OpFuture, ToAnswer> {
-        let op = heap::wiped(|| self.op(Kind::Call(call())));
+        let op = sandbox::wiped(|| self.op(Kind::Call(call())));
         op.map(|obs| match obs {
             Obs::Answer(_, Some(result)) => result,
             other => unreachable!("a call answered with {other}"),
@@ -249,9 +256,9 @@ impl store::HashTableClient for SimHashTable {
     }
 
     fn owner(&self, key: &str) -> Node {
-        heap::wiped(|| {
+        sandbox::wiped(|| {
             let inner = self.ctx.inner.borrow();
-            let table = inner.table.as_ref().unwrap_or_else(|| panic!("{LIMIT}a hash table, and the world has none"));
+            let table = inner.table.as_ref().unwrap_or_else(|| Service::HashTable.missing().raise());
             table.owner(inner.ring, key)
         })
     }
@@ -269,10 +276,10 @@ impl store::DocumentsClient for SimDocuments {
     fn reserve_transaction(&self) -> u8 {
         let mut inner = self.ctx.inner.borrow_mut();
         let number = inner.transactions.trailing_ones() as u8;
-        assert!(
-            number < 64,
-            "{LIMIT}a client has 64 transactions that are open, or of which something may still arrive"
-        );
+        if number >= 64 {
+            Refusal::limit("the client has 64 transactions open or in flight", "commit or abort each transaction")
+                .raise();
+        }
         inner.transactions |= 1 << number;
         number
     }

@@ -5,13 +5,13 @@ use std::future::Future;
 use std::pin::Pin;
 use std::task::{Context as TaskContext, Poll};
 
+use overtake_platform::sandbox;
 use overtake_recipes::client::zookeeper::{AddWatchMode, CreateMode, Op, OpResult, Stat, WatchedEvent};
 use overtake_recipes::{Watch, ZkError, ZooKeeper};
 
 use super::context::{Context, Give as _, OpFuture};
 use super::observation::{Obs, Unread};
 use super::operations::{Kind, OpState};
-use crate::heap;
 use crate::names::{Text, shown_session};
 use crate::zookeeper::{Request, Response, Stat as WireStat, Write};
 
@@ -38,7 +38,7 @@ impl SimZooKeeper {
 
     /// Sends the request once it is awaited; the future waits for the answer and the watch that came with it.
     fn call(&self, request: impl FnOnce() -> Request) -> Call {
-        heap::wiped(|| Call { op: self.ctx.op(Kind::Request(request())) })
+        sandbox::wiped(|| Call { op: self.ctx.op(Kind::Request(request())) })
     }
 
     /// Sends a request as the protocol has it, for client libraries that run on a machine. The future waits for the answer, and the watch
@@ -201,7 +201,7 @@ impl ZooKeeper for SimZooKeeper {
     }
 
     fn session_events(&self) -> SimWatch {
-        let id = heap::wiped(|| self.ctx.inner.borrow_mut().issue(Kind::Watch(None, Text::new(""))));
+        let id = sandbox::wiped(|| self.ctx.inner.borrow_mut().issue(Kind::Watch(None, Text::new(""))));
         SimWatch { ctx: self.ctx.clone(), id }
     }
 
@@ -250,7 +250,7 @@ impl Watch for SimWatch {
             };
             Poll::Ready(Self::event(&inner.ops[self.id], unread))
         };
-        std::future::poll_fn(move |cx| heap::wiped(|| poll(cx)))
+        std::future::poll_fn(move |cx| sandbox::wiped(|| poll(cx)))
     }
 }
 

@@ -12,7 +12,6 @@ use smallvec::SmallVec;
 
 use super::digits::{Form, Radix, parse_id, parse_seq, parse_session};
 use super::{GONE, Id, OwnerId, PER_CLIENT, VisitIds, slot_of};
-use crate::heap;
 
 /// A string of bytes with names inside, in the order of its bytes.
 ///
@@ -71,7 +70,7 @@ impl Data {
 
     /// As a program sees it.
     pub fn to_program(&self) -> Cow<'_, [u8]> {
-        match heap::look_of_ids() {
+        match super::look_of_ids() {
             0 => Cow::Borrowed(self),
             _ => Cow::Owned(Self::replaced(self, 0, 1).to_vec()),
         }

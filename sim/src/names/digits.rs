@@ -5,9 +5,9 @@
 
 use std::sync::LazyLock;
 
+use super::FIRST_SEQ;
 use super::template::is_mark;
 use super::{OwnerId, session_behind, session_number};
-use crate::heap::FIRST_SEQ;
 
 /// Whether the text is its own key: no marks, and no name, each of which has eight hexadecimal digits in a row.
 pub(super) fn is_plain(text: &str) -> bool {

@@ -121,7 +121,7 @@ impl Template {
     #[inline]
     pub(super) fn parent_and_leaf(&self) -> Option<(u32, u32)> {
         *self.parent_and_leaf.get_or_init(|| {
-            crate::heap::forever(|| {
+            overtake_platform::sandbox::forever(|| {
                 let key = self.shape();
                 let (parent, leaf) = key.rsplit_once('/').filter(|_| key != "/")?;
                 Some((intern(if parent.is_empty() { "/" } else { parent }), intern(leaf)))
@@ -153,7 +153,9 @@ struct Templates {
 }
 
 fn templates() -> &'static Templates {
-    static TEMPLATES: OnceLock<Templates> = OnceLock::new();
+    overtake_platform::internal_static! {
+        static TEMPLATES: OnceLock<Templates> = OnceLock::new();
+    }
     TEMPLATES.get_or_init(Default::default)
 }
 

@@ -2,6 +2,9 @@
 
 use std::fmt;
 
+use overtake_platform::refusal::Cause;
+use overtake_platform::{Diagnostic, Refusal};
+
 /// A program that breaks the rules under which a table may stand for it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ProgramError {
@@ -85,60 +88,82 @@ pub enum ProgramError {
     },
 }
 
+impl ProgramError {
+    /// The released variants carry a refusal as text.
+    pub(crate) fn refused(program: &str, refusal: &Refusal) -> Self {
+        let (program, what) = (program.into(), refusal.to_string());
+        match refusal.cause {
+            Cause::MissingServer => Self::Absent { program, what },
+            _ => Self::Limit { program, what },
+        }
+    }
+}
+
+/// The evidence of two runs that differ.
+fn diverges(program: &str, observation: &str, first: &str, condition: &str, second: &str) -> String {
+    format!("after {observation}, {program:?} {first}\n{condition}, it {second}")
+}
+
 impl fmt::Display for ProgramError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::NotDeterministic { program, observation, first, second } => write!(
-                f,
-                "program {program:?} is not deterministic: after {observation} one run did {first}, the same run again did {second}; \
-                 clients may share nothing but the world (statics, channels, an Arc that several hold), and take time, randomness and ids from \
-                 the Context"
-            ),
-            Self::DependsOnSurroundings { program, observation, clock, first, second } => write!(
-                f,
-                "program {program:?} depends on {}: after {observation} it did {first}, and {second} with another; {}",
-                if *clock {
-                    "the machine's clock or the process id"
-                } else {
-                    "random numbers, or on the order of a hash map or of addresses"
-                },
-                if *clock {
-                    "take time from the Context (sleep), so that the search decides when it is over"
-                } else {
-                    "take ids and choices from the Context, sort what comes out of a hash map, and say `biased;` in tokio's select! (on other systems than \
-                     Linux on x86-64 also select_biased! for that of futures); if it takes its own ids to pieces, say literal_owners() in the scenario"
-                }
-            ),
-            Self::LooksIntoNames { program, observation, first, second } => write!(
-                f,
-                "program {program:?} depends on more than the order of sequence numbers and zxids and the equality of owners: after {observation} it did {first}, \
-                 with other numbers in the same order it did {second}; compare names only, or say literal_numbers() or literal_owners() (and zxids() if it reads them) in the scenario"
-            ),
-            Self::ChangesCaptured { program } => write!(
-                f,
-                "program {program:?} is not deterministic: it changes a value that its closure has captured (an atomic, a mutex, a OnceLock), which all runs of all its \
-                 clients share; make the value inside the closure or finish it beforehand, and show facts to properties with marks"
-            ),
-            Self::Stopped => write!(f, "the check was to end"),
-            Self::LearntMore { program } => {
-                write!(f, "something was learnt of program {program:?}, by which it has to be run: search again")
+        let diagnostic = match self {
+            Self::Limit { program, what } | Self::Absent { program, what } => {
+                return write!(f, "{what}\n  note: while checking {program:?}");
             }
-            Self::Limit { program, what } => write!(f, "program {program:?} came to a limit of the checker: {what}"),
-            Self::Absent { program, what } => write!(f, "program {program:?} asks for {what} to the scenario"),
-            Self::TooManySessions { program } => write!(
-                f,
-                "program {program:?} opens more than 15 sessions in one run; put a bound on the loop in which it connects"
+            Self::NotDeterministic { program, observation, first, second } => Diagnostic::new(
+                "client is not deterministic",
+                diverges(program, observation, first, "when the same run is repeated", second),
+                "move statics, thread-locals and shared channels into the client's closure; clients may share state \
+                 only through the servers",
             ),
-            Self::WokenFromOutside { program } => write!(
-                f,
-                "program {program:?} was woken by another thread, whose steps nobody controls; let it use tasks \
-                 (Context::spawn_task), or check threads with overtake::threads"
+            Self::DependsOnSurroundings { program, observation, clock: true, first, second } => Diagnostic::new(
+                "client depends on the system clock or the process id",
+                diverges(program, observation, first, "with another clock and process id", second),
+                "wait with a timer (`ctx.sleep`) instead of reading the time, and take ids from `ctx.unique_id()`",
             ),
-            Self::NeverRests { program, observation } => write!(
-                f,
-                "program {program:?} goes on forever without waiting for anything after {observation}; let it await something in its loop"
+            Self::DependsOnSurroundings { program, observation, clock: false, first, second } => Diagnostic::new(
+                "client depends on randomness",
+                diverges(
+                    program,
+                    observation,
+                    first,
+                    "with other random numbers, ids and addresses, and another order of a hash map",
+                    second,
+                ),
+                "use `ctx.choose(n)` and `ctx.unique_id()`, sort what comes out of a hash map, and write `biased;` in \
+                 tokio's `select!`; if the code parses its ids, add `.literal_owners()`",
             ),
-        }
+            Self::LooksIntoNames { program, observation, first, second } => Diagnostic::new(
+                "client depends on concrete ids",
+                diverges(program, observation, first, "with other ids in the same order", second),
+                "add `.literal_numbers()` if it computes with sequence numbers, also `.zxids()` if it reads zxids, or \
+                 `.literal_owners()` if it orders sessions or unique ids",
+            ),
+            Self::ChangesCaptured { program } => Diagnostic::new(
+                "client changes a captured value",
+                format!("{program:?} changes a value that its closure has captured, which all runs and clients share"),
+                "create the atomic, mutex or `OnceLock` inside the closure; show facts to properties with `ctx.mark`",
+            ),
+            Self::TooManySessions { program } => {
+                let evidence = format!("{program:?} opens more than 15 sessions in one run");
+                Refusal::limit(evidence, "bound the loop that connects").diagnostic
+            }
+            Self::WokenFromOutside { program } => Diagnostic::new(
+                "client was woken by another thread",
+                format!("{program:?} waits for a thread that the checker does not schedule"),
+                "use `ctx.spawn_task`, or check the threads with `overtake::threads`",
+            ),
+            Self::NeverRests { program, observation } => Diagnostic::new(
+                "client never yields",
+                format!("after {observation}, {program:?} keeps running without waiting for anything"),
+                "await a reply, an event or `ctx.sleep` in the loop",
+            ),
+            Self::Stopped => return f.write_str("the check was interrupted or ran out of time"),
+            Self::LearntMore { program } => {
+                return write!(f, "{program:?} has a source of nondeterminism that was not known: search again");
+            }
+        };
+        diagnostic.fmt(f)
     }
 }
 

@@ -1,471 +1,310 @@
-//! One run of a program from its start through a history.
+//! A deterministic single-threaded executor that replays a history. Both in-process runners use it.
 
+use std::any::Any;
 use std::cell::RefCell;
-use std::future::poll_fn;
 use std::pin::Pin;
 use std::rc::Rc;
-use std::sync::Arc;
 use std::sync::atomic::Ordering;
-use std::task::{Context as TaskContext, Poll, ready};
+use std::task::{Context as TaskContext, Poll};
 
-use smallvec::SmallVec;
+use overtake_platform::panics::Unwind;
+use overtake_platform::{Refusal, sandbox};
 
-use super::history::History;
-use super::panics::{panicked, quietly, without_task_ids};
+use super::snapshot::{self, Image, Known};
 use super::state::{NodeKey, Outcome, Unpolled};
-use super::{Program, ProgramError, beside, stuck, wakers};
-use crate::client::context::{Context, Orders};
-use crate::client::current::{Running, unique_bytes};
-use crate::client::observation::{IDLE_TIMER, Obs, OpView};
-use crate::client::operations::{Code, Disguise, Inner, Kind, Task};
-use crate::heap::{self, Change, Draws, Image, Known, Room, Surroundings, Value};
+use super::{Identity, ProgramError, RunReport, RunRequest, wakers};
+use crate::client::context::Context;
+use crate::client::observation::Obs;
+use crate::client::operations::{Code, Inner, Kind, Task};
 use crate::names::{PER_CLIENT, who};
-use crate::stores::HashTable;
 
-/// Polls after one observation before a program counts as one that never rests.
-const MOST_POLLS: usize = 10_000;
+/// A client that is polled this often after one observation never becomes quiescent.
+const MAX_POLLS: usize = 10_000;
 
-/// How often a timer of a machine may run out without any effect before it counts as one that only keeps a connection alive.
-const HEARTBEATS: usize = 3;
+/// Where clients can restart, each incarnation has its own range of unique ids.
+const IDS_PER_INCARNATION: usize = 5;
 
-/// Unique ids for each life of a program where there may be several, so that no life draws those of another.
-pub(crate) const IDS_PER_LIFE: usize = 5;
-
-/// The tasks of a program by their places. Each lies at an address of its own, by which its memory is found.
-pub(crate) type Tasks = Vec<Option<Box<Task>>>;
-
-/// What a run ended in, with the names that the run itself used.
-#[derive(Clone, PartialEq)]
-pub(crate) struct RunEnd {
-    pub key: NodeKey,
-    /// Positions, among the operations of the key, of the requests made since the last observation.
-    pub sent: SmallVec<[u8; 2]>,
-    /// How many of the last waits of its own (timers, work, choices …) were made since the last observation.
-    pub made: u8,
-    /// What was logged since the last observation.
-    pub logged: Vec<String>,
-    /// The operations that were open when the last observation had come and no task was polled yet: where each is now.
-    pub places: Vec<Option<u8>>,
+/// When the main task is polled.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Polling {
+    WhenWoken,
+    /// After every observation: the task contains another runtime, which does its own waking.
+    Always,
 }
 
-impl RunEnd {
-    /// The same with all names that the program may know by now, whether or not they are found in its memory.
-    pub fn with_names(mut self, history: &History) -> Self {
-        let seqs = history.seq.iter().map(|v| Value::Seq(*v as i32));
-        let zxids = history.zxid.iter().map(|v| Value::Zxid(*v as u32));
-        let owners = history.who.iter().map(|slot| Value::OwnerId(who((*slot).into(), 0)));
-        let all = seqs.chain(zxids).chain(owners).enumerate().map(|(at, name)| (at as u64 | 5 << 32, name));
-        self.key.memory.iter_mut().for_each(|memory| memory.names.extend(all.clone()));
-        self
+/// One run of a client.
+pub(super) struct Execution<'a> {
+    request: &'a RunRequest<'a>,
+    polling: Polling,
+    identity: Identity,
+    /// Each task is boxed, because its address is a root of the heap snapshot.
+    tasks: Vec<Option<Box<Task>>>,
+    outcome: Option<Outcome>,
+    pub inner: Rc<RefCell<Inner>>,
+}
+
+impl<'a> Execution<'a> {
+    pub fn new(request: &'a RunRequest<'a>, polling: Polling, identity: Identity) -> Self {
+        let RunRequest { program, spec, hash_table, .. } = *request;
+        let inner = sandbox::simulator(|| {
+            Rc::new(RefCell::new(Inner {
+                slot: spec.slot,
+                session: if program.starts_connected() { who(spec.slot, spec.born.into()) } else { 0 },
+                ring: hash_table.map_or(0, |table| table.ring_version()),
+                table: hash_table.cloned(),
+                absent: program.absent,
+                redis: program.redis,
+                fails_over: program.fails_over,
+                nodes: program.nodes,
+                deployment: program.deployment,
+                starts: program.learnt.starts(),
+                drawn: usize::from(spec.born - 1) * IDS_PER_INCARNATION,
+                ids_end: match spec.restarts {
+                    true => (usize::from(spec.born) * IDS_PER_INCARNATION).min(PER_CLIENT.into()),
+                    false => PER_CLIENT.into(),
+                },
+                dead: !program.starts_connected(),
+                disguise: spec.disguise,
+                timed: spec.naming.timed,
+                ..Inner::default()
+            }))
+        });
+        Self { request, polling, identity, tasks: Vec::new(), outcome: None, inner }
     }
 
-    /// The same without what only the program knows.
-    pub fn seen(&self) -> Self {
-        Self { key: self.key.seen(), sent: self.sent.clone(), made: self.made, logged: Vec::new(), places: Vec::new() }
-    }
-}
-
-/// How to run.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct RunSpec {
-    pub program: u16,
-    pub slot: usize,
-    /// Index of the session that the program finds at its start.
-    pub born: u8,
-    /// Whether a program may be started again.
-    pub restarts: bool,
-    pub literal_owners: bool,
-    pub count_requests: bool,
-    /// Timers keep their durations.
-    pub timed: bool,
-    pub whole_histories: bool,
-    /// The program has a machine of its own, whose memory nobody reads.
-    pub on_machine: bool,
-    pub literal_numbers: bool,
-    pub disguise: Disguise,
-    pub surroundings: Surroundings,
-}
-
-/// Runs the program from its start through the history.
-pub(crate) fn run(
-    room: &Room,
-    program: &Program,
-    spec: RunSpec,
-    table: Option<&Arc<HashTable>>,
-    history: &History,
-) -> Result<RunEnd, ProgramError> {
-    let captured = program.captured.now();
-    let (end, first) = run_in(room, program, spec, table, history)?;
-    let keeps_it = match program.captured.change_since(&captured) {
-        None => false,
-        Some(Change::Certain) => true,
-        // The next run finds something else there, which shows in its memory if it is the program's.
-        Some(Change::Possible) => {
-            first.as_ref().unwrap_or(&end).key != run_in(room, program, spec, table, history)?.0.key
+    /// Starts the main task, and delivers the history to it.
+    pub fn replay(&mut self, main: impl FnOnce(Context) -> Pin<Box<Code>>) -> Result<RunReport, ProgramError> {
+        self.start(main)?;
+        let observations = self.request.observations();
+        let mut marks = self.inner.borrow().marks.clone();
+        let mut pending = Vec::new();
+        for (at, obs) in observations.iter().enumerate() {
+            self.deliver(obs)?;
+            if at + 1 == observations.len() {
+                pending = sandbox::outside(|| self.inner.borrow().open_by_making());
+            }
+            if matches!(obs, Obs::Unpolled(_)) {
+                continue;
+            }
+            self.run_until_quiescent()?;
+            let mut inner = self.inner.borrow_mut();
+            if inner.marks != marks {
+                inner.since = 0;
+                marks = inner.marks.clone();
+            }
         }
-    };
-    if keeps_it {
-        return Err(ProgramError::ChangesCaptured { program: program.name().into() });
-    }
-    match first.filter(|first| first.seen() != end.seen()) {
-        None => Ok(end),
-        Some(first) => Err(ProgramError::NotDeterministic {
-            program: program.name().into(),
-            observation: history.observations.last().map_or("its start".into(), ToString::to_string),
-            first: first.key.to_string(),
-            second: end.key.to_string(),
-        }),
-    }
-}
-
-/// Also the end of a first attempt, where the run had to be repeated: it may have found what only the first run of all finds.
-fn run_in(
-    room: &Room,
-    program: &Program,
-    spec: RunSpec,
-    table: Option<&Arc<HashTable>>,
-    history: &History,
-) -> Result<(RunEnd, Option<RunEnd>), ProgramError> {
-    if program.machine.is_some() {
-        let ids = (!program.learnt.draws()).then_some(unique_bytes as fn() -> _);
-        let seed = numbers(program, spec);
-        let draws = Draws { id: ids, seed, keys: if program.learnt.draws() { seed } else { 0 } };
-        let run = || {
-            let rests = beside::take();
-            stuck::noticed(&program.name, || {
-                room.run_on_machine(spec.surroundings, draws, || {
-                    beside::set(rests);
-                    quietly(|| run_loudly(program, spec, table, history)).map(|(end, _)| end)
-                })
-            })
-        };
-        let mut end = run();
-        if program.learnt.begins() {
-            // By now there is what a process draws once, for all of its life.
-            end = run();
+        let mut report = self.report();
+        let inner = self.inner.borrow();
+        if !report.key.ended && inner.has_returned && inner.writes() {
+            self.request.program.learnt.writes_late.store(true, Ordering::Relaxed);
         }
-        if heap::drew_numbers().1 {
-            program.learnt.note_drawn();
+        report.places = sandbox::outside(|| {
+            let now = inner.open_by_making();
+            pending.iter().map(|made| now.iter().position(|other| other == made).map(position)).collect()
+        });
+        Ok(report)
+    }
+
+    fn start(&mut self, main: impl FnOnce(Context) -> Pin<Box<Code>>) -> Result<(), ProgramError> {
+        let ctx = Context::new(self.inner.clone());
+        match sandbox::call(|| Box::new(Task { code: main(ctx), background: false })) {
+            Ok(main) => self.tasks = vec![Some(main)],
+            Err(payload) => self.outcome = Some(self.panicked(&*payload)?),
         }
-        return Ok((end?, None));
+        wakers::begin();
+        wakers::wake(0);
+        self.run_until_quiescent()
     }
-    let mut first = None;
-    let mut once = || {
-        quietly(|| {
-            stuck::noticed(&program.name, || {
-                let run = || {
-                    // What is kept of a run outlives its memory.
-                    run_loudly(program, spec, table, history).map_err(|error| heap::outside(|| error.clone()))
-                };
-                room.run(spec.surroundings, run, |end| first = first.take().or(end.ok().map(|(end, _)| end)))
-            })
-        })
-    };
-    let (end, keeps_files) = once()?;
-    // Other threads may have opened and closed a file meanwhile, but hardly often.
-    if keeps_files && (0..10).filter(|_| once().is_ok_and(|(_, keeps_files)| keeps_files)).count() >= 5 {
-        let what = "it keeps a file open (a pipe, a socket), and what is in there is no part of its memory".into();
-        return Err(ProgramError::Limit { program: program.name().into(), what });
-    }
-    Ok((end, first))
-}
 
-/// Which random numbers a program on a machine is given: others where a run is repeated elsewhere, unless it is known to make something of them.
-fn numbers(program: &Program, spec: RunSpec) -> u64 {
-    let stream = program.learnt.stream.load(Ordering::Relaxed);
-    let elsewhere = match spec.surroundings {
-        Surroundings::Other { way, .. } if !program.learnt.draws() => u64::from(way) + 1,
-        _ => 0,
-    };
-    elsewhere << 48 | stream << 32 | u64::from(spec.program) << 8 | u64::from(spec.born)
-}
-
-/// Also whether files (pipes, sockets) are open that were not before: what is in them is no part of the program's memory.
-fn run_loudly(
-    program: &Program,
-    spec: RunSpec,
-    table: Option<&Arc<HashTable>>,
-    history: &History,
-) -> Result<(RunEnd, bool), ProgramError> {
-    let inner = heap::simulator(|| {
-        Rc::new(RefCell::new(Inner {
-            slot: spec.slot,
-            session: if program.starts_connected() { who(spec.slot, spec.born.into()) } else { 0 },
-            ring: table.map_or(0, |table| table.ring_version()),
-            table: table.cloned(),
-            absent: program.absent,
-            redis: program.redis,
-            fails_over: program.fails_over,
-            nodes: program.nodes,
-            deployment: program.deployment,
-            starts: program.learnt.starts(),
-            learnt: program.machine.map(|_| program.learnt.clone()),
-            numbers: numbers(program, spec),
-            drawn: usize::from(spec.born - 1) * IDS_PER_LIFE,
-            ids_end: match spec.restarts {
-                true => (usize::from(spec.born) * IDS_PER_LIFE).min(PER_CLIENT.into()),
-                false => PER_CLIENT.into(),
-            },
-            dead: !program.starts_connected(),
-            disguise: spec.disguise,
-            timed: spec.timed,
-            ..Inner::default()
-        }))
-    });
-    let first_file = program.machine.is_none().then(beside::next_file);
-    let ctx = Context::new(inner.clone());
-    let _running = program.machine.map(|_| Running::new(inner.clone()));
-    let (mut tasks, mut outcome) = start(program, ctx)?;
-    wakers::begin();
-    wakers::wake(0);
-    rest(program, &inner, &mut tasks, &mut outcome, None)?;
-    let mut marks_before = inner.borrow().marks.clone();
-    let mut open = Vec::new();
-    for (at, obs) in history.observations.iter().enumerate() {
-        if !inner.borrow().waits_for(obs) {
+    fn deliver(&self, obs: &Obs) -> Result<(), ProgramError> {
+        if !self.inner.borrow().waits_for(obs) {
             return Err(ProgramError::NotDeterministic {
-                program: program.name().into(),
-                observation: obs.to_string(),
-                first: "go on".into(),
-                second: "not wait for it any more".into(),
+                program: self.name(),
+                observation: "the same history".into(),
+                first: format!("waits for {}", obs.describe()),
+                second: self.report().key.describe(),
             });
         }
-        {
-            let mut inner = inner.borrow_mut();
-            inner.sent.clear();
-            inner.logged.clear();
-            inner.count_anew();
-            inner.observe(obs);
-            if at + 1 == history.observations.len() {
-                open = heap::outside(|| inner.open_by_making());
-            }
-        }
-        if matches!(obs, Obs::Unpolled(_)) {
-            continue;
-        }
-        rest(program, &inner, &mut tasks, &mut outcome, Some(obs))?;
-        let mut inner = inner.borrow_mut();
-        if inner.marks != marks_before {
-            inner.since = 0;
-            marks_before = inner.marks.clone();
-        }
+        let mut inner = self.inner.borrow_mut();
+        inner.sent.clear();
+        inner.logged.clear();
+        inner.count_anew();
+        inner.observe(obs);
+        Ok(())
     }
-    let mut end = heap::outside(|| finish(&inner, spec, history, &tasks, outcome.clone()));
-    if !end.key.ended && inner.borrow().has_returned && inner.borrow().writes() {
-        program.learnt.writes_late.store(true, Ordering::Relaxed);
-    }
-    end.places = heap::outside(|| {
-        let now = inner.borrow().open_by_making();
-        open.iter().map(|made| now.iter().position(|other| other == made).map(small)).collect()
-    });
-    if program.machine.is_some() {
-        let ended = |tasks: &Tasks, outcome| heap::outside(|| finish(&inner, spec, history, tasks, outcome));
-        let mut after = end.seen().key;
-        for _ in 0..HEARTBEATS {
-            let Some(timer) = after.ops.iter().position(|op| matches!(op, OpView::Timer(_))) else { break };
-            inner.borrow_mut().observe(&Obs::Fire(timer as u8));
-            rest(program, &inner, &mut tasks, &mut outcome, None)?;
-            let next = ended(&tasks, outcome.clone()).seen().key;
-            if next != after {
-                after = next;
-                break;
-            }
-        }
-        // Time may pass, and nothing comes of it.
-        if after == end.seen().key {
-            let timers = end.key.ops.iter_mut().filter(|op| matches!(op, OpView::Timer(_)));
-            timers.for_each(|timer| *timer = OpView::Timer(IDLE_TIMER));
-        }
-    }
-    let file_at_rest = first_file.map(|_| beside::next_file());
-    beside::rests();
-    // Futures that are dropped now must not change what was read above.
-    end_tasks(&inner, tasks);
-    // What was closed with the program was its own.
-    let keeps_files = first_file != file_at_rest && first_file == Some(beside::next_file());
-    Ok((end, keeps_files))
-}
 
-/// Drops the tasks, and what they spawn as they go: some start a clean-up then, which would hold on to the run for ever. Others panic when
-/// they are dropped too early; but this is the end of a run, and not of the program.
-pub(crate) fn end_tasks(inner: &Rc<RefCell<Inner>>, tasks: Tasks) {
-    let mut open: Vec<Box<Task>> = tasks.into_iter().flatten().collect();
-    while !open.is_empty() {
-        open.into_iter().for_each(|task| _ = heap::call(|| drop(task)));
-        open = std::mem::take(&mut inner.borrow_mut().spawned);
-    }
-}
-
-/// The main task of a program, not yet polled; an outcome instead when the program panics before it has one.
-pub(crate) fn start(program: &Program, ctx: Context) -> Result<(Tasks, Option<Outcome>), ProgramError> {
-    let main = || {
-        let mut main = program.start(ctx.clone());
-        let code: Pin<Box<Code>> = match program.machine {
-            Some(_) => Box::pin(async move { Some(main.await) }),
-            None => {
-                let mut orders = Orders::new(ctx.clone());
-                Box::pin(poll_fn(move |cx| {
-                    ready!(orders.poll(cx));
-                    main.as_mut().poll(cx).map(Some)
-                }))
-            }
-        };
-        Box::new(Task { code, background: false })
-    };
-    match heap::call(main) {
-        Ok(main) => Ok((vec![Some(main)], None)),
-        Err(panic) => Ok((vec![None], Some(panicked(program, &*panic)?))),
-    }
-}
-
-/// Polls what is woken until nothing is.
-pub(crate) fn rest(
-    program: &Program,
-    inner: &Rc<RefCell<Inner>>,
-    tasks: &mut Tasks,
-    outcome: &mut Option<Outcome>,
-    obs: Option<&Obs>,
-) -> Result<(), ProgramError> {
-    if program.machine.is_some() {
-        // Its tasks are woken inside, by their own runtime.
-        wakers::wake(0);
-    }
-    for _ in 0..MOST_POLLS {
-        begin_spawned(program, inner, tasks)?;
-        inner.borrow_mut().has_returned |= tasks.iter().flatten().all(|task| task.background);
-        let Some(at) = wakers::next() else {
-            return match wakers::was_woken_from_outside() {
-                false => Ok(()),
-                true => Err(ProgramError::WokenFromOutside { program: program.name().into() }),
+    /// Polls woken tasks until there are none.
+    pub fn run_until_quiescent(&mut self) -> Result<(), ProgramError> {
+        if self.polling == Polling::Always {
+            wakers::wake(0);
+        }
+        for _ in 0..MAX_POLLS {
+            self.adopt_spawned()?;
+            self.inner.borrow_mut().has_returned |= self.tasks.iter().flatten().all(|task| task.background);
+            let Some(at) = wakers::next() else {
+                return match Refusal::take_recorded() {
+                    Some(refusal) => Err(self.request.refuse(&refusal)),
+                    None if wakers::was_woken_from_outside() => {
+                        Err(ProgramError::WokenFromOutside { program: self.name() })
+                    }
+                    None => Ok(()),
+                };
             };
-        };
-        let Some(Some(task)) = tasks.get_mut(at) else { continue };
-        inner.borrow_mut().in_background = task.background;
+            self.poll(at)?;
+        }
+        Err(ProgramError::NeverRests { program: self.name(), observation: self.request.history.describe_last() })
+    }
+
+    fn poll(&mut self, at: usize) -> Result<(), ProgramError> {
+        let Some(Some(task)) = self.tasks.get_mut(at) else { return Ok(()) };
+        self.inner.borrow_mut().in_background = task.background;
         let mut cx = TaskContext::from_waker(wakers::waker(at));
-        let ended = match heap::call(|| task.code.as_mut().poll(&mut cx)) {
-            Ok(Poll::Pending) => continue,
+        let outcome = match sandbox::call(|| task.code.as_mut().poll(&mut cx)) {
+            Ok(Poll::Pending) => return Ok(()),
             Ok(Poll::Ready(None)) => None,
             Ok(Poll::Ready(Some(Ok(())))) => Some(Outcome::Finished),
-            Ok(Poll::Ready(Some(Err(why)))) => Some(Outcome::Failed(without_task_ids(why))),
-            Err(panic) => Some(panicked(program, &*panic)?),
+            Ok(Poll::Ready(Some(Err(why)))) => Some(Outcome::Failed(without_task_ids(&why))),
+            Err(payload) => Some(self.panicked(&*payload)?),
         };
-        tasks[at] = None;
-        if let Some(ended) = ended {
-            let first = outcome.take();
-            *outcome = Some(match first {
-                Some(bad @ (Outcome::Panicked(_) | Outcome::Failed(_))) => bad,
-                _ => ended,
+        self.tasks[at] = None;
+        // The first failure stands.
+        if outcome.is_some() && matches!(self.outcome, None | Some(Outcome::Finished)) {
+            self.outcome = outcome;
+        }
+        Ok(())
+    }
+
+    /// A panic is an outcome of the client. A refusal is not.
+    fn panicked(&self, payload: &(dyn Any + Send)) -> Result<Outcome, ProgramError> {
+        match Refusal::take_recorded().map_or_else(|| Unwind::from_payload(payload), Unwind::Refused) {
+            Unwind::Refused(refusal) => Err(self.request.refuse(&refusal)),
+            Unwind::Panicked(panic) => Ok(Outcome::Panicked(without_task_ids(&panic.message))),
+        }
+    }
+
+    /// Gives each new task the lowest free index, so that indices repeat when the client's behaviour does.
+    fn adopt_spawned(&mut self) -> Result<(), ProgramError> {
+        let mut inner = self.inner.borrow_mut();
+        if inner.spawned.is_empty() {
+            return Ok(());
+        }
+        let spawned = std::mem::take(&mut inner.spawned);
+        drop(inner);
+        for task in spawned {
+            let at = self.tasks.iter().position(Option::is_none).unwrap_or(self.tasks.len());
+            if at == wakers::MAX_TASKS {
+                let evidence = format!("the client has more than {} tasks at once", wakers::MAX_TASKS);
+                return Err(self.request.refuse(&Refusal::limit(evidence, "bound the loop that spawns them")));
+            }
+            match self.tasks.get_mut(at) {
+                Some(free) => *free = Some(task),
+                None => self.tasks.push(Some(task)),
+            }
+            wakers::wake(at);
+        }
+        Ok(())
+    }
+
+    /// Describes the client's current state.
+    pub fn report(&self) -> RunReport {
+        sandbox::outside(|| {
+            let inner = self.inner.borrow();
+            let open = inner.open();
+            let started = open.iter().map(|&op| &inner.ops[op]).filter(|op| {
+                op.made >= inner.made_before
+                    && !op.answered
+                    && !matches!(op.kind, Kind::Request(_) | Kind::Watch(..) | Kind::Call(_))
             });
-        }
+            let sent = inner.sent.iter().filter_map(|id| open.iter().position(|op| op == id).map(position));
+            let report = RunReport::new(self.key(&inner, &open), sent.collect(), position(started.count()));
+            RunReport { logged: inner.logged.clone(), ..report }
+        })
     }
-    Err(ProgramError::NeverRests {
-        program: program.name().into(),
-        observation: obs.map_or("its start".into(), ToString::to_string),
-    })
-}
 
-/// Gives each new task the first free place, so that places repeat when a program does.
-fn begin_spawned(program: &Program, inner: &Rc<RefCell<Inner>>, tasks: &mut Tasks) -> Result<(), ProgramError> {
-    let mut inner = inner.borrow_mut();
-    if inner.spawned.is_empty() {
-        return Ok(());
-    }
-    for task in std::mem::take(&mut inner.spawned) {
-        let at = tasks.iter().position(Option::is_none).unwrap_or(tasks.len());
-        if at == wakers::MOST_TASKS {
-            let what = format!("more than {} tasks at once", wakers::MOST_TASKS);
-            return Err(ProgramError::Limit { program: program.name().into(), what });
-        }
-        match tasks.get_mut(at) {
-            Some(place) => *place = Some(task),
-            None => tasks.push(Some(task)),
-        }
-        wakers::wake(at);
-    }
-    Ok(())
-}
-
-fn finish(
-    inner: &Rc<RefCell<Inner>>,
-    spec: RunSpec,
-    history: &History,
-    tasks: &Tasks,
-    outcome: Option<Outcome>,
-) -> RunEnd {
-    let inner = inner.borrow();
-    let open = inner.open();
-    let ops = open.iter().map(|&i| inner.ops[i].view(spec.timed)).collect();
-    let made = open.iter().filter(|&&i| {
-        inner.ops[i].made >= inner.made_before
-            && !inner.ops[i].answered
-            && !matches!(inner.ops[i].kind, Kind::Request(_) | Kind::Watch(..) | Kind::Call(_))
-    });
-    let made = small(made.count());
-    let position = |id: &usize| open.iter().position(|o| o == id).map(small);
-    let ended = tasks.iter().all(Option::is_none);
-    let memory = if spec.whole_histories || spec.on_machine || ended {
-        None
-    } else {
-        memory(&inner, spec, history, tasks, &open)
-    };
-    let history = if memory.is_some() || ended { Vec::new() } else { history.observations.clone() };
-    let idle = tasks.iter().flatten().all(|task| task.background) && inner.is_idle();
-    RunEnd {
-        sent: inner.sent.iter().filter_map(position).collect(),
-        made,
-        logged: inner.logged.clone(),
-        places: Vec::new(),
-        key: NodeKey {
+    fn key(&self, inner: &Inner, open: &[usize]) -> NodeKey {
+        let spec = self.request.spec;
+        let ended = self.tasks.iter().all(Option::is_none);
+        let needs_snapshot = self.identity == Identity::Snapshot && !spec.naming.whole_histories && !ended;
+        let memory = if needs_snapshot { self.snapshot(inner, open) } else { None };
+        NodeKey {
             program: spec.program,
-            slot: if spec.literal_owners { spec.slot as u16 } else { 0 },
+            slot: if spec.naming.literal_owners { spec.slot as u16 } else { 0 },
             born: spec.born,
+            history: if memory.is_some() || ended { Vec::new() } else { self.request.observations().to_vec() },
             memory,
-            history,
-            ops,
-            marks: inner.marks.iter().map(|(k, v)| (*k, *v)).collect(),
-            outcome,
-            idle,
+            ops: open.iter().map(|&op| inner.ops[op].view(spec.naming.timed)).collect(),
+            marks: inner.marks.iter().map(|(name, value)| (*name, *value)).collect(),
+            outcome: self.outcome.clone(),
+            idle: self.tasks.iter().flatten().all(|task| task.background) && inner.is_idle(),
             ended,
             session: inner.session,
             dead: inner.dead && !ended,
             drawn: if ended { 0 } else { inner.drawn as u8 },
             ring: if ended { 0 } else { inner.ring },
             unpolled: Unpolled(!wakers::woken().is_empty()),
-            since: if spec.count_requests { inner.since.min(15) } else { 0 },
-        },
-    }
-}
-
-/// What the tasks can reach, and which of the program's handles is which operation.
-fn memory(inner: &Inner, spec: RunSpec, history: &History, tasks: &Tasks, open: &[usize]) -> Option<Box<Image>> {
-    let mut known = Known::default();
-    if !spec.literal_owners {
-        let met = history.met.who.iter().map(|slot| (usize::from(*slot), history.who.contains(slot)));
-        known.owners = met.filter(|(slot, _)| *slot != spec.slot).chain([(spec.slot, true)]).collect();
-        known.owners.sort_unstable();
-    }
-    if !spec.literal_numbers {
-        known.seq = history.met.seq.iter().map(|v| (*v as i32, history.seq.contains(v))).collect();
-        known.zxid = history.met.zxid.iter().map(|v| (*v as u32, history.zxid.contains(v))).collect();
-    }
-    let tasks = tasks.iter().enumerate();
-    let tasks = tasks.filter_map(|(at, task)| Some((at as u64, std::ptr::from_ref(&**task.as_ref()?) as usize)));
-    let wakers =
-        open.iter().filter_map(|&op| Some((op as u64 | 1 << 32, inner.ops[op].waker.as_ref()?.data() as usize)));
-    let mut image = heap::image(tasks.chain(wakers), &known)?;
-    for (at, &op) in open.iter().enumerate() {
-        image.words.push((at as u64 | 2 << 32, op as u64));
-    }
-    image.words.push((4 << 32, inner.transactions));
-    image.words.extend(wakers::woken().into_iter().enumerate().map(|(at, task)| (at as u64 | 6 << 32, task as u64)));
-    for (at, op) in inner.ops.iter().enumerate() {
-        if op.held && !op.is_open() {
-            image.words.push((at as u64 | 3 << 32, 1));
+            since: if spec.naming.count_requests { inner.since.min(15) } else { 0 },
         }
     }
-    Some(Box::new(image))
+
+    /// The memory that the tasks can reach, and which of the client's handles stands for which operation.
+    fn snapshot(&self, inner: &Inner, open: &[usize]) -> Option<Box<Image>> {
+        let RunRequest { spec, history, .. } = *self.request;
+        let mut known = Known::default();
+        if !spec.naming.literal_owners {
+            let met = history.met.who.iter().map(|slot| (usize::from(*slot), history.who.contains(slot)));
+            known.owners = met.filter(|(slot, _)| *slot != spec.slot).chain([(spec.slot, true)]).collect();
+            known.owners.sort_unstable();
+        }
+        if !spec.naming.literal_numbers {
+            known.seq = history.met.seq.iter().map(|v| (*v as i32, history.seq.contains(v))).collect();
+            known.zxid = history.met.zxid.iter().map(|v| (*v as u32, history.zxid.contains(v))).collect();
+        }
+        let tasks = self.tasks.iter().enumerate();
+        let tasks = tasks.filter_map(|(at, task)| Some((at as u64, std::ptr::from_ref(&**task.as_ref()?) as usize)));
+        let op_wakers =
+            open.iter().filter_map(|&op| Some((op as u64 | 1 << 32, inner.ops[op].waker.as_ref()?.data() as usize)));
+        let mut image = snapshot::image(tasks.chain(op_wakers), &known)?;
+        image.words.extend(open.iter().enumerate().map(|(at, &op)| (at as u64 | 2 << 32, op as u64)));
+        image.words.push((4 << 32, inner.transactions));
+        let woken = wakers::woken().into_iter().enumerate();
+        image.words.extend(woken.map(|(at, task)| (at as u64 | 6 << 32, task as u64)));
+        let held = inner.ops.iter().enumerate().filter(|(_, op)| op.held && !op.is_open());
+        image.words.extend(held.map(|(at, _)| (at as u64 | 3 << 32, 1)));
+        Some(Box::new(image))
+    }
+
+    /// Ends a run that reached the end of its history.
+    pub fn finish(self) {
+        sandbox::outside(self.request.when_quiescent);
+    }
+
+    fn name(&self) -> String {
+        self.request.program.name().into()
+    }
 }
 
-fn small(number: usize) -> u8 {
-    u8::try_from(number).unwrap_or_else(|_| panic!("a program has more than 255 operations open at once"))
+/// Drops the tasks, and the clean-up tasks that their destructors spawn, which would otherwise leak the run. Panics are
+/// ignored: the run ends here, but the client would not.
+impl Drop for Execution<'_> {
+    fn drop(&mut self) {
+        let mut tasks: Vec<Box<Task>> = std::mem::take(&mut self.tasks).into_iter().flatten().collect();
+        while !tasks.is_empty() {
+            tasks.into_iter().for_each(|task| _ = sandbox::call(|| drop(task)));
+            tasks = std::mem::take(&mut self.inner.borrow_mut().spawned);
+        }
+    }
+}
+
+fn position(index: usize) -> u8 {
+    u8::try_from(index).unwrap_or_else(|_| {
+        Refusal::limit("a client has more than 255 pending operations", "await some before starting more").raise()
+    })
+}
+
+/// Removes the numbers of tokio's task ids from a message, because they differ in every run.
+fn without_task_ids(message: &str) -> String {
+    const ID: &str = "Id(";
+    let mut parts = message.split(ID);
+    let first = parts.next().unwrap_or_default().to_owned();
+    parts.fold(first, |text, part| text + ID + part.trim_start_matches(|c: char| c.is_ascii_digit()))
 }

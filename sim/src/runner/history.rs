@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use crate::client::observation::Obs;
-use crate::heap::{FIRST_SEQ, FIRST_ZXID};
+use crate::names::{FIRST_SEQ, FIRST_ZXID};
 use crate::names::{Id, PER_CLIENT, VisitIds, slot_of, who};
 
 /// Distance between the numbers that stand for names in representative histories. It is odd, so that whoever looks at a number's last
@@ -62,6 +62,11 @@ impl Met {
 }
 
 impl History {
+    /// The last observation, for diagnostics.
+    pub fn describe_last(&self) -> String {
+        self.observations.last().map_or("its start".into(), Obs::describe)
+    }
+
     /// Only the names at these places are still the node's.
     pub fn keep(&mut self, seq: &[u8], zxid: &[u8], who: &[u8]) {
         self.seq = seq.iter().map(|&i| self.seq[i as usize]).collect();

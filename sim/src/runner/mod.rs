@@ -1,15 +1,49 @@
-//! Runs a client through a history of observations.
+//! How a client runs: a history of observations goes in, and a report of what the client does next comes out.
+//!
+//! The search is stateless with respect to clients, in the sense of VeriSoft (Godefroid, POPL 1997): it never copies a
+//! client, and reaches a client's state by replaying its history. The [`Runner`] trait is all that the search knows
+//! about that. There are three runners:
+//!
+//! - `model` polls code written against the `Context`, and identifies its state by a snapshot of its heap;
+//! - `hosted` runs production code with its own runtime and client libraries;
+//! - [`ScriptedRunner`] computes the next action from the history, for tests.
+//!
+//! This module is not part of the stable API.
 
-pub mod beside;
-pub mod error;
-pub mod executor;
-pub mod history;
-pub mod hosted;
-pub mod panics;
-pub mod program;
-pub mod state;
-pub mod stuck;
-pub mod wakers;
+mod closure;
+mod error;
+mod executor;
+pub(crate) mod history;
+pub(crate) mod hosted;
+mod model;
+mod profile;
+mod program;
+mod report;
+mod request;
+mod scripted;
+mod snapshot;
+pub(crate) mod state;
+mod wakers;
 
 pub use error::ProgramError;
+pub use profile::{Cost, Identity, Profile};
 pub use program::{Program, ProgramResult};
+pub use report::RunReport;
+pub use request::RunRequest;
+pub(crate) use request::RunSpec;
+pub use scripted::{Next, ScriptedRunner};
+
+/// Runs the clients of one group.
+///
+/// A runner may keep state between runs, such as a cache or parked processes, but the report must be a function of the
+/// request. Several threads may call it at once.
+pub trait Runner: Send + Sync {
+    /// What this runner can do, and what a run costs.
+    fn profile(&self) -> Profile;
+
+    /// Brings a client from its start through the request's history, until it is quiescent.
+    ///
+    /// # Errors
+    /// When the client, or this platform, cannot be checked. A client that fails or panics is not an error here.
+    fn run(&self, request: &RunRequest<'_>) -> Result<RunReport, ProgramError>;
+}

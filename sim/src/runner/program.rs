@@ -2,14 +2,15 @@
 
 use std::fmt;
 use std::future::Future;
-use std::pin::Pin;
 use std::sync::Arc;
 
-use super::hosted::Machine;
+use super::closure::Closure;
+use super::hosted::{HostedRunner, Machine};
+use super::model::ModelRunner;
+use super::{Profile, Runner};
 use crate::client::context::Context;
 use crate::client::learnt::Learnt;
 use crate::client::stores::{Deployment, Service};
-use crate::heap::Captured;
 use crate::stores::{Redis, Stores};
 
 /// What a program ends with: nothing, or a result whose error is reported as a failure.
@@ -30,21 +31,19 @@ impl<E: fmt::Display> ProgramResult for Result<(), E> {
     }
 }
 
-type Body = dyn Fn(Context) -> Pin<Box<dyn Future<Output = Result<(), String>>>> + Send + Sync;
-
 /// The code of one client, ready to be run from its start as often as needed.
 #[derive(Clone)]
 pub struct Program {
     pub(crate) name: Arc<str>,
-    body: Arc<Body>,
-    pub(crate) captured: Arc<Captured>,
+    pub(crate) runner: Arc<dyn Runner>,
+    /// The code, if it is a closure, so that [`on`](Self::on) can give it to another runner.
+    closure: Option<Closure>,
     connected: bool,
     pub(crate) absent: u8,
     pub(crate) redis: usize,
     pub(crate) fails_over: bool,
     pub(crate) nodes: usize,
     pub(crate) deployment: Deployment,
-    pub(crate) machine: Option<Machine>,
     /// What was learnt of how to run it.
     pub(crate) learnt: Arc<Learnt>,
 }
@@ -57,21 +56,23 @@ impl Program {
         Fut: Future + 'static,
         Fut::Output: ProgramResult,
     {
-        let body = Arc::new(body);
+        let closure = Closure::new(body);
+        Self { closure: Some(closure.clone()), ..Self::with_runner(name, Arc::new(ModelRunner(closure))) }
+    }
+
+    /// A program whose clients the given runner runs.
+    #[doc(hidden)]
+    pub fn with_runner(name: impl Into<Arc<str>>, runner: Arc<dyn Runner>) -> Self {
         Self {
             name: name.into(),
-            captured: Arc::new(Captured::of(&*body)),
-            body: Arc::new(move |ctx| {
-                let future = body(ctx);
-                Box::pin(async move { future.await.into_outcome() })
-            }),
+            runner,
+            closure: None,
             connected: true,
             absent: 0,
             redis: 0,
             fails_over: false,
             nodes: 0,
             deployment: Deployment::default(),
-            machine: None,
             learnt: Arc::default(),
         }
     }
@@ -111,7 +112,8 @@ impl Program {
 
     /// Runs on a machine of its own, with a runtime and libraries.
     pub fn on(self, machine: Machine) -> Self {
-        Self { machine: Some(machine), ..self }
+        let Some(closure) = self.closure.clone() else { return self };
+        Self { runner: Arc::new(HostedRunner { closure, runtime: machine }), ..self }
     }
 
     /// Whether it matters in which order its hash maps are: each client then has an order of its own.
@@ -156,14 +158,10 @@ impl Program {
         &self.name
     }
 
-    pub(super) fn start(&self, ctx: Context) -> Pin<Box<dyn Future<Output = Result<(), String>>>> {
-        match self.machine {
-            None => (self.body)(ctx),
-            Some(machine) => {
-                let body = self.body.clone();
-                machine(ctx, Box::new(move |ctx| body(ctx)))
-            }
-        }
+    /// The capabilities of its runner.
+    #[doc(hidden)]
+    pub fn profile(&self) -> Profile {
+        self.runner.profile()
     }
 }
 

@@ -5,8 +5,8 @@ use std::hash::{Hash, Hasher};
 
 use smallvec::SmallVec;
 
+use super::snapshot::{Image, Value};
 use crate::client::observation::{Obs, OpView};
-use crate::heap::{Image, Value};
 use crate::names::{Id, OwnerId, Text, VisitIds};
 use crate::stores::Call;
 
@@ -75,6 +75,55 @@ impl Hash for Unpolled {
 }
 
 impl NodeKey {
+    /// The state of a client that has no task, session or outcome.
+    pub(crate) fn exited(program: u16) -> Self {
+        Self {
+            program,
+            slot: 0,
+            born: 0,
+            memory: None,
+            history: Vec::new(),
+            ops: Vec::new(),
+            marks: SmallVec::new(),
+            outcome: None,
+            idle: true,
+            ended: true,
+            session: 0,
+            dead: false,
+            drawn: 0,
+            since: 0,
+            ring: 0,
+            unpolled: Unpolled(false),
+        }
+    }
+
+    /// What the client does in this state, as the predicate of a sentence.
+    pub(crate) fn describe(&self) -> String {
+        let ops = self.ops.iter().filter_map(|op| match op {
+            OpView::Request(request, _) => Some(format!("sends `{request}`")),
+            OpView::Call(call, _) => Some(format!("sends `{call}`")),
+            OpView::Ready(obs) => Some(format!("has not read {}", obs.describe())),
+            OpView::Watch(None, ..) => Some("watches its session".into()),
+            OpView::Watch(_, path, _) => Some(format!("watches {}", path.short())),
+            OpView::Timer(_) => Some("waits for a timer".into()),
+            OpView::Work(label) => Some(format!("runs `work({label:?})`")),
+            OpView::Choice(n) => Some(format!("runs `choose({n})`")),
+            OpView::Effect(effect) => Some(format!("writes as {} with {}", effect.path.short(), effect.token)),
+            OpView::Interrupt => None,
+        });
+        let marks = self.marks.iter().map(|(name, value)| match value {
+            Some(value) => format!("has the mark {name:?} = {value:?}"),
+            None => format!("has the mark {name:?}"),
+        });
+        let outcome = self.outcome.iter().map(|outcome| match outcome {
+            Outcome::Finished => "returns".into(),
+            Outcome::Failed(why) => format!("returns the error {why:?}"),
+            Outcome::Panicked(why) => format!("panics with {why:?}"),
+        });
+        let parts: Vec<String> = ops.chain(marks).chain(outcome).collect();
+        if parts.is_empty() { "waits forever".into() } else { parts.join(" and ") }
+    }
+
     /// The same without what only the program knows.
     pub(crate) fn seen(&self) -> Self {
         Self {

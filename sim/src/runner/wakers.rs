@@ -6,18 +6,22 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::task::{Wake, Waker};
 
-use crate::heap;
+use overtake_platform::sandbox;
 
 /// Most tasks that a program may have at once.
-pub(crate) const MOST_TASKS: usize = 256;
+pub(crate) const MAX_TASKS: usize = 256;
 
 /// Stands for the task at a place. The same for all runs: each thread runs one program at a time, and has a queue of its own.
 struct Place(usize);
 
-static WAKERS: [OnceLock<Waker>; MOST_TASKS] = [const { OnceLock::new() }; MOST_TASKS];
+overtake_platform::internal_static! {
+    static WAKERS: [OnceLock<Waker>; MAX_TASKS] = [const { OnceLock::new() }; MAX_TASKS];
+}
 
-/// A program was woken on a thread on which no program runs.
-static FROM_OUTSIDE: AtomicBool = AtomicBool::new(false);
+overtake_platform::internal_static! {
+    /// A program was woken on a thread on which no program runs.
+    static FROM_OUTSIDE: AtomicBool = AtomicBool::new(false);
+}
 
 thread_local! {
     static WOKEN: RefCell<VecDeque<usize>> = const { RefCell::new(VecDeque::new()) };
@@ -39,7 +43,7 @@ impl Wake for Place {
 
 /// The waker of the task at the place.
 pub(crate) fn waker(task: usize) -> &'static Waker {
-    WAKERS[task].get_or_init(|| heap::forever(|| Arc::new(Place(task)).into()))
+    WAKERS[task].get_or_init(|| sandbox::forever(|| Arc::new(Place(task)).into()))
 }
 
 /// Has the task at the place polled.
@@ -47,7 +51,7 @@ pub(crate) fn wake(task: usize) {
     WOKEN.with_borrow_mut(|woken| {
         if !woken.contains(&task) {
             // The queue outlives the run: in its room it would move the blocks of those that run there later.
-            heap::outside(|| woken.push_back(task));
+            sandbox::outside(|| woken.push_back(task));
         }
     });
 }
@@ -76,7 +80,8 @@ pub(crate) fn was_woken_from_outside() -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::heap::{Room, Surroundings};
+    use overtake_platform::environment::Perturbation;
+    use overtake_platform::sandbox::Sandbox;
 
     /// States would depend on which thread ran which program first.
     #[test]
@@ -90,7 +95,7 @@ mod tests {
         };
         // On a thread whose queue is new.
         let (before, after) =
-            std::thread::spawn(move || Room::new().run(Surroundings::Still, run, drop)).join().unwrap();
+            std::thread::spawn(move || Sandbox::acquire().run(Perturbation::None, run, drop).0).join().unwrap();
         assert_eq!(before, after);
     }
 }

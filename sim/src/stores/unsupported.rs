@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use crate::names::LIMIT;
+use overtake_platform::Refusal;
 
 /// A command, option or size that is not simulated.
 ///
@@ -22,7 +22,7 @@ impl Unsupported {
 
     /// Ends the running check as not checkable, whatever errors the scenario tolerates.
     pub fn end_check(&self) -> ! {
-        panic!("{LIMIT}{self}: express it in another way, or keep it out of what is checked")
+        Refusal::unsupported(self.to_string(), "express it in another way, or keep it out of the checked code").raise()
     }
 }
 

@@ -2,10 +2,11 @@
 
 use std::fmt;
 
+use overtake_platform::Refusal;
 use overtake_recipes::client::stores::{Exchange, Texts};
 
 use super::Value;
-use crate::names::{Id, LIMIT, Text, VisitIds};
+use crate::names::{Id, Text, VisitIds};
 
 impl VisitIds for Value {
     fn names(&mut self, visit: &mut dyn FnMut(Id<'_>)) {
@@ -21,10 +22,10 @@ pub fn inside<V: Texts<String>>(value: V) -> V::With<Text> {
     let mut field = |field: &str| {
         let mut named = false;
         Text::new(field).names(&mut |_| named = true);
-        assert!(
-            !named,
-            "{LIMIT}the field {field:?} is named after a client; keep such names in values, not in names of fields"
-        );
+        if named {
+            let evidence = format!("the field {field:?} is named after a client");
+            Refusal::unsupported(evidence, "keep unique ids in values, not in the names of fields").raise();
+        }
     };
     value.exchange(&mut Exchange { text: &mut |text: String| Text::new(&text), field: &mut field })
 }

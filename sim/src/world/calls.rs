@@ -1,13 +1,12 @@
 //! What a store does with a client's call, worked out on values.
 
-use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
-
+use overtake_platform::panics::{self, Unwind};
 use overtake_recipes::StoreError;
 
 use super::client::{Client, Flight, LateCall, Moved};
 use super::serve::LATE;
 use super::{Services, World};
-use crate::names::{LIMIT, OwnerId, who};
+use crate::names::{OwnerId, who};
 use crate::program::{Automaton, Obs, ProgramError};
 use crate::stores::{Answer, Call, Progress, Served};
 
@@ -29,12 +28,10 @@ pub(super) fn caller(slot: usize, life: u8) -> OwnerId {
 impl World {
     /// Runs a step of a store. If the store cannot simulate the call, the caller's program is not checkable.
     fn within_limits(&self, slot: usize, serve: impl FnOnce() -> Served<Answer, Progress>) -> Served<Answer, Progress> {
-        catch_unwind(AssertUnwindSafe(serve)).unwrap_or_else(|panic| {
-            let Some(what) = panic.downcast_ref::<String>().and_then(|text| text.strip_prefix(LIMIT)) else {
-                resume_unwind(panic)
-            };
-            let program = self.automaton.program_name(self.setup.clients[slot].program).into();
-            self.automaton.fail(ProgramError::Limit { program, what: what.into() });
+        panics::catch(serve).unwrap_or_else(|unwind| {
+            let Unwind::Refused(refusal) = unwind else { unwind.resume() };
+            let program = self.automaton.program_name(self.setup.clients[slot].program);
+            self.automaton.fail(ProgramError::refused(program, &refusal));
             Served::Done(Err(StoreError::Unavailable))
         })
     }

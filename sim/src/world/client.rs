@@ -275,7 +275,9 @@ impl Client {
         }
         let result = match reply.result {
             // Libraries are told which member it was.
-            Err(Failure { members, .. }) if !members.is_empty() && automaton.has_machines() => {
+            Err(Failure { members, .. })
+                if !members.is_empty() && automaton.profile(automaton.node(self.node).program).wire_protocols =>
+            {
                 Ok(Response::Refused(members))
             }
             result => result.map_err(|failure| failure.error),

@@ -183,7 +183,7 @@ impl World {
                 match &key.ops[at] {
                     OpView::Work(label) => Action::Work(label),
                     OpView::Choice(_) => Action::Choice(step.arg >> 8),
-                    OpView::Interrupt if self.automaton.has_machines() => Action::Pause,
+                    OpView::Interrupt if self.automaton.profile(key.program).own_clock => Action::Pause,
                     OpView::Interrupt => Action::Interrupt(nth),
                     _ => Action::Timer(nth),
                 }

@@ -51,21 +51,9 @@ impl<T: Hash + Eq> Interner<T> {
 }
 
 /// Asks for a value that will be needed soon, so that reading it does not wait for memory.
-///
-/// One of two `unsafe` (the other is the visited set's mapping). A plain read does not do: the processor cannot retire it and
-/// stalls behind it (a third of the time of a search went there). A prefetch has no effect that could be observed and cannot fault.
 #[inline]
-#[allow(unsafe_code, reason = "a prefetch takes a pointer")]
 pub fn prefetch<T>(value: &T) {
-    #[cfg(target_arch = "x86_64")]
-    {
-        use std::arch::x86_64::{_MM_HINT_T0, _mm_prefetch};
-        let address: *const T = value;
-        // SAFETY: the pointer comes from a reference, and a prefetch reads nothing.
-        unsafe { _mm_prefetch(address.cast(), _MM_HINT_T0) };
-    }
-    #[cfg(not(target_arch = "x86_64"))]
-    let _ = value;
+    overtake_platform::memory::prefetch(value);
 }
 
 /// A table from a 64-bit key to a small value, private to a thread: open addressing, one or two cache lines a hit.

@@ -20,6 +20,8 @@ mod started_waits;
 mod step;
 mod view;
 
+use overtake_platform::Refusal;
+
 pub use crate::base::access_log as looks;
 pub use crate::base::fault::{Budget, Fault};
 pub use client::{CRASHED, Client, Flight, Frame, LateCall, Link};
@@ -196,10 +198,13 @@ impl World {
             "connections can break in this world, so zxids must be kept"
         );
         let process_faults = setup.budget.crashes + setup.budget.timeouts + setup.budget.duplicates;
-        assert!(
-            process_faults == 0 || !setup.calls_are_steps || !setup.stores.any(),
-            "a call to a store can be lost, late or doubled only where calls are no steps"
-        );
+        if process_faults > 0 && setup.calls_are_steps && setup.stores.any() {
+            Refusal::invalid_scenario(
+                "an atomic call cannot be lost, late or duplicated",
+                "remove `.calls_are_steps()`",
+            )
+            .raise();
+        }
         let restarts = setup.budget.restarts > 0;
         let (dht, faults) = (setup.stores.dht.clone(), setup.observable_faults());
         let duplicates = setup.budget.duplicates > 0;
@@ -224,20 +229,23 @@ impl World {
 
     fn with(setup: Setup, automaton: Automaton) -> Self {
         let followers = setup.followers;
-        assert!(followers == 0 || !setup.calls_are_steps, "calls are steps only with one server");
-        assert!(
-            setup.budget.elections == 0 || !setup.calls_are_steps,
-            "the server restarts only where calls are no steps"
-        );
+        if followers > 0 && setup.calls_are_steps {
+            Refusal::invalid_scenario("calls can be atomic only with one server", "remove `.calls_are_steps()`")
+                .raise();
+        }
+        if setup.budget.elections > 0 && setup.calls_are_steps {
+            Refusal::invalid_scenario("the server cannot restart when calls are atomic", "remove `.calls_are_steps()`")
+                .raise();
+        }
         let mut ensemble = Ensemble::new(setup.zookeeper.clone(), followers);
         let (services, clients) = (Interner::default(), Interner::default());
         let mut words = Vec::new();
         for (slot, client) in setup.clients.iter().enumerate() {
-            assert!(
-                usize::from(client.server) <= followers,
-                "{} is attached to a server that is not there",
-                client.name
-            );
+            if usize::from(client.server) > followers {
+                let evidence = format!("{} is attached to server {}, which does not exist", client.name, client.server);
+                Refusal::invalid_scenario(evidence, format!("add `.servers({})`", usize::from(client.server) + 1))
+                    .raise();
+            }
             if automaton.starts_connected(client.program) {
                 ensemble.seed_session(who(slot, 1), client.server);
             }

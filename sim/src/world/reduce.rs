@@ -2,6 +2,7 @@
 
 use std::hash::{BuildHasher, Hash};
 
+use overtake_platform::Refusal;
 use rustc_hash::FxBuildHasher;
 use smallvec::SmallVec;
 
@@ -65,10 +66,10 @@ fn masks(value: &mut impl VisitIds, literal: bool) -> Masks {
             Id::Zxid(v) if *v != 0 => (i64::from(*v) - 1, &mut masks.zxid, "zxids"),
             _ => return,
         };
-        assert!(
-            (0..64).contains(&number),
-            "more than 64 {what} are in use at once: lower the number of clients or rounds, or switch renumbering off"
-        );
+        if !(0..64).contains(&number) {
+            let evidence = format!("more than 64 {what} are in use at once");
+            Refusal::limit(evidence, "lower the number of clients or rounds").raise();
+        }
         *mask |= 1 << number;
     });
     masks

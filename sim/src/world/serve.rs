@@ -1,5 +1,6 @@
 //! What a server does with a client, worked out on values.
 
+use overtake_platform::Refusal;
 use overtake_recipes::SessionState;
 
 use super::client::{self, Client, Frame, Link};
@@ -184,7 +185,11 @@ impl World {
         let mut services = services.clone();
         let effect = self.effect(client, slot, pos);
         let resource = services.resource.as_mut().unwrap_or_else(|| {
-            panic!("the program writes to a resource, but the world has none: add .resource() to the scenario")
+            Refusal::invalid_scenario(
+                "a client writes to the resource, which the scenario does not have",
+                "add `.resource()` to the scenario",
+            )
+            .raise()
         });
         let taken = resource.write(&effect);
         (services, taken)

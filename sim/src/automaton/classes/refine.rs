@@ -14,6 +14,7 @@ use super::{Classes, Effort, Live, Member, key_of};
 use crate::automaton::table::{Faults, Known, Node, NodeId, Table};
 use crate::client::observation::{IDLE_TIMER, Obs, OpView};
 use crate::names::{Id, VisitIds, slot_of};
+use crate::runner::Profile;
 use crate::runner::state::NodeKey;
 use crate::zookeeper::Request;
 
@@ -141,7 +142,7 @@ impl<'t> Learner<'t> {
 
     fn most_observed(&self) -> u64 {
         match self.effort {
-            _ if self.table.has_machines() => MOST_OBSERVED_ON_MACHINES,
+            _ if self.table.any_runner(Profile::is_expensive) => MOST_OBSERVED_ON_MACHINES,
             Effort::Quick => MOST_OBSERVED,
             Effort::Thorough => MOST_OBSERVED_THOROUGHLY,
         }
@@ -227,7 +228,7 @@ impl<'t> Learner<'t> {
             self.shape[node] = Some(*shape);
         }
         self.class = self.shape.iter().map(|shape| shape.expect("each has one")).collect();
-        if self.table.has_machines() {
+        if self.table.any_runner(Profile::is_opaque) {
             let edges = |node: usize| self.edges[node].iter().map(|seen| (seen.label, (seen.deed, seen.to), seen.at));
             let merged = merge(&self.class, edges);
             return merged

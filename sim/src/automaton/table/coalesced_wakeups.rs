@@ -12,7 +12,7 @@ use rustc_hash::{FxHashSet, FxHasher};
 
 use super::{Again, EdgeKey, Known, Node, Table};
 use crate::client::observation::{Obs, OpView};
-use crate::runner::executor::RunEnd;
+use crate::runner::RunReport;
 use crate::runner::history::History;
 use crate::runner::state::NodeKey;
 use crate::zookeeper::WatchTable;
@@ -68,10 +68,8 @@ impl Table {
     /// Lets programs see two things at once that a search has shown them one after the other, and notes where they go on as they would in no
     /// order of the two.
     pub(super) fn coalesce(&self) {
-        if self.has_machines() {
-            return;
-        }
-        for (_, node) in self.nodes.iter().collect::<Vec<_>>() {
+        let nodes = self.nodes.iter().filter(|(_, node)| self.profile(node.key.program).coalesces_wakeups);
+        for (_, node) in nodes.collect::<Vec<_>>() {
             let known = node.known.lock().expect("known edges").clone();
             for first in known.iter().filter(|first| comes(&node.key, &first.0.obs)) {
                 if self.goes_on().is_err() {
@@ -103,7 +101,7 @@ impl Table {
             return false;
         }
         // Where the operations are now that were open when the first had come.
-        let Ok(RunEnd { places, .. }) = self.follow(node, &history, Again::AsItWas) else { return false };
+        let Ok(RunReport { places, .. }) = self.follow(node, &history, Again::AsItWas) else { return false };
         let differs = |both: &History, early: Obs, turn: &[Obs], after: &[Known]| {
             self.differs(node, both, &early, turn, &self.after(both, after)).unwrap_or(false)
         };
@@ -168,7 +166,7 @@ impl Table {
     /// `turn`: what it sees instead when it looks at the first by itself; `later`: what may come after that.
     fn differs(&self, node: &Node, both: &History, early: &Obs, turn: &[Obs], later: &[Vec<Obs>]) -> Option<bool> {
         let (first, before) = both.observations.split_last()?;
-        let run = |last: &[Obs]| -> Option<RunEnd> {
+        let run = |last: &[Obs]| -> Option<RunReport> {
             let observations = [before, last].concat();
             self.follow(node, &History { observations, ..both.clone() }, Again::AsItWas).ok()
         };

@@ -4,12 +4,10 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Instant;
 
-use smallvec::SmallVec;
-
 use super::{NodeId, Table};
 use crate::runner::ProgramError;
 use crate::runner::history::History;
-use crate::runner::state::{NodeKey, Unpolled};
+use crate::runner::state::NodeKey;
 
 /// The end of a check.
 #[derive(Clone, Debug, Default)]
@@ -37,24 +35,6 @@ impl Table {
 
     /// A node that waits for nothing: what stands for a program that broke the rules.
     pub(super) fn broken(&self, program: u16) -> NodeId {
-        let key = NodeKey {
-            program,
-            slot: 0,
-            born: 0,
-            memory: None,
-            history: Vec::new(),
-            ops: Vec::new(),
-            marks: SmallVec::new(),
-            outcome: None,
-            idle: true,
-            ended: true,
-            session: 0,
-            dead: false,
-            drawn: 0,
-            since: 0,
-            ring: 0,
-            unpolled: Unpolled(false),
-        };
-        self.intern(key, History::default())
+        self.intern(NodeKey::exited(program), History::default())
     }
 }

@@ -2,13 +2,16 @@
 
 use std::sync::atomic::Ordering;
 
-use rustc_hash::{FxHashMap, FxHashSet};
+use overtake_platform::environment::Usage;
+use overtake_platform::refusal::{Cause, Refusal};
+use rustc_hash::FxHashSet;
 
+use super::substitution::equal_up_to_strings;
 use super::{Again, Edge, Node, NodeId, Table};
 use crate::automaton::canonical::{Landing, landing, seen};
-use crate::heap::{self, drew_ids, drew_numbers, looked_at_the_clock, made_maps, made_selects};
+use crate::runner::Cost;
 use crate::runner::ProgramError;
-use crate::runner::executor::RunEnd;
+use crate::runner::RunReport;
 use crate::runner::history::History;
 use crate::runner::state::NodeKey;
 
@@ -22,23 +25,29 @@ impl Table {
     /// the program has asked for something that may come out in many ways: two entries of a hash map have the same order in each second one, it is
     /// half past in each sixtieth, and where there is `time` for it, an id is tried with all sixteen digits to begin with, and a number that was just
     /// told with all ten to end with. Nobody knows what a machine does with any of this.
-    pub(super) fn ways(&self, program: u16, time: bool) -> std::ops::Range<u16> {
+    pub(super) fn ways(&self, program: u16, usage: Usage, time: bool) -> std::ops::Range<u16> {
         let program = &self.programs[usize::from(program)];
-        0..match program.machine {
-            // One that draws numbers may make something of them now and then.
-            Some(_) if program.learnt.has_drawn() && !program.learnt.draws() => 4,
-            Some(_) => 1,
-            None if looked_at_the_clock() => 69,
-            None if made_maps() || made_selects() => 40,
-            None if time && drew_ids() => 16,
-            None if time => 14,
-            None => 4,
+        0..match program.profile().cost {
+            // A client that draws random numbers may depend on them only now and then.
+            Cost::Expensive if program.learnt.has_drawn() && !program.learnt.draws() => 4,
+            Cost::Expensive => 1,
+            Cost::Cheap if usage.clock_reads > 0 => 69,
+            Cost::Cheap if usage.hash_maps || usage.selects => 40,
+            Cost::Cheap if time && usage.ids => 16,
+            Cost::Cheap if time => 14,
+            Cost::Cheap => 4,
         }
     }
 
     /// Runs the history once more with other names, and compares what can be seen.
-    pub(super) fn repeat(&self, node: &Node, history: &History, first: &RunEnd, way: u16) -> Result<(), ProgramError> {
-        let seen = |end: &RunEnd, history: &History| {
+    pub(super) fn repeat(
+        &self,
+        node: &Node,
+        history: &History,
+        first: &RunReport,
+        way: u16,
+    ) -> Result<(), ProgramError> {
+        let seen = |end: &RunReport, history: &History| {
             let numbers = (&history.seq[..], &history.zxid[..], &history.who[..]);
             landing(self.naming, end.seen(), (node.key.slot + history.own).into(), numbers)
         };
@@ -50,7 +59,7 @@ impl Table {
         let learnt = &self.programs[usize::from(node.key.program)].learnt;
         let constants = learnt.constants();
         let elsewhere = self.follow(node, &renamed, Again::Elsewhere(way))?;
-        let (clock, drew) = (looked_at_the_clock(), drew_numbers().0);
+        let (clock, drew) = (elsewhere.usage.clock_reads > 0, elsewhere.usage.entropy);
         if constants != learnt.constants() {
             return Err(ProgramError::LearntMore { program: self.program_name(node.key.program).into() });
         }
@@ -63,13 +72,17 @@ impl Table {
         }
         let is_other = |again| Ok(seen(&self.follow(node, history, again)?, history) != one);
         self.learn_more(node.key.program, drew, way, is_other)?;
-        if self.writes_such(node.key.program, drew) && alike_but_for_words(&one, &two) {
+        if self.writes_such(node.key.program, drew)
+            && let (Ok(one), Ok(two)) = (&one, &two)
+            && one.has_same_edge(two)
+            && equal_up_to_strings(&one.key, &two.key)
+        {
             return Ok(());
         }
         for _ in 0..3 {
             let again = self.follow(node, history, Again::AsItWas)?;
             if seen(&again, history) != one {
-                return Err(self.not_deterministic(node.key.program, last(history), &first.key, &again.key));
+                return Err(self.not_deterministic(node.key.program, history.describe_last(), &first.key, &again.key));
             }
         }
         // Was it the names, or the clock and the random numbers?
@@ -77,7 +90,13 @@ impl Table {
         if seen(&second, &renamed) != two {
             two = seen(&second, &renamed);
             if one == two {
-                return Err(self.depends_on(clock, node.key.program, last(history), &first.key, &elsewhere.key));
+                return Err(self.depends_on(
+                    clock,
+                    node.key.program,
+                    history.describe_last(),
+                    &first.key,
+                    &elsewhere.key,
+                ));
             }
         }
         let renamed = history.renamed(self.naming, way);
@@ -86,11 +105,11 @@ impl Table {
             return Ok(());
         }
         let told = |landing: Result<Landing, String>| {
-            landing.map_or_else(|name| format!("something with the number {name}"), |landing| landing.key.to_string())
+            landing.map_or_else(|name| format!("uses the number {name}"), |landing| landing.key.describe())
         };
         Err(ProgramError::LooksIntoNames {
             program: self.program_name(node.key.program).into(),
-            observation: last(history),
+            observation: history.describe_last(),
             first: told(one),
             second: told(two),
         })
@@ -105,7 +124,7 @@ impl Table {
         const ORDERS: u16 = 4;
         let program = &self.programs[usize::from(program)];
         // The first runs that are repeated are enough: what comes in an order comes so again.
-        if program.machine.is_none() || program.learnt.has_turned() || !program.learnt.turns_maps() {
+        if !program.profile().own_randomness || program.learnt.has_turned() || !program.learnt.turns_maps() {
             return Ok(());
         }
         for way in 1..=ORDERS {
@@ -119,7 +138,7 @@ impl Table {
 
     /// Whether a program may write what it makes of random numbers, or on a machine of the time, and go on as it would with others.
     pub(super) fn writes_such(&self, program: u16, drew: bool) -> bool {
-        drew || self.programs[program as usize].machine.is_some()
+        drew || self.profile(program).own_clock
     }
 
     /// A program has gone on differently elsewhere. Where that teaches how to run it, the search has to begin again.
@@ -132,13 +151,13 @@ impl Table {
     ) -> Result<(), ProgramError> {
         let program = &self.programs[program as usize];
         let learnt = &program.learnt;
-        let can_choose = program.machine.is_some() || heap::can_pin();
+        let can_choose = program.profile().controls_select;
         // One that changes by itself may be as it was by chance.
         let by_start =
             || Ok(is_other(Again::OtherStart(way))? && !is_other(Again::AsItWas)? && !is_other(Again::AsItWas)?);
         if !learnt.starts() && can_choose && by_start()? {
             learnt.learn_starts();
-        } else if drew && !learnt.draws() && program.machine.is_some() {
+        } else if drew && !learnt.draws() && program.profile().own_randomness {
             learnt.learn_draws();
         } else {
             return Ok(());
@@ -175,14 +194,16 @@ impl Table {
                 let was = &self.nodes[edge.to as usize].key;
                 let again = self.follow(node, &history, Again::AsItWas).and_then(|end| {
                     let is_told = history.met.numbers() > node.history.met.numbers();
-                    let ways = self.ways(node.key.program, spare > 0 && (is_told || drew_ids()));
+                    let ways = self.ways(node.key.program, end.usage, spare > 0 && (is_told || end.usage.ids));
                     spare = spare.saturating_sub(ways.len().saturating_sub(4));
                     ways.skip(1).try_for_each(|way| self.repeat(node, &history, &end, way))?;
                     self.land(node, &history, end)
                 });
                 match again {
                     Ok(again) if again.seen(self.naming) == self.seen(edge) && again.sent == edge.sent => {}
-                    Ok(again) => self.fail(self.not_deterministic(node.key.program, last(&history), was, &again.key)),
+                    Ok(again) => {
+                        self.fail(self.not_deterministic(node.key.program, history.describe_last(), was, &again.key))
+                    }
                     Err(error) => self.fail(error),
                 }
             }
@@ -204,7 +225,7 @@ impl Table {
             let program = &self.programs[usize::from(node.key.program)];
             let (met, len) = (&node.history.observations, node.history.observations.len());
             let again = (1..=len / 2).find(|round| met[len - round..] == met[len - 2 * round..len - round]);
-            let (Some(round), Some(_)) = (again, program.machine) else { continue };
+            let Some(round) = again.filter(|_| program.profile().is_opaque()) else { continue };
             let round = &met[len - round..];
             if tried.len() == MOST || self.faults.interrupted > 0 || self.goes_on().is_err() {
                 return;
@@ -223,17 +244,18 @@ impl Table {
             }
             let second = match &often {
                 Ok(often) if once.seen().key == often.seen().key => continue,
-                Ok(often) => often.key.to_string(),
+                Ok(often) => often.key.describe(),
                 Err(ProgramError::NotDeterministic { second, .. }) => second.clone(),
                 Err(_) => continue,
             };
-            let what = format!(
-                "after {} it does {}, and after many more rounds of the same {second}: a time limit, or a last attempt, to which no search comes. \
-                 Let a time limit strike at once, with .pauses(1), and give a test few attempts",
-                last(&node.history),
-                once.key
+            let evidence = format!(
+                "in each explored iteration, after {}, the client {}\nafter many more rounds, it {second}",
+                node.history.describe_last(),
+                once.key.describe()
             );
-            return self.fail(ProgramError::Limit { program: program.name().into(), what });
+            let help = "add `.pauses(1)` if a timeout ends the loop, or lower the retry limit for the test";
+            let refusal = Refusal::new(Cause::Limit, "loop exit not explored", evidence, help);
+            return self.fail(ProgramError::refused(program.name(), &refusal));
         }
     }
 
@@ -252,8 +274,8 @@ impl Table {
         ProgramError::NotDeterministic {
             program: self.program_name(program).into(),
             observation,
-            first: first.to_string(),
-            second: second.to_string(),
+            first: first.describe(),
+            second: second.describe(),
         }
     }
 
@@ -270,8 +292,8 @@ impl Table {
             program: self.program_name(program).into(),
             observation,
             clock,
-            first: first.to_string(),
-            second: second.to_string(),
+            first: first.describe(),
+            second: second.describe(),
         }
     }
 
@@ -279,77 +301,8 @@ impl Table {
         ProgramError::LooksIntoNames {
             program: self.program_name(program).into(),
             observation: observation.into(),
-            first: format!("use of the number {name}"),
-            second: "nothing that it had observed holds that number".into(),
+            first: format!("uses the number {name}, which it was never given"),
+            second: "would use another".into(),
         }
     }
-}
-
-/// Whether two ends are the same when the words in the second are exchanged for those in the first: what a program does with random numbers is
-/// then to make ids of them, and with the time to write it down.
-pub(super) fn alike_but_for_words(one: &impl std::fmt::Debug, two: &impl std::fmt::Debug) -> bool {
-    alike(&format!("{one:?}"), &format!("{two:?}"), false, &mut Words::default())
-}
-
-/// Which word of the second text stands for which of the first. Not the other way round: where the clock stands still, moments are the same that
-/// elsewhere are not.
-type Words = FxHashMap<String, String>;
-
-fn stands(words: &mut Words, one: &str, two: &str) -> bool {
-    words.entry(two.into()).or_insert(one.into()) == one
-}
-
-/// What is quoted are words, or more text with quotes of its own: JSON, in which numbers are words as well.
-fn alike(one: &str, two: &str, is_json: bool, words: &mut Words) -> bool {
-    let numbers = |one: &str, two: &str, words: &mut Words| {
-        let runs = |text: &str| {
-            text.as_bytes()
-                .chunk_by(|a, b| a.is_ascii_digit() == b.is_ascii_digit())
-                .map(<[u8]>::to_vec)
-                .collect::<Vec<_>>()
-        };
-        let (one, two) = (runs(one), runs(two));
-        one.len() == two.len()
-            && one.iter().zip(&two).all(|(one, two)| match one[0].is_ascii_digit() && two[0].is_ascii_digit() {
-                true => stands(words, &String::from_utf8_lossy(one), &String::from_utf8_lossy(two)),
-                false => one == two,
-            })
-    };
-    let (one, two) = (by_quotes(one), by_quotes(two));
-    one.len() == two.len()
-        && one.iter().zip(&two).enumerate().all(|(at, (one, two))| {
-            let is_word = |text: &str| text.contains(char::is_alphanumeric);
-            let has_quotes = |text: &str| text.contains("\\\"");
-            match at % 2 {
-                // Quotes part words from the rest.
-                0 if is_json => numbers(one, two, words),
-                0 => one == two,
-                _ if !is_word(one) || !is_word(two) => one == two,
-                _ if has_quotes(one) && has_quotes(two) => alike(&unescaped(one), &unescaped(two), true, words),
-                _ => stands(words, one, two),
-            }
-        })
-}
-
-/// The text in pieces: each second one was quoted.
-fn by_quotes(text: &str) -> Vec<&str> {
-    let (mut pieces, mut begin, mut escaped) = (Vec::new(), 0, false);
-    for (at, byte) in text.bytes().enumerate() {
-        if byte == b'"' && !escaped {
-            pieces.push(&text[begin..at]);
-            begin = at + 1;
-        }
-        escaped = byte == b'\\' && !escaped;
-    }
-    pieces.push(&text[begin..]);
-    pieces
-}
-
-fn unescaped(text: &str) -> String {
-    text.replace("\\\"", "\"").replace("\\\\", "\\")
-}
-
-/// The last observation of a history, in words.
-pub(super) fn last(history: &History) -> String {
-    history.observations.last().map_or("its start".into(), ToString::to_string)
 }

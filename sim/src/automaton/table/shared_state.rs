@@ -3,20 +3,21 @@
 
 use std::cmp::Reverse;
 use std::sync::atomic::Ordering;
+use std::sync::mpsc::channel;
+use std::sync::{Mutex, PoisonError};
 
-use super::nondeterminism::last;
-use super::{Again, Known, Node, Table};
-use crate::heap::Room;
+use overtake_platform::refusal::{Cause, Refusal};
+use overtake_platform::sandbox::Sandbox;
+
+use super::{Again, Known, Node, Table, run};
 use crate::runner::history::History;
-use crate::runner::{ProgramError, beside};
+use crate::runner::{ProgramError, RunRequest};
 
 impl Table {
     /// Runs what a search went through in such ways.
     pub(super) fn run_outside(&self) {
-        if !self.has_machines() {
-            self.run_merged();
-            self.run_on_new_threads();
-        }
+        self.run_merged();
+        self.run_on_new_threads();
         self.run_beside();
         self.run_afresh();
     }
@@ -65,9 +66,9 @@ impl Table {
         }
     }
 
-    /// What a search has repeated, with the nodes from which it leads.
+    /// The edges that a search has taken, with their source nodes, for clients whose state is a heap snapshot.
     fn repeated(&self) -> impl Iterator<Item = (&Node, Known)> {
-        self.nodes.iter().flat_map(|(_, node)| {
+        self.nodes.iter().filter(|(_, node)| !self.profile(node.key.program).is_opaque()).flat_map(|(_, node)| {
             let known = node.known.lock().expect("known edges").clone();
             known.into_iter().filter(|known| known.1.repeated.load(Ordering::Relaxed)).map(move |known| (node, known))
         })
@@ -83,7 +84,7 @@ impl Table {
             Ok(again) if again.seen(self.naming) == self.seen(&known.1) => {}
             Ok(again) => {
                 let was = &self.nodes[known.1.to as usize].key;
-                self.fail(self.not_deterministic(node.key.program, last(&history), was, &again.key));
+                self.fail(self.not_deterministic(node.key.program, history.describe_last(), was, &again.key));
             }
             Err(error) => self.fail(error),
         }
@@ -102,14 +103,7 @@ impl Table {
 
     /// Runs all once more as processes of their own would, where programs have changed statics.
     fn run_afresh(&self) {
-        if self.has_machines() || self.goes_on().is_err() {
-            return;
-        }
-        if self.statics.are_hidden() {
-            let what = "the program file has no symbols, so nobody can see whether clients share a static: build it without `strip`".into();
-            return self.fail(ProgramError::Limit { program: self.programs[0].name().into(), what });
-        }
-        if !self.statics.have_changed() {
+        if self.repeated().next().is_none() || self.goes_on().is_err() {
             return;
         }
         let edges = || {
@@ -118,29 +112,33 @@ impl Table {
                 (node, history, known)
             })
         };
-        let found = self.statics.afresh(|set_back| {
+        let found = self.statics.recheck(|set_back| {
             edges().enumerate().find_map(|(at, (node, history, known))| {
                 set_back();
                 let again = self.follow(node, &history, Again::AsItWas).and_then(|end| self.land(node, &history, end));
                 match again {
                     Ok(again) if again.seen(self.naming) == self.seen(&known.1) => None,
-                    Ok(again) => Some(format!("{at} {}", again.key)),
-                    Err(error) => Some(format!("{at} {error}")),
+                    Ok(again) => Some(format!("{at} {}", again.key.describe())),
+                    Err(error) => Some(format!("{at} cannot be checked: {error}")),
                 }
             })
         });
         let Ok(found) = found else {
-            let what =
-                "a static has changed while it ran, and its runs came to no end in a process of their own".into();
-            return self.fail(ProgramError::Limit { program: self.programs[0].name().into(), what });
+            let refusal = Refusal::new(
+                Cause::Platform,
+                "statics could not be rechecked",
+                "a static changed during the search, and the child process that repeats the runs crashed or hung",
+                "run this test alone, or with `--test-threads=1`",
+            );
+            return self.fail(ProgramError::refused(self.programs[0].name(), &refusal));
         };
         let Some((at, second)) = found.as_deref().and_then(|found| found.split_once(' ')) else { return };
         let place = at.parse().expect("as it was written");
         let (node, history, known) = edges().nth(place).expect("both processes have the same edges");
         self.fail(ProgramError::NotDeterministic {
             program: self.program_name(node.key.program).into(),
-            observation: last(&history),
-            first: self.nodes[known.1.to as usize].key.to_string(),
+            observation: history.describe_last(),
+            first: self.nodes[known.1.to as usize].key.describe(),
             second: second.into(),
         });
     }
@@ -172,15 +170,18 @@ impl Table {
             if self.goes_on().is_err() {
                 return;
             }
-            let node = rests[at];
-            let rest = |room: &Room| _ = self.follow_in(room, node, &node.history, Again::AsItWas);
-            beside::while_one_rests(&self.room, rest, || {
+            self.while_suspended(rests[at], || {
                 for (node, alone, history) in &runs {
                     let beside = self.follow(node, history, Again::AsItWas);
                     match (alone, beside) {
                         _ if self.goes_on().is_err() => return,
                         (Ok(alone), Ok(beside)) if alone.seen() != beside.seen() => {
-                            self.fail(self.not_deterministic(node.key.program, last(history), &alone.key, &beside.key));
+                            self.fail(self.not_deterministic(
+                                node.key.program,
+                                history.describe_last(),
+                                &alone.key,
+                                &beside.key,
+                            ));
                         }
                         (_, Ok(_)) => {}
                         (_, Err(error)) => self.fail(error),
@@ -188,5 +189,30 @@ impl Table {
                 }
             });
         }
+    }
+
+    /// Calls `then` while a client is suspended at the node, on another thread and in another sandbox.
+    fn while_suspended(&self, node: &Node, then: impl FnOnce()) {
+        // Two concurrent callers could each wait for the other's sandbox.
+        static EXCLUSIVE: Mutex<()> = Mutex::new(());
+        let _exclusive = EXCLUSIVE.lock().unwrap_or_else(PoisonError::into_inner);
+        let sandbox = std::iter::repeat_with(Sandbox::acquire).find(|other| *other != self.sandbox).expect("endless");
+        let (suspended, is_suspended) = channel();
+        let gate = &Mutex::new(());
+        std::thread::scope(|scope| {
+            let _closed = gate.lock();
+            scope.spawn(move || {
+                let suspend = || {
+                    _ = suspended.send(());
+                    drop(gate.lock());
+                };
+                let request = self.request(self.spec_of(node, &node.history, Again::AsItWas), &node.history);
+                _ = run(&RunRequest { sandbox: &sandbox, when_quiescent: &suspend, ..request });
+            });
+            // A run that fails, or a runner outside this process, never suspends.
+            if is_suspended.recv().is_ok() {
+                then();
+            }
+        });
     }
 }

@@ -2,18 +2,17 @@
 
 use smallvec::SmallVec;
 
-use super::{Again, Start, Table, alike_but_for_words};
+use super::substitution::equal_up_to_strings;
+use super::{Again, Start, Table, run};
 use crate::automaton::canonical::landing;
-use crate::heap::{drew_ids, drew_numbers, looked_at_the_clock};
 use crate::runner::ProgramError;
-use crate::runner::executor::run;
 use crate::runner::history::History;
 
 impl Table {
     pub(super) fn run_start(&self, program: u16, slot: usize, born: u8) -> Start {
         let start = |again| {
             let spec = self.spec(program, slot, born, again);
-            run(&self.room, &self.programs[program as usize], spec, self.dht.as_ref(), &History::default())
+            run(&self.request(spec, &History::default()))
         };
         let land = |end| landing(self.naming, end, slot, (&[], &[], &[]));
         let started = start(Again::AsItWas).and_then(|end| {
@@ -22,18 +21,18 @@ impl Table {
                 return Err(self.not_deterministic(program, "its start".into(), &end.key, &again.key));
             }
             self.turn_maps(program, |again| Ok(start(again)?.seen() != end.seen()))?;
-            for way in self.ways(program, drew_ids()) {
+            for way in self.ways(program, again.usage, again.usage.ids) {
                 let learnt = &self.programs[usize::from(program)].learnt;
                 let constants = learnt.constants();
                 let elsewhere = start(Again::Elsewhere(way))?;
                 if constants != learnt.constants() {
                     return Err(ProgramError::LearntMore { program: self.program_name(program).into() });
                 }
-                let (clock, drew) = (looked_at_the_clock(), drew_numbers().0);
+                let (clock, drew) = (elsewhere.usage.clock_reads > 0, elsewhere.usage.entropy);
                 if elsewhere.seen() != end.seen() {
                     let is_other = |again| Ok(start(again)?.seen() != end.seen());
                     self.learn_more(program, drew, way, is_other)?;
-                    if !(self.writes_such(program, drew) && alike_but_for_words(&elsewhere.key, &end.key)) {
+                    if !(self.writes_such(program, drew) && equal_up_to_strings(&elsewhere.key, &end.key)) {
                         return Err(self.depends_on(clock, program, "its start".into(), &end.key, &elsewhere.key));
                     }
                 }

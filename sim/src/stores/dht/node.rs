@@ -2,6 +2,7 @@
 
 use std::cmp::Ordering;
 
+use overtake_platform::Refusal;
 use overtake_recipes::StoreError;
 use overtake_recipes::client::stores::Texts;
 use overtake_recipes::client::stores::dht::{self as wire, Expiration, Request, Response, Updated, Version};
@@ -10,7 +11,7 @@ use std::hash::BuildHasher;
 
 use super::memcached::{self, flags, is_placeholder, payload, with_flags};
 use super::rules::{Rules, Versions};
-use crate::names::{Id, LIMIT, Text, VisitIds};
+use crate::names::{Id, Text, VisitIds};
 use crate::stores::Value;
 use crate::stores::unsupported::Unsupported;
 
@@ -134,7 +135,13 @@ impl NodeState {
                 Some(Some(old)) if rules.floor && old < 0 => return Err(StoreError::NotANumber),
                 Some(Some(old)) => {
                     let new = old.checked_add(*by);
-                    let new = new.unwrap_or_else(|| panic!("{LIMIT}{old} and {by} make a number of more than 63 bits"));
+                    let new = new.unwrap_or_else(|| {
+                        Refusal::limit(
+                            format!("{old} and {by} make a number of more than 63 bits"),
+                            "use smaller numbers",
+                        )
+                        .raise()
+                    });
                     let new = if rules.floor { new.max(0) } else { new };
                     self.change(rules, *key, Value::Int(new));
                     Some(new)

@@ -2,9 +2,10 @@
 
 use std::sync::{Arc, OnceLock};
 
+use overtake_platform::Refusal;
 use overtake_recipes::client::stores::dht::Node;
 
-use crate::names::{LIMIT, Text, VisitIds};
+use crate::names::{Text, VisitIds};
 
 /// Which nodes are in a ring, as bits: two rings of the same nodes are one version.
 pub type RingVersion = u16;
@@ -40,7 +41,10 @@ impl Ring {
         }
         let mut names = 0;
         Text::new(key).names(&mut |_| names += 1);
-        assert!(names == 0, "{LIMIT}the key {key:?} holds a name and cannot be hashed: place it with .placed(…)");
+        if names > 0 {
+            let evidence = format!("the key {key:?} holds a name and cannot be hashed");
+            Refusal::unsupported(evidence, "assign it to a node with `.placed(…)` on the table").raise();
+        }
         owner_by_hash(version, key)
     }
 }

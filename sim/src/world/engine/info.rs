@@ -263,7 +263,7 @@ impl Engine<'_> {
             over: client.has_ended(&world.automaton),
             done: key.is_some_and(|key| key.ended),
             crashed: client.node == CRASHED,
-            gone: key.is_none_or(|key| key.ended && world.automaton.has_machines()),
+            gone: key.is_none_or(|key| key.ended && world.automaton.profile(key.program).wire_protocols),
             acts: waits || interrupts || !client.late.is_empty(),
             calls: !flights.is_empty() || late_calls > 0,
             one_answer: flights.len() == 1 && flights[0] == FlightKind::Answered,

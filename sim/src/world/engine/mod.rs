@@ -11,6 +11,7 @@ mod settle;
 mod steps;
 mod unpolled;
 
+use overtake_platform::Refusal;
 use rustc_hash::FxHashMap;
 use smallvec::SmallVec;
 
@@ -223,7 +224,9 @@ impl<'w> Engine<'w> {
             self.clients.clear();
             self.mark_names.len() - 1
         });
-        assert!(at < 32, "properties look at 32 different marks at most");
+        if at >= 32 {
+            Refusal::limit("the properties read more than 32 different marks", "check them in two scenarios").raise();
+        }
         1 << at
     }
 

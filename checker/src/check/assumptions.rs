@@ -1,0 +1,64 @@
+//! What a proof rests on. `prove()`, the command line and JSON all print this one list.
+
+use std::fmt;
+
+use overtake_platform::self_test;
+use overtake_sim::world::World;
+
+use crate::scenario::Scenario;
+
+/// An assumption of a proof.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Assumption {
+    /// This many client states were assumed equivalent to others.
+    EquivalentStates(usize),
+    /// Random numbers were sampled from this many streams.
+    RandomStreams(usize),
+    /// No client pauses, and no reply is later than a timeout.
+    NoPauses,
+    /// No key expires while its client is alive.
+    NoKeyExpiries,
+    /// Faults never hit the named client.
+    Spared(String),
+    /// Faults hit the named client only while it has the mark.
+    HitWhile(String, &'static str),
+    /// Clients do not depend on these, which cannot be detected on this platform.
+    Undetectable(Vec<&'static str>),
+}
+
+impl fmt::Display for Assumption {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::EquivalentStates(count) => {
+                write!(f, "a client's memory never repeats: {count} of its states were assumed equivalent to others")
+            }
+            Self::RandomStreams(count) => write!(f, "{count} sampled streams of random numbers stand for all"),
+            Self::NoPauses => f.write_str("0 pauses: every reply arrives before the client's next timer fires"),
+            Self::NoKeyExpiries => f.write_str("0 key expiries: no key expires while its client is alive"),
+            Self::Spared(client) => write!(f, "no fault hits {client}"),
+            Self::HitWhile(client, mark) => write!(f, "faults hit {client} only while it has the mark {mark:?}"),
+            Self::Undetectable(sources) => {
+                write!(f, "clients do not depend on what this platform cannot detect: {}", sources.join(", "))
+            }
+        }
+    }
+}
+
+pub(super) fn of_proof(scenario: &Scenario, searched: &World) -> Vec<Assumption> {
+    let (automaton, setup) = (searched.automaton(), searched.setup());
+    let (equivalent, undetectable) = (automaton.taken_to_be_alike(), self_test::undetectable());
+    let has_clock = automaton.any_runner(|profile| profile.own_clock);
+    let general = [
+        (equivalent > 0).then_some(Assumption::EquivalentStates(equivalent)),
+        scenario.draws_numbers().then(|| Assumption::RandomStreams(scenario.streams())),
+        (has_clock && setup.budget.interrupts == 0).then_some(Assumption::NoPauses),
+        (setup.budget.key_expiries == 0 && searched.ever_had_keys_that_expire()).then_some(Assumption::NoKeyExpiries),
+        (!undetectable.is_empty()).then_some(Assumption::Undetectable(undetectable)),
+    ];
+    let of_clients = setup.clients.iter().map(|client| match client.victim {
+        false => Some(Assumption::Spared(client.name.clone())),
+        true => client.hit_while.map(|mark| Assumption::HitWhile(client.name.clone(), mark)),
+    });
+    general.into_iter().chain(of_clients).flatten().collect()
+}

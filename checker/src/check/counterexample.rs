@@ -1,0 +1,147 @@
+//! Builds counterexamples: shortest paths for invariants, and lassos for liveness properties.
+//!
+//! Each one is replayed in the concrete world without reductions before it is reported.
+
+use overtake_sim::world::{Budget, Engine, Reductions};
+
+use super::Options;
+use super::rounds::Round;
+use crate::finding::replay::{LASSO, Taken, follow, judge, replay, take};
+use crate::finding::trace::Trace;
+use crate::property::{Kind, Property};
+use crate::scenario::Scenario;
+use crate::search::space::WorldSpace;
+use crate::search::{Limits, Stopped, fair_liveness, shortest};
+
+/// A violated property with its counterexample.
+#[derive(Clone, Debug)]
+#[doc(alias = "Counterexample")]
+pub struct Finding {
+    /// The name of the property.
+    pub property: &'static str,
+    /// How it is violated, in a sentence.
+    pub because: String,
+    /// The trace, as it is written to a file.
+    pub trace: Trace,
+    /// The steps in the world without reductions.
+    pub taken: Vec<Taken>,
+    /// How many of the last steps repeat forever. It is 0 except for liveness properties.
+    pub cycle: usize,
+}
+
+pub(super) enum NoCounterexample {
+    /// The path exists only in the quotient.
+    Spurious,
+    /// A second search did not find the violation.
+    Irreproducible,
+    PathCutOff(Stopped),
+    /// The search for a cycle that violates the named property was cut off.
+    CycleCutOff(Stopped, &'static str),
+}
+
+/// The shortest counterexample of each invariant that the round saw violated.
+pub(super) fn shortest_paths(
+    scenario: &Scenario,
+    round: &Round<'_>,
+    options: &Options,
+) -> Result<Vec<Finding>, NoCounterexample> {
+    let (world, properties) = (round.searched, scenario.all_properties());
+    // Partial-order reduction changes the lengths of paths. Without it there are several times as many states.
+    let strongest = Reductions { deliver_first: false, ..options.reductions };
+    let limits = Limits { states: options.limits.states.map(|limit| 4 * limit), ..options.limits.clone() };
+    let mut findings = Vec::new();
+    let mut open = round.seen.violated;
+    for reductions in [strongest, Reductions { symmetry: false, ..strongest }, Reductions::NONE] {
+        let space = WorldSpace::new(world, reductions, properties);
+        for (id, path) in shortest(&space, open, &limits).map_err(NoCounterexample::PathCutOff)? {
+            let property = &properties[id];
+            let taken = follow(world, reductions, &path, property);
+            if let Some(taken) = taken.filter(|taken| judge(world, taken, 0, property).is_some()) {
+                findings.push(confirm(scenario, round, property, &taken, 0)?);
+                open &= !(1 << id);
+            }
+        }
+        if open == 0 {
+            findings.sort_by_key(|finding| (finding.taken.len(), finding.property));
+            return Ok(findings);
+        }
+    }
+    Err(NoCounterexample::Irreproducible)
+}
+
+/// For each `eventually` property, a fair run that never reaches the goal, if there is one.
+pub(super) fn lassos(
+    scenario: &Scenario,
+    round: &Round<'_>,
+    options: &Options,
+) -> Result<Vec<Finding>, NoCounterexample> {
+    let world = round.searched;
+    let reductions = Reductions { renumber: LASSO.renumber && options.reductions.renumber, ..LASSO };
+    let mut findings = Vec::new();
+    for property in scenario.all_properties() {
+        let Kind::Eventually(goal) = &property.kind else { continue };
+        let space = WorldSpace::new(world, reductions, &[]);
+        let liveness = fair_liveness(&space, &|row| goal(&world.view(row)), &options.limits)
+            .map_err(|limit| NoCounterexample::CycleCutOff(limit, property.name))?;
+        let Some(lasso) = liveness.lasso else { continue };
+        let cycle = lasso.cycle.len();
+        let steps = lasso.stem.into_iter().chain(lasso.cycle);
+        let taken = take(&mut Engine::new(world, Reductions::NONE), world.initial(), steps)
+            .filter(|taken| judge(world, taken, cycle, property).is_some())
+            .ok_or(NoCounterexample::Irreproducible)?;
+        findings.push(confirm(scenario, round, property, &taken, cycle)?);
+    }
+    Ok(findings)
+}
+
+/// Replays a path of the searched world with the concrete clients.
+fn confirm(
+    scenario: &Scenario,
+    round: &Round<'_>,
+    property: &Property,
+    taken: &[Taken],
+    cycle: usize,
+) -> Result<Finding, NoCounterexample> {
+    let steps: Vec<String> = taken.iter().map(|step| step.text.clone()).collect();
+    let taken = replay(round.concrete, &steps).map_err(|_| NoCounterexample::Spurious)?;
+    let because = judge(round.concrete, &taken, cycle, property).ok_or(NoCounterexample::Spurious)?;
+    Ok(finding(scenario, property, because, taken, cycle))
+}
+
+/// The budget as traces name it.
+pub fn named_faults(budget: Budget) -> Vec<(String, u8)> {
+    budget.iter().filter(|(_, n)| *n > 0).map(|(fault, n)| (fault.name().to_owned(), n)).collect()
+}
+
+/// The scenario with the fixed program, and the one with narrower bounds. At least one of the two is empty.
+fn repair(scenario: &Scenario) -> (String, String) {
+    let name = scenario.repair().unwrap_or_default().to_owned();
+    if scenario.only_bounds_help() { (String::new(), name) } else { (name, String::new()) }
+}
+
+pub(crate) fn finding(
+    scenario: &Scenario,
+    property: &Property,
+    because: String,
+    taken: Vec<Taken>,
+    cycle: usize,
+) -> Finding {
+    let texts: Vec<String> = taken.iter().map(|t| t.text.clone()).collect();
+    let (steps, repeated) = texts.split_at(taken.len() - cycle);
+    let (fixed_by, holds_within) = repair(scenario);
+    let trace = Trace {
+        title: format!("{}: {because}", scenario.name()),
+        source: scenario.link().into(),
+        scenario: scenario.name().into(),
+        clients: scenario.size(),
+        faults: named_faults(scenario.budget()),
+        violates: property.name.into(),
+        because: because.clone(),
+        fixed_by,
+        holds_within,
+        steps: steps.to_vec(),
+        cycle: repeated.to_vec(),
+        ..Trace::default()
+    };
+    Finding { property: property.name, because, trace, taken, cycle }
+}

@@ -1,0 +1,132 @@
+//! Turns a finished search into a conclusion. A proof is a search that passes every step of [`Evaluation::run`].
+
+use std::sync::atomic::Ordering;
+
+use overtake_sim::program::ProgramError;
+
+use super::counterexample::{self, Finding, NoCounterexample};
+use super::reason::Reason;
+use super::rounds::Round;
+use super::{Options, Scope, growth, vacuity};
+use crate::scenario::Scenario;
+use crate::search::Stopped;
+
+pub(super) enum Conclusion {
+    Proved,
+    Falsified(Vec<Finding>),
+    Undecided(Reason),
+}
+
+/// Why a search is not a proof.
+enum Objection {
+    Violated(Vec<Finding>),
+    Undecided(Reason),
+    /// The concrete clients cannot take the path to a violation.
+    Spurious,
+}
+
+impl From<Reason> for Objection {
+    fn from(reason: Reason) -> Self {
+        Self::Undecided(reason)
+    }
+}
+
+impl From<NoCounterexample> for Objection {
+    fn from(failure: NoCounterexample) -> Self {
+        match failure {
+            NoCounterexample::Spurious => Self::Spurious,
+            NoCounterexample::Irreproducible => Reason::Irreproducible.into(),
+            NoCounterexample::PathCutOff(limit) => Reason::ShorteningCutOff(limit).into(),
+            NoCounterexample::CycleCutOff(limit, property) => Reason::LivenessCutOff { limit, property }.into(),
+        }
+    }
+}
+
+/// Returns `None` if the search found only a spurious counterexample.
+pub(super) fn evaluate(scenario: &Scenario, options: &Options, round: &Round<'_>, scope: Scope) -> Option<Conclusion> {
+    match (Evaluation { scenario, options, round }).run(scope) {
+        Ok(()) => Some(Conclusion::Proved),
+        Err(Objection::Violated(findings)) => Some(Conclusion::Falsified(findings)),
+        Err(Objection::Undecided(reason)) => Some(Conclusion::Undecided(reason)),
+        Err(Objection::Spurious) => None,
+    }
+}
+
+struct Evaluation<'a> {
+    scenario: &'a Scenario,
+    options: &'a Options,
+    round: &'a Round<'a>,
+}
+
+impl Evaluation<'_> {
+    fn run(&self, scope: Scope) -> Result<(), Objection> {
+        self.clients_are_checkable()?;
+        self.invariants_hold()?;
+        self.search_is_complete()?;
+        self.liveness_holds()?;
+        // A recheck follows a proof, which has passed the remaining steps.
+        if scope == Scope::Usual {
+            self.nothing_is_vacuous()?;
+            self.assumptions_are_allowed()?;
+            self.clients_are_deterministic()?;
+        }
+        Ok(())
+    }
+
+    fn clients_are_checkable(&self) -> Result<(), Reason> {
+        match self.round.concrete.error() {
+            None => Ok(()),
+            Some(ProgramError::Stopped) => {
+                let is_interrupted = self.options.limits.stop.load(Ordering::Relaxed);
+                let limit = if is_interrupted { Stopped::Interrupted } else { Stopped::Time };
+                Err(Reason::CutOff { limit, states: self.round.seen.states, growing: None })
+            }
+            Some(error) => Err(Reason::Client(error.clone())),
+        }
+    }
+
+    fn invariants_hold(&self) -> Result<(), Objection> {
+        if self.round.seen.violated == 0 {
+            return Ok(());
+        }
+        let automaton = self.round.searched.automaton();
+        match counterexample::shortest_paths(self.scenario, self.round, self.options) {
+            // Renumbered sequence numbers may have collided where real ones do not.
+            Err(NoCounterexample::Irreproducible) if !automaton.names_return() => {
+                automaton.let_names_return();
+                Err(Objection::Spurious)
+            }
+            findings => Err(Objection::Violated(findings?)),
+        }
+    }
+
+    fn search_is_complete(&self) -> Result<(), Reason> {
+        let Some(limit) = self.round.seen.stopped else { return Ok(()) };
+        let growing = growth::unbounded_version(self.round.concrete);
+        Err(Reason::CutOff { limit, states: self.round.seen.states, growing })
+    }
+
+    fn liveness_holds(&self) -> Result<(), Objection> {
+        let lassos = counterexample::lassos(self.scenario, self.round, self.options);
+        self.clients_are_checkable()?;
+        let findings = lassos?;
+        if findings.is_empty() { Ok(()) } else { Err(Objection::Violated(findings)) }
+    }
+
+    fn nothing_is_vacuous(&self) -> Result<(), Reason> {
+        let found = vacuity::find(self.scenario, self.round.searched, self.round.seen, self.round.space);
+        if found.is_empty() { Ok(()) } else { Err(Reason::Vacuous(found)) }
+    }
+
+    fn assumptions_are_allowed(&self) -> Result<(), Reason> {
+        match self.round.searched.automaton().taken_to_be_alike() {
+            count @ 1.. if !self.scenario.may_grow() => Err(Reason::UnboundedClientState(count)),
+            _ => Ok(()),
+        }
+    }
+
+    fn clients_are_deterministic(&self) -> Result<(), Reason> {
+        self.round.concrete.automaton().run_again();
+        self.clients_are_checkable()
+    }
+}

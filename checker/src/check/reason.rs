@@ -1,0 +1,96 @@
+//! Why a search ended in neither a proof nor a counterexample.
+
+use std::fmt;
+
+use overtake_platform::Diagnostic;
+use overtake_sim::program::ProgramError;
+
+use super::Verdict;
+use super::vacuity::Vacuity;
+use crate::search::Stopped;
+
+#[derive(Clone, Debug)]
+pub(crate) enum Reason {
+    /// The search was cut off. `growing` names a node or key whose version rises without bound.
+    CutOff {
+        limit: Stopped,
+        states: usize,
+        growing: Option<String>,
+    },
+    /// The search for a fair cycle was cut off.
+    LivenessCutOff {
+        limit: Stopped,
+        property: &'static str,
+    },
+    /// A property is violated, but the search for the shortest path was cut off.
+    ShorteningCutOff(Stopped),
+    /// The search was complete, but proves less than the scenario claims.
+    Vacuous(Vec<Vacuity>),
+    /// This many client states were assumed equivalent, which the scenario does not allow.
+    UnboundedClientState(usize),
+    /// A violation disappeared when its state was evaluated again.
+    Irreproducible,
+    Client(ProgramError),
+}
+
+impl Reason {
+    pub(super) fn verdict(&self) -> Verdict {
+        match self {
+            Self::CutOff { .. } | Self::LivenessCutOff { .. } | Self::Vacuous(_) | Self::UnboundedClientState(_) => {
+                Verdict::Inconclusive(self.to_string())
+            }
+            Self::ShorteningCutOff(_) | Self::Irreproducible | Self::Client(_) => {
+                Verdict::NotCheckable(self.to_string())
+            }
+        }
+    }
+}
+
+impl fmt::Display for Reason {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let diagnostic = match self {
+            Self::CutOff { limit, states, growing: None } => cut_off(*limit, format!("{states} states were explored")),
+            Self::CutOff { limit, states, growing: Some(name) } => Diagnostic {
+                help: format!("bound the loop that writes {name}"),
+                ..cut_off(*limit, format!("{states} states were explored; the version of {name} rises without bound"))
+            },
+            Self::LivenessCutOff { limit, property } => {
+                cut_off(*limit, format!("the invariants hold, but the liveness property {property:?} is undecided"))
+            }
+            Self::ShorteningCutOff(limit) => {
+                cut_off(*limit, "a property is violated, but its shortest counterexample was not found".into())
+            }
+            Self::UnboundedClientState(count) => Diagnostic::new(
+                "client memory never repeats",
+                format!("a counter or a log keeps growing, so {count} states were assumed equivalent to others"),
+                "bound what grows, or accept the assumption with `.memory_may_grow()`",
+            ),
+            Self::Irreproducible => Diagnostic::new(
+                "violation is not reproducible",
+                "a property failed in a state, and held when the same state was evaluated again",
+                "make each property a pure function of its view; if they all are, please report a bug in Overtake",
+            ),
+            Self::Vacuous(all) => {
+                let messages: Vec<String> = all.iter().map(|vacuity| vacuity.diagnostic().to_string()).collect();
+                return f.write_str(&messages.join("\n"));
+            }
+            Self::Client(error) => return error.fmt(f),
+        };
+        diagnostic.fmt(f)
+    }
+}
+
+fn cut_off(limit: Stopped, evidence: String) -> Diagnostic {
+    let (headline, help) = match limit {
+        Stopped::Memory => ("search stopped: memory limit", "raise --memory (`Limits::memory`), or lower the bounds"),
+        Stopped::Time => ("search stopped: time limit", "raise --time (`Limits::time`), or lower the bounds"),
+        Stopped::States => ("search stopped: state limit", "raise `Limits::states`, or lower the bounds"),
+        Stopped::Interrupted => ("search stopped: interrupted", "run the check again"),
+        Stopped::Violation => ("search stopped: violation", "fix the violated property first"),
+        Stopped::Error => (
+            "search stopped: behaviour never repeats",
+            "bound each loop that increments a counter, backs off further or draws a new id in every iteration",
+        ),
+    };
+    Diagnostic::new(headline, evidence, help)
+}

@@ -1,0 +1,231 @@
+//! The abstraction-refinement loop: searches alternate with learning which client states are equivalent.
+//!
+//! The first round searches concrete client states, and decides if it ends soon. Otherwise the transitions that it met
+//! are used to learn classes, and later rounds search the quotient. A round over classes can be a proof only if it is
+//! complete and meets no transition that learning has not seen.
+
+use std::time::Instant;
+
+use overtake_platform::Refusal;
+use overtake_platform::panics::{self, Panic, Unwind};
+use overtake_platform::refusal::Cause;
+use overtake_sim::program::Effort;
+use overtake_sim::runner::Profile;
+use overtake_sim::world::{Reductions, World};
+
+use super::Options;
+use crate::property::Property;
+use crate::search::space::WorldSpace;
+use crate::search::{Limits, Seen, Stopped, breadth_first};
+
+/// The numbers of states after which the first rounds stop to learn. Later rounds have no cap.
+const CAPS: &[usize] = &[250_000, 250_000];
+/// Where a run costs more than many states, larger rounds let learning end sooner.
+const CAPS_FOR_EXPENSIVE_RUNS: &[usize] = &[400_000, 5_000_000];
+/// Where the smallest state space is wanted, learning starts early.
+const CAPS_FOR_MINIMISING: &[usize] = &[500, 20_000, 500_000];
+/// The cap in [`Phase::Concrete`].
+const MAX_CONCRETE_STATES: usize = 4_000_000;
+/// A capped round also stops after replaying this many observations, because a client's state may never repeat.
+const MAX_OBSERVATIONS: u64 = 60_000;
+const MAX_EXPENSIVE_OBSERVATIONS: u64 = 2_000;
+/// An opaque client whose paths get longer than this counts as one that never repeats its behaviour.
+const MAX_OPAQUE_DEPTH: usize = 400;
+/// Learning is abandoned after this many rounds.
+const MAX_LEARNING_ROUNDS: usize = 16;
+const MAX_ROUNDS: usize = 8 * MAX_LEARNING_ROUNDS;
+
+/// Which client states may be merged. The phases follow each other in this order; opaque clients start in the last.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Phase {
+    /// States are merged where every observation was tried on each of them.
+    Exact,
+    /// Exact learning failed. No states are merged.
+    Concrete,
+    /// The concrete states are too many. Unexplored states are assumed equivalent to explored ones.
+    Approximate,
+}
+
+/// A finished search.
+pub(super) struct Round<'a> {
+    /// The world in which every client state is distinct.
+    pub concrete: &'a World,
+    /// The world that was searched: the concrete one or a quotient of it.
+    pub searched: &'a World,
+    pub seen: &'a Seen,
+    pub space: &'a WorldSpace<'a>,
+}
+
+enum Outcome<T> {
+    Decided(Seen, T),
+    /// A client turned out to be sensitive to something that the round did not vary from its start.
+    Repeat,
+    /// The round reached its cap.
+    Capped,
+    /// The round met something that was not learnt.
+    Refine,
+}
+
+/// What a round may spend.
+#[derive(Clone, Copy)]
+enum Allowance {
+    /// It stops to learn after this many states, or when its observations are spent.
+    Capped(usize),
+    /// Only the user's limits apply.
+    Unlimited,
+    /// Learning has failed for an opaque client, whose histories may never end. Reaching a cap is inconclusive.
+    Final(Option<usize>),
+}
+
+pub(super) struct Rounds<'a> {
+    concrete: &'a World,
+    properties: &'a [Property],
+    options: &'a Options,
+    start: Instant,
+    phase: Phase,
+    classes: Option<World>,
+    caps: std::slice::Iter<'static, usize>,
+    max_observations: u64,
+}
+
+impl<'a> Rounds<'a> {
+    pub fn new(concrete: &'a World, properties: &'a [Property], options: &'a Options) -> Self {
+        let is_expensive = concrete.automaton().any_runner(Profile::is_expensive);
+        let caps = match is_expensive {
+            _ if options.reductions.forget_gone => CAPS_FOR_MINIMISING,
+            true => CAPS_FOR_EXPENSIVE_RUNS,
+            false => CAPS,
+        };
+        Self {
+            concrete,
+            properties,
+            options,
+            start: Instant::now(),
+            phase: if concrete.automaton().any_runner(Profile::is_opaque) { Phase::Approximate } else { Phase::Exact },
+            classes: None,
+            caps: caps.iter(),
+            max_observations: if is_expensive { MAX_EXPENSIVE_OBSERVATIONS } else { MAX_OBSERVATIONS },
+        }
+    }
+
+    /// Searches until `evaluate` accepts a round. It returns `None` for a spurious counterexample.
+    ///
+    /// Also returns the quotient world, if that round searched one.
+    pub fn run<T>(mut self, evaluate: impl Fn(&Round<'_>) -> Option<T>) -> (Seen, T, Option<World>) {
+        let mut allowance = self.next_allowance(false);
+        for number in 0..MAX_ROUNDS {
+            match self.round_on_partial_knowledge(allowance, &evaluate) {
+                Outcome::Decided(seen, result) => return (seen, result, self.classes),
+                Outcome::Repeat => continue,
+                Outcome::Capped if self.phase == Phase::Concrete => self.phase = Phase::Approximate,
+                Outcome::Capped | Outcome::Refine => {}
+            }
+            self.learn(number);
+            allowance = self.next_allowance(self.is_opaque() && self.classes.is_none());
+        }
+        Refusal::internal("a violation was found that cannot be replayed").raise()
+    }
+
+    fn is_opaque(&self) -> bool {
+        self.concrete.automaton().any_runner(Profile::is_opaque)
+    }
+
+    /// Whether the count of states must match that of other checkers' models.
+    fn is_minimising(&self) -> bool {
+        self.options.reductions.forget_gone
+    }
+
+    fn next_allowance(&mut self, is_final: bool) -> Allowance {
+        let cap = if self.phase == Phase::Concrete { Some(MAX_CONCRETE_STATES) } else { self.caps.next().copied() };
+        let cap = cap.filter(|cap| self.options.limits.states.is_none_or(|limit| *cap < limit));
+        if is_final { Allowance::Final(cap) } else { cap.map_or(Allowance::Unlimited, Allowance::Capped) }
+    }
+
+    fn learn(&mut self, round: usize) {
+        let effort = if self.is_minimising() { Effort::Thorough } else { Effort::Quick };
+        let classes = self.concrete.learnt(effort, self.phase == Phase::Approximate);
+        self.classes = classes.filter(|_| round < MAX_LEARNING_ROUNDS && self.phase != Phase::Concrete);
+        if self.classes.is_some() {
+            return;
+        }
+        // The concrete states may still be finite, so they get as many observations as learning had.
+        let is_expensive = self.concrete.automaton().any_runner(Profile::is_expensive);
+        self.max_observations = if is_expensive { MAX_OBSERVATIONS } else { 6 * MAX_OBSERVATIONS };
+        if self.phase == Phase::Exact {
+            self.phase = Phase::Concrete;
+        }
+    }
+
+    /// Half-learnt classes lead to unreachable states, in which a limit may be exceeded or a property may panic.
+    fn round_on_partial_knowledge<T>(
+        &self,
+        allowance: Allowance,
+        evaluate: impl Fn(&Round<'_>) -> Option<T>,
+    ) -> Outcome<T> {
+        panics::catch(|| self.round(allowance, evaluate)).unwrap_or_else(|unwind| {
+            let is_bug = matches!(
+                unwind,
+                Unwind::Panicked(Panic { callback: None, .. })
+                    | Unwind::Refused(Refusal { cause: Cause::Internal, .. })
+            );
+            let is_half_learnt = self.classes.as_ref().is_some_and(|classes| !is_bug || classes.met_news());
+            if is_half_learnt { Outcome::Refine } else { unwind.resume() }
+        })
+    }
+
+    fn round<T>(&self, allowance: Allowance, evaluate: impl Fn(&Round<'_>) -> Option<T>) -> Outcome<T> {
+        let world = self.classes.as_ref().unwrap_or(self.concrete);
+        let automaton = world.automaton();
+        let (orders, names_return) = (automaton.orders_of_lists(), automaton.names_return());
+        let coalesced = automaton.coalesced();
+
+        let (seen, space) = self.search(world, allowance);
+        if (orders, names_return) != (automaton.orders_of_lists(), automaton.names_return()) {
+            return Outcome::Repeat;
+        }
+
+        let reached_cap = seen.stopped == Some(Stopped::States) || space.is_too_dear();
+        let is_capped = matches!(allowance, Allowance::Capped(_)) && reached_cap;
+        let is_refined = match self.classes {
+            None => self.phase != Phase::Exact || !self.is_minimising(),
+            Some(_) => !world.met_news(),
+        };
+        // A capped round may have missed the violations of other properties.
+        let is_falsified = seen.violated != 0 && !(is_capped && self.options.limits.every_property);
+        let is_last = is_falsified || !is_capped && (seen.stopped.is_some() || is_refined);
+
+        let round = Round { concrete: self.concrete, searched: world, seen: &seen, space: &space };
+        match is_last.then(|| evaluate(&round)).flatten() {
+            // The evaluation repeats runs, and may reveal a sensitivity too.
+            Some(_) if (orders, coalesced) != (automaton.orders_of_lists(), automaton.coalesced()) => Outcome::Repeat,
+            Some(result) => Outcome::Decided(seen, result),
+            None if is_capped => Outcome::Capped,
+            None => Outcome::Refine,
+        }
+    }
+
+    /// Searches breadth first, and again without partial-order reduction if a property reads what that hides.
+    fn search<'w>(&'w self, world: &'w World, allowance: Allowance) -> (Seen, WorldSpace<'w>) {
+        let spent = world.automaton().observed();
+        let (cap, max_observed) = match allowance {
+            Allowance::Capped(cap) => (Some(cap), spent + self.max_observations),
+            Allowance::Final(cap) => (cap, spent + self.max_observations),
+            Allowance::Unlimited => (None, u64::MAX),
+        };
+        let limits = self.options.limits.since(self.start);
+        // One thread learns in the same order every time.
+        let threads = if cap.is_some() || self.is_minimising() { 1 } else { limits.threads };
+        let depth = self.is_opaque().then_some(MAX_OPAQUE_DEPTH);
+        let limits = Limits { states: cap.or(limits.states), threads, depth, ..limits };
+        let search = |reductions| {
+            let space = WorldSpace::new(world, reductions, self.properties);
+            let space = space.for_threads(threads).observing_at_most(max_observed);
+            (breadth_first(&space, &limits), space)
+        };
+        let (seen, space) = search(self.options.reductions);
+        if space.leaves_out(seen.reached) {
+            return search(Reductions { deliver_first: false, ..self.options.reductions });
+        }
+        (seen, space)
+    }
+}

@@ -1,0 +1,169 @@
+//! The ways in which a complete search can prove less than its scenario claims, and the message of each.
+
+use overtake_platform::Diagnostic;
+use overtake_sim::world::looks::Named;
+
+use crate::property::Unused;
+
+#[derive(Clone, Debug)]
+pub(crate) enum Vacuity {
+    /// These `sometimes` properties hold in no state.
+    Unreached(Vec<&'static str>),
+    /// The named property could not have failed.
+    Property(&'static str, Untested),
+    /// No run injected an allowed fault, which has these names in the scenario.
+    UnusedFault {
+        singular: &'static str,
+        plural: &'static str,
+    },
+    PausesWithoutKeyExpiries,
+    KeyExpiriesNotStated,
+    PausesNotStated,
+    /// Every run ends with an error, such as this one.
+    AlwaysFails(String),
+    HitWhileNeverMarked {
+        client: String,
+        mark: &'static str,
+    },
+    WritesAfterReturn {
+        client: String,
+    },
+}
+
+/// Why a property could not have failed.
+#[derive(Clone, Debug)]
+pub(crate) enum Untested {
+    NeverQuiescent,
+    NobodyNotified,
+    HoldsInitially,
+    TooFewClients {
+        needs: usize,
+        has: usize,
+    },
+    NeverMarked(&'static [&'static str]),
+    TooFewMarked {
+        needs: usize,
+        has: usize,
+        marks: &'static [&'static str],
+    },
+    ReadsMissing(Vec<Named>),
+    Unused(Unused),
+    ReadsConstant(Vec<Named>),
+    /// It held in this many randomised states.
+    Unfalsifiable(usize),
+}
+
+impl Vacuity {
+    pub fn diagnostic(&self) -> Diagnostic {
+        match self {
+            Self::Unreached(names) => Diagnostic::new(
+                "expected state never reached",
+                format!("it never happened that {}", names.join(", or that ")),
+                "add the clients or faults that lead there, or state a reachable goal with `Property::sometimes`",
+            ),
+            Self::Property(name, untested) => {
+                let (evidence, help) = untested.explain();
+                Diagnostic::new("vacuous property", format!("{name:?} {evidence}"), help)
+            }
+            Self::UnusedFault { singular, plural } => Diagnostic::new(
+                "fault never injected",
+                format!("the bounds allow {plural}, but no {singular} could affect a client in any run"),
+                format!("remove it from the bounds with `.{}(0)`", plural.replace(['-', ' '], "_")),
+            ),
+            Self::PausesWithoutKeyExpiries => Diagnostic::new(
+                "pause without key expiry",
+                "a client may pause for two minutes, but none of its keys may expire meanwhile",
+                "allow as many key expiries as pauses, as in `.key_expiries(1)`",
+            ),
+            Self::KeyExpiriesNotStated => Diagnostic::new(
+                "key expiry not configured",
+                "a client sets a TTL or leaves a stream entry pending, and the scenario does not say if it may expire",
+                "add `.key_expiries(1)`, or `.key_expiries(0)` to rule it out while the client is alive",
+            ),
+            Self::PausesNotStated => Diagnostic::new(
+                "timeouts not configured",
+                "a client waits for a reply with a timer running, and in every run the reply came first",
+                "add `.pauses(1)` to let the timer fire first, or `.pauses(0)` to rule that out",
+            ),
+            Self::AlwaysFails(error) => Diagnostic::new(
+                "every run fails",
+                format!("no client ever ends without an error, such as: {error}"),
+                "fix the cause of that error; without `.may_fail()` the check shows a counterexample for it",
+            ),
+            Self::HitWhileNeverMarked { client, mark } => Diagnostic::new(
+                "fault window never opens",
+                format!("faults hit {client} only while it has the mark {mark:?}, which it never sets"),
+                "correct the name in `.hit_while(…)`",
+            ),
+            Self::WritesAfterReturn { client } => Diagnostic::new(
+                "write after return",
+                format!("a background task of {client} writes after the program has returned and may have exited"),
+                "await or abort the task, or let `.crashes(1)` hit that client at any moment",
+            ),
+        }
+    }
+}
+
+impl Untested {
+    /// The evidence, as the predicate of a sentence about the property, and the help.
+    fn explain(&self) -> (String, String) {
+        const SEEN_TO_FAIL: &str = "if a mutant is known to violate it, add `.seen_to_fail()` directly after it";
+        let even_without = |names: &dyn std::fmt::Debug| format!("add `.even_without(&{names:?})` directly after it");
+        match self {
+            Self::NeverQuiescent => (
+                "is checked in quiescent states, and there is none".into(),
+                "bound the clients' loops, or state it as an invariant with `.always(…)`".into(),
+            ),
+            Self::NobodyNotified => {
+                ("counts watch events, and none was sent".into(), "add a client that waits on a watch".into())
+            }
+            Self::HoldsInitially => {
+                ("already holds in the initial state".into(), "state a goal that the clients have to reach".into())
+            }
+            Self::TooFewClients { needs, has } => {
+                (format!("needs {needs} clients to fail, and there are {has}"), format!("use `.clients({needs}, …)`"))
+            }
+            Self::NeverMarked(marks) => (
+                format!("applies to clients with the mark {}, which no client ever sets", any_of(marks)),
+                format!("call `ctx.mark({:?})` in the client", marks.first().unwrap_or(&"")),
+            ),
+            Self::TooFewMarked { needs, has, marks } => (
+                format!("needs {needs} clients with the mark {} to fail, and only {has} ever set it", any_of(marks)),
+                format!("set the mark in the other clients; if they rightly never do, {}", even_without(marks)),
+            ),
+            Self::ReadsMissing(items) => (
+                format!("reads the {}, absent from every state", all_of(items)),
+                format!(
+                    "check the spelling; if that is intended, {}",
+                    even_without(&items.iter().map(Named::name).collect::<Vec<_>>())
+                ),
+            ),
+            Self::Unused(unused) => {
+                const OWN: &str = "state the invariant for the store that the clients use, with `.always(…)`";
+                let (cause, help) = match unused {
+                    Unused::ZooKeeper => ("no client uses ZooKeeper", OWN),
+                    Unused::MarkedNodes => ("no mark names a node", "pass the node's path to `ctx.mark_with`"),
+                    Unused::ExpiringKeys => ("no client sets a key with an expiration", OWN),
+                    Unused::RecordedCalls => ("no client calls a hash table or a document store", OWN),
+                };
+                (format!("cannot fail, because {cause}"), help.into())
+            }
+            Self::ReadsConstant(items) => (
+                format!("reads only the {}, which no client ever changes", all_of(items)),
+                format!("check that it reads what the clients write; {SEEN_TO_FAIL}"),
+            ),
+            Self::Unfalsifiable(states) => (
+                format!("also held in {states} randomised states"),
+                format!("check the names of its keys, fields and marks; {SEEN_TO_FAIL}"),
+            ),
+        }
+    }
+}
+
+fn any_of(marks: &[&str]) -> String {
+    marks.iter().map(|mark| format!("{mark:?}")).collect::<Vec<_>>().join(" or ")
+}
+
+fn all_of(items: &[Named]) -> String {
+    items.iter().map(ToString::to_string).collect::<Vec<_>>().join(" and the ")
+}

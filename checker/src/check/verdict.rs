@@ -1,0 +1,103 @@
+//! The input and the result of a check.
+
+use std::time::{Duration, Instant};
+
+use overtake_sim::world::{Reductions, World};
+
+use super::assumptions::Assumption;
+use super::counterexample::Finding;
+use super::reason::Reason;
+use crate::search::{Limits, Seen};
+
+/// How to check.
+#[derive(Clone, Debug)]
+pub struct Options {
+    /// The state-space reductions to use.
+    pub reductions: Reductions,
+    /// Threads, memory and time.
+    pub limits: Limits,
+}
+
+impl Default for Options {
+    fn default() -> Self {
+        Self { reductions: Reductions::ALL, limits: Limits::default() }
+    }
+}
+
+impl Options {
+    /// The same options, less the time that has passed since `start`.
+    pub(super) fn since(&self, start: Instant) -> Self {
+        Self { limits: self.limits.since(start), ..self.clone() }
+    }
+}
+
+/// What a check has established.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Verdict<F = Vec<Finding>> {
+    /// Every state within the bounds was visited, every property holds, and every `sometimes` was reached.
+    Proved,
+    /// No violation was found, but there is no proof, for the given reason.
+    Inconclusive(String),
+    /// Properties are violated.
+    Falsified(F),
+    /// A client, or this platform, cannot be checked, for the given reason.
+    NotCheckable(String),
+}
+
+impl<F> Verdict<F> {
+    /// Why this is neither a proof nor a counterexample.
+    pub fn why(&self) -> Option<&str> {
+        match self {
+            Verdict::Inconclusive(why) | Verdict::NotCheckable(why) => Some(why),
+            Verdict::Proved | Verdict::Falsified(_) => None,
+        }
+    }
+
+    /// The name of the verdict.
+    pub fn word(&self) -> &'static str {
+        match self {
+            Verdict::Proved => "proved",
+            Verdict::Inconclusive(_) => "inconclusive",
+            Verdict::Falsified(_) => "falsified",
+            Verdict::NotCheckable(_) => "not checkable",
+        }
+    }
+}
+
+/// The result of a check.
+#[derive(Debug)]
+pub struct Checked {
+    /// The verdict.
+    pub verdict: Verdict,
+    /// The statistics of the last search.
+    pub seen: Seen,
+    /// The world in which counterexamples replay.
+    pub world: World,
+    /// The probability that two states had the same fingerprint: n²/2⁶⁵.
+    pub collision_odds: f64,
+    /// How often a client was run to compute a new transition.
+    pub program_runs: u64,
+    /// The total time of those runs.
+    pub run_time: Duration,
+    /// How many client states were assumed equivalent to others, because the client's state never repeats. A proof may
+    /// rest on them only with [`memory_may_grow`](crate::Scenario::memory_may_grow).
+    #[doc(alias = "assumed_equivalent")]
+    pub taken_to_be_alike: usize,
+    /// The quotient world, if the last search was over classes of client states.
+    pub(super) classes: Option<World>,
+    pub(super) assumptions: Vec<Assumption>,
+    /// The typed form of [`Verdict::why`].
+    pub(crate) reason: Option<Reason>,
+}
+
+impl Checked {
+    /// The world of the last search, whose states [`seen`](Self::seen) counts.
+    pub fn searched(&self) -> &World {
+        self.classes.as_ref().unwrap_or(&self.world)
+    }
+
+    /// What a proof rests on besides the scenario's [bounds](crate::Scenario::bounds). Other verdicts have none.
+    pub fn assumptions(&self) -> &[Assumption] {
+        &self.assumptions
+    }
+}

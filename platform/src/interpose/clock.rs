@@ -1,0 +1,68 @@
+//! The clock and the process id that a client sees.
+
+use std::time::Duration;
+
+use crate::allocator::arena;
+use crate::environment::{self, ELAPSED, EPOCH, Perturbation, SPINS};
+
+pub const HOOKS: &[*const ()] = &[clock_gettime as _, getpid as _];
+
+const DAY: i64 = 24 * 60 * 60;
+/// From this variant on, seconds or minutes pass between two reads instead of days.
+const SHORT_STEPS: u16 = 60;
+/// In this variant the wall clock steps back between two reads.
+const STEPS_BACK: u16 = SHORT_STEPS + 8;
+/// A client that reads the clock this often in one poll is busy-waiting. The clock then accelerates.
+const MAX_SPINS: u32 = 1000;
+
+#[unsafe(no_mangle)]
+unsafe extern "C" fn clock_gettime(clock: libc::clockid_t, time: *mut libc::timespec) -> libc::c_int {
+    if !arena::is_client() {
+        // SAFETY: the system call gets the caller's arguments.
+        return unsafe { libc::syscall(libc::SYS_clock_gettime, clock, time) } as libc::c_int;
+    }
+    // SAFETY: the caller passes a pointer that is valid for writes.
+    unsafe { time.write(now(clock)) };
+    0
+}
+
+fn now(clock: libc::clockid_t) -> libc::timespec {
+    environment::record(|usage| usage.clock_reads += 1);
+    SPINS.set(SPINS.get().saturating_add(1));
+    let spins = u64::from(SPINS.get().saturating_sub(MAX_SPINS));
+    let (days, seconds) = match environment::perturbation() {
+        Perturbation::All { .. } if arena::is_hosted() => (environment::days_ahead(), 0),
+        Perturbation::All { variant, .. } => jump(variant, clock, environment::usage().clock_reads.into()),
+        _ => (0, 0),
+    };
+    let nanos = (999_000_000 + seconds.unsigned_abs() * 7_654_321) % 1_000_000_000;
+    let elapsed = ELAPSED.get() + Duration::from_millis(spins * spins) + Duration::from_nanos(nanos);
+    let tv_sec = EPOCH + days * DAY + seconds + elapsed.as_secs() as i64;
+    libc::timespec { tv_sec, tv_nsec: elapsed.subsec_nanos().into() }
+}
+
+/// The days and seconds by which a model's perturbed clock is ahead. Together the variants cover every minute, hour and
+/// day of the week.
+fn jump(variant: u16, clock: libc::clockid_t, reads: i64) -> (i64, i64) {
+    match variant {
+        0 => (reads, reads * 3_607),
+        STEPS_BACK if clock == libc::CLOCK_REALTIME => (0, -2 * reads),
+        SHORT_STEPS.. => (0, reads * [1, 3, 8, 20, 70, 250, 900, 3_000][usize::from(variant - SHORT_STEPS) % 8]),
+        // The year stays within four digits.
+        _ => (30 * 365 * reads.min(200), reads * 3_607 + i64::from(variant) * (DAY + 3_661)),
+    }
+}
+
+/// A model may mistake the process id for a name that no other client has.
+#[unsafe(no_mangle)]
+extern "C" fn getpid() -> libc::pid_t {
+    if !arena::is_client() || arena::is_hosted() {
+        // SAFETY: the system call has no arguments.
+        return unsafe { libc::syscall(libc::SYS_getpid) } as libc::pid_t;
+    }
+    environment::record(|usage| usage.clock_reads += 1);
+    match environment::perturbation() {
+        Perturbation::All { variant, .. } => 4001 + 17 * libc::pid_t::from(variant),
+        _ => 4000,
+    }
+}

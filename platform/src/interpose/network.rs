@@ -1,0 +1,147 @@
+//! Keeps clients off the real network. A connection to a simulated server becomes one end of a socket pair.
+
+use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr, TcpStream};
+use std::os::fd::{AsRawFd, OwnedFd};
+use std::os::unix::net::UnixStream;
+
+use libc::{c_int, sockaddr, socklen_t};
+
+use super::refuse;
+use crate::allocator::arena;
+use crate::environment::is_hosted_thread;
+use crate::io::{BACKLOG, PORTS};
+use crate::refusal::{Cause, Refusal};
+
+pub const HOOKS: &[*const ()] = &[
+    connect as _,
+    #[cfg(host_hooks)]
+    (sendto as _),
+    #[cfg(host_hooks)]
+    (setsockopt as _),
+];
+
+enum Peer {
+    Ip(SocketAddr),
+    Unix(String),
+    Other,
+}
+
+impl Peer {
+    /// # Safety
+    /// `address` points to `len` initialised bytes.
+    unsafe fn read(address: *const sockaddr, len: socklen_t) -> Self {
+        let len = len as usize;
+        if address.is_null() || len < size_of::<libc::sa_family_t>() {
+            return Self::Other;
+        }
+        // SAFETY: every address starts with its family, and each arm checks that the rest is within `len`.
+        unsafe {
+            match c_int::from(address.cast::<libc::sa_family_t>().read_unaligned()) {
+                libc::AF_INET if len >= size_of::<libc::sockaddr_in>() => {
+                    let to = address.cast::<libc::sockaddr_in>().read_unaligned();
+                    Self::Ip((Ipv4Addr::from(u32::from_be(to.sin_addr.s_addr)), u16::from_be(to.sin_port)).into())
+                }
+                libc::AF_INET6 if len >= size_of::<libc::sockaddr_in6>() => {
+                    let to = address.cast::<libc::sockaddr_in6>().read_unaligned();
+                    Self::Ip((Ipv6Addr::from(to.sin6_addr.s6_addr), u16::from_be(to.sin6_port)).into())
+                }
+                libc::AF_UNIX => {
+                    let path = &std::slice::from_raw_parts(address.cast::<u8>(), len)[size_of::<libc::sa_family_t>()..];
+                    Self::Unix(String::from_utf8_lossy(path).trim_matches('\0').into())
+                }
+                _ => Self::Other,
+            }
+        }
+    }
+
+    fn refuse(&self) -> c_int {
+        let peer = match self {
+            Self::Ip(address) => address.to_string(),
+            Self::Unix(path) => format!("the Unix socket {path}"),
+            Self::Other => "a socket that is neither IP nor Unix".into(),
+        };
+        let refusal = Refusal::new(
+            Cause::Unsupported,
+            "connection outside the simulation",
+            format!("the client tried to reach {peer}, which is not a simulated server; nothing was sent"),
+            "add the server to the scenario, as in `.redis()`, and connect to its address, as in `host.redis_url()`",
+        );
+        refuse(&refusal, libc::ECONNREFUSED)
+    }
+}
+
+/// The destructors of a hosted client's thread-locals run after the run has ended, and are confined too.
+fn is_confined() -> bool {
+    arena::is_client() || is_hosted_thread()
+}
+
+/// Replaces `socket` with one end of a socket pair, and returns the other end.
+fn replace_with_pair(socket: c_int) -> std::io::Result<TcpStream> {
+    let (client, server) = UnixStream::pair()?;
+    server.set_nonblocking(true)?;
+    // SAFETY: the calls take no pointers. `socket` stays open and owned by the caller.
+    let replaced = unsafe {
+        libc::fcntl(client.as_raw_fd(), libc::F_SETFL, libc::fcntl(socket, libc::F_GETFL));
+        libc::dup3(client.as_raw_fd(), socket, libc::O_CLOEXEC)
+    };
+    if replaced == socket { Ok(OwnedFd::from(server).into()) } else { Err(std::io::Error::last_os_error()) }
+}
+
+#[unsafe(no_mangle)]
+unsafe extern "C" fn connect(socket: c_int, address: *const sockaddr, len: socklen_t) -> c_int {
+    if !is_confined() {
+        // SAFETY: the system call gets the caller's arguments.
+        return unsafe { libc::syscall(libc::SYS_connect, socket, address, len) } as c_int;
+    }
+    let is_simulated = |port| arena::is_hosted() && PORTS.with_borrow(|ports| ports.contains(&port));
+    // SAFETY: the caller passes an address of that length.
+    let port = match unsafe { Peer::read(address, len) } {
+        Peer::Ip(to) if to.ip().is_loopback() && is_simulated(to.port()) => to.port(),
+        peer => return peer.refuse(),
+    };
+    match replace_with_pair(socket) {
+        Ok(server) => {
+            BACKLOG.with_borrow_mut(|backlog| backlog.push((port, server)));
+            0
+        }
+        Err(error) => {
+            let evidence = format!("a simulated connection could not be opened: {error}");
+            refuse(&Refusal::limit(evidence, "raise the limit on open files (`ulimit -n`)"), libc::ECONNREFUSED)
+        }
+    }
+}
+
+#[cfg(host_hooks)]
+#[unsafe(no_mangle)]
+unsafe extern "C" fn sendto(
+    socket: c_int,
+    bytes: *const libc::c_void,
+    count: libc::size_t,
+    flags: c_int,
+    address: *const sockaddr,
+    len: socklen_t,
+) -> libc::ssize_t {
+    if is_confined() && !address.is_null() {
+        // SAFETY: the caller passes an address of that length.
+        return unsafe { Peer::read(address, len) }.refuse() as libc::ssize_t;
+    }
+    // SAFETY: the system call gets the caller's arguments.
+    unsafe { libc::syscall(libc::SYS_sendto, socket, bytes, count, flags, address, len) as libc::ssize_t }
+}
+
+/// TCP options succeed without effect on a socket pair.
+#[cfg(host_hooks)]
+#[unsafe(no_mangle)]
+unsafe extern "C" fn setsockopt(
+    socket: c_int,
+    level: c_int,
+    name: c_int,
+    value: *const libc::c_void,
+    len: socklen_t,
+) -> c_int {
+    if arena::is_hosted() && level == libc::IPPROTO_TCP {
+        return 0;
+    }
+    // SAFETY: the system call gets the caller's arguments.
+    unsafe { libc::syscall(libc::SYS_setsockopt, socket, level, name, value, len) as c_int }
+}

@@ -1,0 +1,96 @@
+//! Finds the statics that client code may write to, from the executable's symbol table.
+//!
+//! A stripped executable has no such table. All of its writable data then counts, except Overtake's own.
+
+use std::fs::File;
+use std::ops::Range;
+use std::sync::LazyLock;
+
+use object::read::elf::ElfFile64;
+use object::{NativeEndian, Object, ObjectSymbol, ReadCache, SymbolKind};
+
+use crate::allocator::arena;
+use crate::elf;
+
+/// Larger statics are buffers and tables, not lazily initialised values.
+const MAX_SIZE: u64 = 1 << 16;
+
+/// Crates whose statics do not carry a client's state.
+const INTERNAL_CRATES: [&str; 14] = [
+    "std",
+    "core",
+    "alloc",
+    "memchr",
+    "memmap2",
+    "futures_util",
+    "overtake",
+    "overtake_checker",
+    "overtake_host",
+    "overtake_models",
+    "overtake_platform",
+    "overtake_recipes",
+    "overtake_sim",
+    "overtake_threads",
+];
+
+internal_static! {
+    pub(super) static CLIENT_STATICS: LazyLock<Vec<Range<usize>>> = LazyLock::new(|| {
+        let writable = writable_data();
+        from_symbols(&writable).unwrap_or(writable)
+    });
+}
+
+fn writable_data() -> Vec<Range<usize>> {
+    let writable = elf::segments(|header| header.p_type == libc::PT_LOAD && header.p_flags & libc::PF_W != 0);
+    let read_only = elf::segments(|header| header.p_type == libc::PT_GNU_RELRO);
+    read_only.into_iter().chain([elf::internal_statics(), arena::tables()]).fold(writable, subtract)
+}
+
+fn subtract(ranges: Vec<Range<usize>>, hole: Range<usize>) -> Vec<Range<usize>> {
+    let split = |range: Range<usize>| [range.start..range.end.min(hole.start), range.start.max(hole.end)..range.end];
+    ranges.into_iter().flat_map(split).filter(|range| !range.is_empty()).collect()
+}
+
+fn from_symbols(writable: &[Range<usize>]) -> Option<Vec<Range<usize>>> {
+    let file = ReadCache::new(File::open("/proc/self/exe").ok()?);
+    let executable = ElfFile64::<NativeEndian, _>::parse(&file).ok()?;
+    let data = || executable.symbols().filter(|symbol| symbol.kind() == SymbolKind::Data);
+    // `strip --discard-all` keeps the table, but drops the symbols of Rust's statics.
+    data().find(|symbol| symbol.is_local() && elf::internal_statics().contains(&elf::relocate(symbol.address())))?;
+    let statics = data().filter(|symbol| (1..=MAX_SIZE).contains(&symbol.size())).filter_map(|symbol| {
+        let start = elf::relocate(symbol.address());
+        writable.iter().find(|range| range.contains(&start))?;
+        let path = format!("{:#}", rustc_demangle::try_demangle(symbol.name().ok()?).ok()?);
+        is_client_static(&path).then(|| start..start + symbol.size() as usize)
+    });
+    Some(statics.collect())
+}
+
+/// Whether a demangled path names any other crate, as `<app::Config as core::ops::Deref>::deref::LAZY` does.
+fn is_client_static(path: &str) -> bool {
+    let paths = path.split(|c: char| !c.is_alphanumeric() && c != '_' && c != ':');
+    let mut crates = paths.filter_map(|path| Some(path.split_once("::")?.0));
+    crates.any(|name| !name.is_empty() && !INTERNAL_CRATES.contains(&name))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_static_belongs_to_its_crate_whatever_its_modules_are_called() {
+        assert!(is_client_static("app::core::COUNTER"));
+        assert!(is_client_static("<app::CONFIG as core::ops::deref::Deref>::deref::__stability::LAZY"));
+        assert!(is_client_static("<alloc::string::String as app::Id>::next::{{closure}}::LAST"));
+        assert!(!is_client_static("std::panicking::HOOK"));
+        assert!(!is_client_static("<overtake_sim::names::Text as core::default::Default>::default::EMPTY"));
+    }
+
+    #[test]
+    fn without_symbols_everything_but_internal_statics_counts() {
+        static CLIENT: std::sync::Mutex<u8> = std::sync::Mutex::new(0);
+        let counts = |address: usize| writable_data().iter().any(|range| range.contains(&address));
+        assert!(counts(&raw const CLIENT as usize));
+        assert!(!counts(&raw const CLIENT_STATICS as usize));
+    }
+}

@@ -1,0 +1,52 @@
+//! The input of a run.
+
+use std::sync::Arc;
+
+use overtake_platform::Refusal;
+use overtake_platform::environment::Perturbation;
+use overtake_platform::sandbox::Sandbox;
+
+use super::history::{History, Naming};
+use super::{Program, ProgramError};
+use crate::client::observation::Obs;
+use crate::client::operations::Disguise;
+use crate::stores::HashTable;
+
+/// Which client runs, and under which conditions.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct RunSpec {
+    pub program: u16,
+    pub slot: usize,
+    /// The index of the session that the client starts with. It is 1 unless the client was restarted.
+    pub born: u8,
+    /// Whether clients may be restarted.
+    pub restarts: bool,
+    pub naming: Naming,
+    pub disguise: Disguise,
+    pub perturbation: Perturbation,
+}
+
+/// Asks a runner for one run.
+pub struct RunRequest<'a> {
+    pub(crate) program: &'a Program,
+    pub(crate) spec: RunSpec,
+    pub(crate) history: &'a History,
+    /// The key-value store, from which the client computes the node that owns a key.
+    pub(crate) hash_table: Option<&'a Arc<HashTable>>,
+    /// Where a client in this process runs. Heap snapshots are comparable within one sandbox.
+    pub(crate) sandbox: &'a Sandbox,
+    /// Called at the end of the history, while a client in this process is still alive.
+    pub(crate) when_quiescent: &'a (dyn Fn() + Sync),
+}
+
+impl RunRequest<'_> {
+    /// What the client observes, in order.
+    pub fn observations(&self) -> &[Obs] {
+        &self.history.observations
+    }
+
+    /// The error that ends the check because of this client.
+    pub fn refuse(&self, refusal: &Refusal) -> ProgramError {
+        ProgramError::refused(self.program.name(), refusal)
+    }
+}

@@ -1,0 +1,63 @@
+//! A runner for tests of the search. It runs no client code, and needs nothing from the platform.
+
+use std::sync::atomic::{AtomicUsize, Ordering};
+
+use super::state::{NodeKey, Outcome};
+use super::{Profile, ProgramError, RunReport, RunRequest, Runner};
+use crate::client::observation::{Obs, OpView};
+use crate::names::who;
+
+/// What a scripted client does after a history.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub enum Next {
+    /// It starts this operation and waits for it.
+    Await(OpView),
+    /// It exits.
+    Exit(Outcome),
+}
+
+/// A sequential client, given as a function from its history to its next action.
+pub struct ScriptedRunner<F> {
+    profile: Profile,
+    script: F,
+    runs: AtomicUsize,
+}
+
+impl<F: Fn(&[Obs]) -> Next> ScriptedRunner<F> {
+    /// Creates a runner that claims the given profile.
+    pub fn new(profile: Profile, script: F) -> Self {
+        Self { profile, script, runs: AtomicUsize::new(0) }
+    }
+
+    /// The number of runs so far.
+    pub fn runs(&self) -> usize {
+        self.runs.load(Ordering::Relaxed)
+    }
+}
+
+impl<F: Fn(&[Obs]) -> Next + Send + Sync> Runner for ScriptedRunner<F> {
+    fn profile(&self) -> Profile {
+        self.profile
+    }
+
+    fn run(&self, request: &RunRequest<'_>) -> Result<RunReport, ProgramError> {
+        self.runs.fetch_add(1, Ordering::Relaxed);
+        let spec = request.spec;
+        let exited = NodeKey {
+            slot: if spec.naming.literal_owners { spec.slot as u16 } else { 0 },
+            born: spec.born,
+            session: if request.program.starts_connected() { who(spec.slot, spec.born.into()) } else { 0 },
+            ..NodeKey::exited(spec.program)
+        };
+        Ok(match (self.script)(request.observations()) {
+            Next::Exit(outcome) => RunReport::new(NodeKey { outcome: Some(outcome), ..exited }, Default::default(), 0),
+            Next::Await(op) => {
+                let is_sent = matches!(op, OpView::Request(..) | OpView::Call(..));
+                let history = request.observations().to_vec();
+                let key = NodeKey { history, ops: vec![op], idle: false, ended: false, ..exited };
+                RunReport::new(key, is_sent.then_some(0).into_iter().collect(), (!is_sent).into())
+            }
+        })
+    }
+}
