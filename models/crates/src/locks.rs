@@ -121,13 +121,11 @@ mod tests {
     use super::*;
 
     #[test]
+    #[ignore = "needs a real server"]
     fn a_real_server_stays_locked_as_well() {
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
         runtime.block_on(async {
-            let (Some((_one, free)), Some((_two, taken))) = (crate::real::server().await, crate::real::server().await)
-            else {
-                return;
-            };
+            let ((_one, free), (_two, taken)) = (crate::real::server().await, crate::real::server().await);
             let url = |port| format!("redis://127.0.0.1:{port}");
             let exists = async |port, sets: bool| {
                 let client = redis::Client::open(url(port)).unwrap();

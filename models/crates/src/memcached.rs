@@ -94,6 +94,7 @@ mod tests {
     use crate::real::late;
 
     #[tokio::test]
+    #[ignore = "needs a real server"]
     async fn a_real_server_s_late_answer_is_taken_for_the_next_as_well() {
         let (anns, nothing) = (Ok([None, Some(b"ann".to_vec())]), Ok([None, None]));
         assert_eq!(late(|host| bb8(host, Some(PATIENCE))).await, anns);

@@ -179,15 +179,17 @@ mod tests {
     }
 
     #[tokio::test]
+    #[ignore = "needs a real server"]
     async fn a_real_server_has_two_holders_as_well() {
-        let Some((mongo, _alone)) = crate::real::mongodb().await else { return };
+        let (mongo, _alone) = crate::real::mongodb().await;
         assert!(is_free_too_soon::<Lock>(&mongo).await);
         assert!(!is_free_too_soon::<repaired::MongoLock>(&mongo).await);
     }
 
     #[tokio::test]
+    #[ignore = "needs a real server"]
     async fn a_real_server_s_lock_is_said_to_be_lost_as_well() {
-        let Some((mongo, _alone)) = crate::real::mongodb().await else { return };
+        let (mongo, _alone) = crate::real::mongodb().await;
         mongo.database("shop").drop().await.unwrap();
         let lock = distributed_lock(&mongo);
         let held = lock.try_acquire().await.unwrap().expect("nobody has it");

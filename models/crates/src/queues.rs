@@ -299,31 +299,33 @@ mod tests {
     use crate::real::asked_after;
 
     /// Adds the job as the producer of the scenario does, while a real server's answer to `lost` is lost; answers how long the list is then.
-    fn left(adds: impl AsyncFn(Context) -> Result<(), String>, lost: &'static str, list: &str) -> Option<redis::Value> {
+    fn left(adds: impl AsyncFn(Context) -> Result<(), String>, lost: &'static str, list: &str) -> redis::Value {
         let producer = async |host: Context| while adds(host.clone()).await.is_err() {};
-        asked_after(producer, lost, &["LLEN", list]).map(|((), length)| length)
+        asked_after(producer, lost, &["LLEN", list]).1
     }
 
     #[test]
+    #[ignore = "needs a real server"]
     fn a_real_server_loses_the_job_as_well() {
         let lists = [
             left(redis_work_queue_adds, "SETNX", "jobs:queue"),
             left(chainmq_adds, "HSETNX", "chain:queue:jobs:wait:p5"),
             left(|host| sidekiq_adds(host, true), "EX", "queue:jobs"),
         ];
-        for length in lists.into_iter().flatten() {
+        for length in lists {
             assert_eq!(length, redis::Value::Int(0));
         }
     }
 
     #[test]
+    #[ignore = "needs a real server"]
     fn a_real_server_keeps_the_job_of_the_repaired_ones() {
         let lists = [
             left(repaired::redis_work_queue, "EVAL", "jobs:queue"),
             left(repaired::chainmq, "EVAL", "chain:queue:jobs:wait:p5"),
             left(repaired::sidekiq, "EVAL", "queue:jobs"),
         ];
-        for length in lists.into_iter().flatten() {
+        for length in lists {
             assert_eq!(length, redis::Value::Int(1));
         }
     }

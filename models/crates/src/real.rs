@@ -22,18 +22,18 @@ impl Drop for Server {
 }
 
 /// A server of the test's own; the last of its options is its port.
-async fn started(name: &str, options: &[&str]) -> Option<(Server, u16)> {
-    let port = Ports::bind("127.0.0.1:0").ok()?.local_addr().ok()?.port();
+async fn started(name: &str, options: &[&str]) -> (Server, u16) {
+    let port = Ports::bind("127.0.0.1:0").and_then(|listener| listener.local_addr()).expect("a free port").port();
     let server = Command::new(name).args(options).arg(port.to_string()).stdout(Stdio::null()).spawn();
     let server = Server(server.unwrap_or_else(|error| panic!("these tests need {name}: {error}")));
     while TcpStream::connect(("127.0.0.1", port)).await.is_err() {
         tokio::time::sleep(Duration::from_millis(20)).await;
     }
-    Some((server, port))
+    (server, port)
 }
 
 /// A redis-server.
-pub async fn server() -> Option<(Server, u16)> {
+pub async fn server() -> (Server, u16) {
     started("redis-server", &["--bind", "127.0.0.1", "--save", "", "--appendonly", "no", "--port"]).await
 }
 
@@ -92,15 +92,15 @@ async fn proxy(port: u16, answer: Answer) -> (SocketAddr, Arc<AtomicBool>) {
 }
 
 /// Runs the program against a real server whose answer to the first command with that word is lost, and answers what `redis-cli` would to the
-/// question. `None` where there is no redis-server.
+/// question.
 pub fn asked_after<T>(
     program: impl AsyncFnOnce(Context) -> T,
     lost: &'static str,
     question: &[&str],
-) -> Option<(T, redis::Value)> {
+) -> (T, redis::Value) {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().expect("a runtime");
     runtime.block_on(async {
-        let (_server, port) = server().await?;
+        let (_server, port) = server().await;
         let (address, is_lost) = proxy(port, Answer::Lost(lost)).await;
         let servers = RealServers { redis: vec![format!("redis://{address}")], ..Default::default() };
         let ended = program(servers.host()).await;
@@ -109,13 +109,13 @@ pub fn asked_after<T>(
         let mut connection = client.get_multiplexed_async_connection().await.expect("the server is there");
         let mut command = redis::cmd(question[0]);
         command.arg(&question[1..]);
-        Some((ended, command.query_async(&mut connection).await.expect("an answer")))
+        (ended, command.query_async(&mut connection).await.expect("an answer"))
     })
 }
 
 /// Runs the program against a memcached that holds two sessions, and whose answer to the first `get` is late.
 pub async fn late<T>(program: impl AsyncFnOnce(Context) -> T) -> T {
-    let (_server, port) = started("memcached", &["-u", "root", "-l", "127.0.0.1", "-p"]).await.expect("a port");
+    let (_server, port) = started("memcached", &["-u", "root", "-l", "127.0.0.1", "-p"]).await;
     let mut stream = TcpStream::connect(("127.0.0.1", port)).await.expect("the server is there");
     for user in crate::memcached::USERS {
         let stores = format!("set {user} 0 0 {}\r\n{user}\r\n", user.len());
@@ -130,15 +130,12 @@ pub async fn late<T>(program: impl AsyncFnOnce(Context) -> T) -> T {
     ended
 }
 
-/// A client of the MongoDB that `MONGODB_URI` names, for one test at a time; `None` where it names none. Its databases are emptied.
-pub async fn mongodb() -> Option<(Client, MutexGuard<'static, ()>)> {
+/// A client of the MongoDB that `MONGODB_URI` names, for one test at a time. Its databases are emptied.
+pub async fn mongodb() -> (Client, MutexGuard<'static, ()>) {
     static ALONE: Mutex<()> = Mutex::const_new(());
-    let Ok(url) = std::env::var("MONGODB_URI") else {
-        eprintln!("MONGODB_URI names no real server: the findings were not tried on one");
-        return None;
-    };
+    let url = std::env::var("MONGODB_URI").expect("this test needs a MongoDB server in MONGODB_URI");
     let servers = RealServers { mongodb: Some(url), ..Default::default() };
-    Some((crate::sessions::connect(&servers.host(), true).await.expect("a client"), ALONE.lock().await))
+    (crate::sessions::connect(&servers.host(), true).await.expect("a client"), ALONE.lock().await)
 }
 
 /// Another client of it, which does not hear the answer to the first command with that word, and does not ask again.

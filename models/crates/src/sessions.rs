@@ -147,15 +147,17 @@ mod tests {
     }
 
     #[tokio::test]
+    #[ignore = "needs a real server"]
     async fn a_real_server_s_session_comes_back_as_well() {
-        let Some((client, _alone)) = crate::real::mongodb().await else { return };
+        let (client, _alone) = crate::real::mongodb().await;
         assert!(comes_back::<SessionMongoPool>(&client).await);
         assert!(!comes_back::<repaired::Sessions>(&client).await);
     }
 
     #[tokio::test]
+    #[ignore = "needs a real server"]
     async fn a_real_server_s_session_is_emptied_as_well() {
-        let Some((client, _alone)) = crate::real::mongodb().await else { return };
+        let (client, _alone) = crate::real::mongodb().await;
         for (is_repaired, stays) in [(false, false), (true, true)] {
             client.database("shop").drop().await.unwrap();
             asks(&mut server::<SessionMongoPool>(client.clone()).await.unwrap(), "/log-in").await.unwrap();

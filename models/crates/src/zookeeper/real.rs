@@ -76,6 +76,7 @@ async fn waits_for_itself(observer: &Client, program: impl Future<Output = Resul
 }
 
 #[tokio::test]
+#[ignore = "needs a real server"]
 async fn real_servers_keep_a_node_that_nobody_knows() {
     let free = [(); 6].map(|()| std::net::TcpListener::bind("127.0.0.1:0").unwrap());
     let [follower, leader, quorum_1, votes_1, quorum_2, votes_2] = free.map(|port| port.local_addr().unwrap().port());
