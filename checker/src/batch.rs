@@ -1,4 +1,4 @@
-//! Many scenarios at once, one on each thread.
+//! Checks scenarios in parallel, with longest-processing-time-first scheduling.
 
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, mpsc};
@@ -9,13 +9,13 @@ use crate::{Checked, Options, Scenario};
 
 use crate::check::guarded;
 
-/// Checks every scenario, so many at a time as the options have threads, and hands each outcome to `done` with the
-/// scenario's place as soon as it is there. Those that took longest at the last count (their entries in `sizes`) come
-/// first, so that no thread is left alone with one at the end. A scenario whose turn comes after `limits.stop` was
-/// raised is not run, and `done` is not called for it.
+/// Checks every scenario, `limits.threads` at a time, and calls `done` with each index and outcome as it arrives.
 ///
-/// Each scenario has one thread: many of them are done soonest so, and a search that ends with a violation has then
-/// seen the same states in every run.
+/// The scenarios with the most transitions in `sizes` start first, to balance the load. Once `limits.stop` is set, the
+/// remaining scenarios are skipped and `done` is not called for them.
+///
+/// Each scenario gets one thread. This maximises throughput, and a search that stops at a violation visits the same
+/// states every time.
 pub fn check_all(
     scenarios: &[Scenario],
     options: &Options,
@@ -25,13 +25,13 @@ pub fn check_all(
 ) {
     let threads = options.limits.threads.max(1);
     let order = longest_first(scenarios, sizes);
-    let run = |place: usize| {
+    let run = |index: usize| {
         let mut options = options.clone();
         options.limits.threads = 1;
         options.limits.memory /= threads;
         options.limits.progress = Arc::default();
-        started(place, &options.limits.progress);
-        guarded(|| check_for_expected(&scenarios[place], &options))
+        started(index, &options.limits.progress);
+        guarded(|| check_for_expected(&scenarios[index], &options))
     };
     let next = AtomicUsize::new(0);
     let (report, outcomes) = mpsc::channel();
@@ -39,26 +39,26 @@ pub fn check_all(
         for _ in 0..threads.min(order.len()) {
             let (report, next, order, run) = (report.clone(), &next, &order, &run);
             scope.spawn(move || {
-                while let Some(&place) = order.get(next.fetch_add(1, Ordering::Relaxed)) {
+                while let Some(&index) = order.get(next.fetch_add(1, Ordering::Relaxed)) {
                     let stopped = options.limits.stop.load(Ordering::Relaxed);
-                    if stopped || report.send((place, run(place))).is_err() {
+                    if stopped || report.send((index, run(index))).is_err() {
                         return;
                     }
                 }
             });
         }
         drop(report);
-        for (place, outcome) in outcomes {
-            done(place, outcome);
+        for (index, outcome) in outcomes {
+            done(index, outcome);
         }
     });
 }
 
-/// The places of the scenarios; of those that take as long, the first in the registry comes first.
+/// The indices of the scenarios, largest first. Ties keep their order.
 fn longest_first(scenarios: &[Scenario], sizes: &Manifest) -> Vec<usize> {
-    let size = |place: &usize| sizes.get(scenarios[*place].name()).and_then(|entry| entry.transitions);
+    let size = |index: &usize| sizes.get(scenarios[*index].name()).and_then(|entry| entry.transitions);
     let mut order: Vec<usize> = (0..scenarios.len()).collect();
-    order.sort_by_cached_key(|place| std::cmp::Reverse(size(place)));
+    order.sort_by_cached_key(|index| std::cmp::Reverse(size(index)));
     order
 }
 
@@ -68,7 +68,7 @@ mod tests {
     use crate::scenario;
 
     #[test]
-    fn what_took_longest_comes_first() {
+    fn largest_scenario_starts_first() {
         let scenarios: Vec<Scenario> = ["a", "b", "c", "d"].map(scenario).into();
         let text = "b | | proved | 1 | 10 | 1\nc | | falsified: x | - | - | 1\nd | | proved | 1 | 1000 | 1\n";
         let sizes: Manifest = text.parse().unwrap();

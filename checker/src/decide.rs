@@ -1,4 +1,4 @@
-//! A check for those who try many bounds, and need not have all of them proved: shrinking, frontiers, odds.
+//! A simplified check for callers that try many bounds: shrinking, frontiers and odds.
 
 use overtake_sim::world::World;
 
@@ -6,31 +6,31 @@ use crate::check::{CheckError, Finding, Options, Reason, Vacuity, Verdict, try_c
 use crate::scenario::Scenario;
 use crate::search::Limits;
 
-/// A verdict, with the reasons for an inconclusive one told apart.
+/// A verdict that distinguishes the reasons for being inconclusive.
 pub(crate) enum Decided {
     /// Properties are violated in this world.
     Violated(Box<World>, Vec<Finding>),
-    /// It is proved.
+    /// All properties are proved.
     Proved,
-    /// No state violates anything, but a kind of fault that is allowed never struck.
-    Unstruck,
-    /// No state violates anything, but the properties hold vacuously: why.
+    /// No property is violated, but an allowed kind of fault was never injected.
+    UnusedFault,
+    /// The properties hold vacuously, for the given reason.
     Vacuous(String),
-    /// The search was cut off: why.
+    /// The search is incomplete, for the given reason.
     Cut(String),
 }
 
 impl Decided {
-    /// Whether all states were seen, and none violates anything.
+    /// Whether the search was exhaustive and found no violation.
     pub fn holds(&self) -> bool {
-        matches!(self, Self::Proved | Self::Unstruck | Self::Vacuous(_))
+        matches!(self, Self::Proved | Self::UnusedFault | Self::Vacuous(_))
     }
 }
 
-/// Checks the scenario, without the faults that can strike nobody.
+/// Checks the scenario, without the faults that cannot be injected into it.
 ///
 /// # Errors
-/// A sentence, when a program broke the rules.
+/// When a client cannot be checked.
 pub(crate) fn decide(scenario: &Scenario, limits: &Limits) -> Result<Decided, String> {
     let scenario = scenario.clone().with_budget(scenario.that_may_strike(scenario.budget()));
     let checked = match try_check(&scenario, &Options { limits: limits.clone(), ..Options::default() }) {
@@ -48,7 +48,7 @@ pub(crate) fn decide(scenario: &Scenario, limits: &Limits) -> Result<Decided, St
     Ok(match &reason {
         Reason::Client(error) => return Err(error.to_string()),
         _ if checked.taken_to_be_alike > 0 && !scenario.may_grow() => Decided::Cut(reason.to_string()),
-        Reason::Vacuous(all) if all.iter().any(is_unused_fault) => Decided::Unstruck,
+        Reason::Vacuous(all) if all.iter().any(is_unused_fault) => Decided::UnusedFault,
         Reason::Vacuous(_) => Decided::Vacuous(reason.to_string()),
         _ => Decided::Cut(reason.to_string()),
     })

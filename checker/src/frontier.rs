@@ -74,7 +74,7 @@ pub fn frontier(
             Decided::Violated(_, found) => frontier.breaking.push((budget, found.iter().map(|f| f.property).collect())),
             Decided::Proved => frontier.surviving.push(budget),
             // What was seen is what a smaller set allows.
-            Decided::Unstruck => {}
+            Decided::UnusedFault => {}
             Decided::Vacuous(why) | Decided::Cut(why) => frontier.undecided.push((budget, why)),
         }
     }

@@ -1,33 +1,34 @@
-//! What the closure of a program has captured.
+//! Detects changes to the values that a client's closure captures, by conservative pointer scanning.
 //!
-//! All runs of all its clients share that, and nobody can set it back: a flag that the first run clears is never found set again, so no
-//! repeated run shows what it does. The one chance to notice is the run that changes it.
+//! All runs share these values, and they cannot be reset. If the first run clears a flag, all later runs agree with
+//! each other, so the change must be noticed in the run that makes it.
 //!
-//! A closure does not tell which of its words are pointers. So the kernel is asked for the memory, which answers a bad address with an error,
-//! and only what has the shape of an `Arc` in a block of glibc's allocator is followed. Elsewhere nothing is seen.
+//! A closure's layout is unknown. Memory is therefore read through the kernel, which returns an error for a bad
+//! address, and a word is followed only if it appears to point to an `Arc` in a block of glibc's allocator. Without
+//! glibc nothing is detected.
 
-/// Where a closure's own bytes lie, and the contents of the `Arc`s that it can reach: address and length.
+/// The address and length of a closure, and of the contents of each `Arc` that it reaches.
 #[derive(Debug, Default)]
 pub struct Captured {
     places: Vec<(u64, usize)>,
-    /// So many of them are the closure and the `Arc`s that it holds itself.
+    /// The number of leading entries that are the closure or an `Arc` that it holds directly.
     direct: usize,
 }
 
-/// Whether something captured has changed.
+/// A change to a captured value.
 pub enum Change {
-    /// The closure has, or an `Arc` that it holds.
+    /// The closure, or an `Arc` that it holds directly, has changed.
     Certain,
-    /// An `Arc` behind these has. The pointer to it may be left over in the unused end of a block.
+    /// An indirectly reached `Arc` has changed. The pointer to it may be stale data at the end of a block.
     Possible,
 }
 
-/// So many `Arc`s are followed, and of each so many bytes.
+/// Limits on the number of `Arc`s followed, and on the bytes read from each.
 const MAX_ARCS: usize = 16;
 const MAX_BYTES: usize = 4096;
 
 impl Captured {
-    /// The closure must stay where it is.
+    /// Scans a closure, which must not move afterwards.
     pub fn of<F>(closure: &F) -> Self {
         if size_of::<F>() == 0 {
             return Self::default();
@@ -48,21 +49,22 @@ impl Captured {
         Self { places, direct }
     }
 
-    /// What is there now. The counts of references are left out: clones come and go.
+    /// The current contents. Reference counts are excluded, because cloning changes them.
     pub fn now(&self) -> Vec<Option<Vec<u8>>> {
         self.places.iter().copied().map(read).collect()
     }
 
     /// Compares the current contents with an earlier result of [`now`](Self::now).
     pub fn change_since(&self, before: &[Option<Vec<u8>>]) -> Option<Change> {
-        // What the closure holds stays an `Arc`: a block that has been freed was never its own.
+        // The closure keeps its `Arc`s alive, so a block that has been freed was a false positive.
         let is_held = |at: usize| at == 0 || contents_of_arc(self.places[at].0 - 16) == Some(self.places[at]);
         let at = (0..before.len()).find(|&at| read(self.places[at]) != before[at] && is_held(at))?;
         Some(if at < self.direct { Change::Certain } else { Change::Possible })
     }
 }
 
-/// The allocator keeps the size of a block before it, with three flags. An `Arc` begins with two small counts; a free block does not.
+/// glibc stores a block's size and three flag bits before the block. An `Arc` starts with two small reference counts,
+/// and a free block does not.
 fn contents_of_arc(at: u64) -> Option<(u64, usize)> {
     let [size, strong, weak] = words((at.checked_sub(8)?, 24))[..] else { return None };
     let is_count = |count| (1..1024).contains(&count);

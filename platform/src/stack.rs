@@ -2,7 +2,7 @@
 //!
 //! Stale bytes would end up in the padding of the model's values and make equal states look different. Clearing needs
 //! assembly for x86-64. On other architectures the calls are plain ones, and a search has more states.
-#![allow(unsafe_code, reason = "assembler, and stacks of our own")]
+#![allow(unsafe_code, reason = "inline assembly and stack switching")]
 
 #[cfg(all(unix, not(miri)))]
 use std::num::NonZeroUsize;
@@ -10,36 +10,36 @@ use std::num::NonZeroUsize;
 #[cfg(all(unix, not(miri)))]
 use crate::allocator::arena;
 
-/// Bytes of the stack in which nothing is left over when a program is called. Programs that are built without optimisation go deep.
-const DEEPEST: usize = 128 << 10;
-/// Pages are hardly larger.
+/// The maximum number of stack bytes that are kept clear. Unoptimised models need a deep stack.
+const MAX_DEPTH: usize = 128 << 10;
+/// The size of the guard region: at least one page on common platforms.
 #[cfg(all(unix, not(miri)))]
 const GUARD: usize = 64 << 10;
-/// The same in pieces, each of which is known to be clear or not.
+/// The granularity at which stack use is measured.
 const PIECE: usize = 4 << 10;
 
 #[cfg(all(unix, not(miri)))]
 thread_local! {
-    /// The end of what has to be cleared before a program is called.
+    /// The lowest address to clear before a model is called.
     static END: std::cell::Cell<usize> = const { std::cell::Cell::new(0) };
 }
 
-/// Memory for a stack, whose lowest page nobody may touch.
+/// Stack memory with a guard region at its low end.
 #[cfg(all(unix, not(miri)))]
-struct Place(NonZeroUsize);
+struct GuardedStack(NonZeroUsize);
 
 #[cfg(all(unix, not(miri)))]
-impl Place {
+impl GuardedStack {
     fn new(lowest: usize) -> Option<Self> {
-        // SAFETY: the page belongs to the room of runs, and to nothing else in it.
+        // SAFETY: the region is in the arena's mapping, and is reserved for this stack.
         let is_guarded = unsafe { libc::mprotect(lowest as *mut libc::c_void, GUARD, libc::PROT_NONE) } == 0;
         NonZeroUsize::new(lowest).filter(|_| is_guarded).map(Self)
     }
 }
 
-// SAFETY: a run has the place to itself (`Sandbox`), it is large, aligned, and has a guard page.
+// SAFETY: `Sandbox` gives one run exclusive use of the memory, which is large enough, aligned and guarded.
 #[cfg(all(unix, not(miri)))]
-unsafe impl corosensei::stack::Stack for Place {
+unsafe impl corosensei::stack::Stack for GuardedStack {
     fn base(&self) -> NonZeroUsize {
         self.0.saturating_add(arena::STACK_SIZE)
     }
@@ -49,44 +49,44 @@ unsafe impl corosensei::stack::Stack for Place {
     }
 }
 
-/// A stack for runs. Where there is none the code runs on that of its thread.
+/// The stack of a sandbox. If it cannot be set up, code runs on the thread's stack.
 ///
-/// To clear all that a program may come to would cost more than most calls. So only what was used so far is cleared, and after a run it is
-/// seen whether that was enough.
+/// Clearing the whole stack would cost more than most calls. It is cleared only to its high-water mark, and each run is
+/// checked afterwards for having passed the mark.
 #[cfg(all(unix, not(miri)))]
 pub(super) struct Stack {
-    stack: Option<Place>,
-    /// Bytes that runs have used so far; all that lies deeper is clear, down to [`DEEPEST`].
+    stack: Option<GuardedStack>,
+    /// The high-water mark in bytes. Everything deeper is zero, down to [`MAX_DEPTH`].
     used: usize,
 }
 
 #[cfg(all(unix, not(miri)))]
 impl Stack {
     pub fn new(chunk: usize) -> Self {
-        Self { stack: arena::stack(chunk).and_then(Place::new), used: PIECE }
+        Self { stack: arena::stack(chunk).and_then(GuardedStack::new), used: PIECE }
     }
 
-    /// Its lowest and highest address.
+    /// The lowest and the highest address.
     pub fn range(&self) -> (usize, usize) {
         use corosensei::stack::Stack as _;
         self.stack.as_ref().map_or((0, 0), |stack| (stack.limit().get(), stack.base().get()))
     }
 
-    /// Runs the code; an error when it went deeper than any before it. What was left over there may have got into the program's values, so it has
-    /// to run again.
+    /// Runs the code, and returns `Err` if it passed the high-water mark. Stale bytes may then have reached the model's
+    /// values, so the run must be repeated.
     pub fn run<T>(&mut self, code: impl FnOnce() -> T) -> Result<T, T> {
         let (_, base) = self.range();
         END.set(base.saturating_sub(self.used));
         let Some(stack) = &mut self.stack else { return Ok(code()) };
         let end = corosensei::on_stack(stack, code);
-        let mut deeper = (self.used / PIECE + 1..=DEEPEST / PIECE).rev().map(|pieces| pieces * PIECE);
+        let mut deeper = (self.used / PIECE + 1..=MAX_DEPTH / PIECE).rev().map(|pieces| pieces * PIECE);
         let Some(depth) = deeper.find(|depth| !is_clear(base - depth)) else { return Ok(end) };
         self.used = depth;
         self.clear();
         Err(end)
     }
 
-    /// Whoever runs on it next may need less.
+    /// Resets the high-water mark, because the next model may need less stack.
     pub fn reset(&mut self) {
         self.clear();
         self.used = PIECE;
@@ -95,18 +95,18 @@ impl Stack {
     fn clear(&mut self) {
         let (lowest, base) = self.range();
         if lowest < base {
-            // SAFETY: nothing runs on the stack, and it is longer than that.
+            // SAFETY: nothing is running on the stack, which is larger than `used`.
             unsafe { ((base - self.used) as *mut u8).write_bytes(0, self.used) };
         }
     }
 }
 
-/// Whether a piece of a stack on which nothing runs holds nothing but zeros.
+/// Whether `PIECE` bytes of an idle stack are all zero.
 #[cfg(all(target_arch = "x86_64", unix, not(miri)))]
 fn is_clear(from: usize) -> bool {
     let (all, zeros): (u32, u32) = (0xFFFF, 0);
     let mut found = zeros;
-    // SAFETY: the piece lies in a stack, whose ends are aligned to 16 bytes. The assembler reads what may never have been written.
+    // SAFETY: the range is inside a stack and aligned to 16 bytes. Assembly may read uninitialised bytes.
     unsafe {
         std::arch::asm!(
             "pxor {sum}, {sum}", "pxor {zero}, {zero}",
@@ -121,13 +121,13 @@ fn is_clear(from: usize) -> bool {
     found == all
 }
 
-/// Elsewhere calls are plain ones.
+/// Stack use is not measured on other architectures.
 #[cfg(all(not(target_arch = "x86_64"), unix, not(miri)))]
 fn is_clear(_: usize) -> bool {
     true
 }
 
-/// Miri knows no other stacks.
+/// Under Miri and outside Unix, code runs on the thread's stack.
 #[cfg(not(all(unix, not(miri))))]
 pub(super) struct Stack;
 
@@ -148,10 +148,10 @@ impl Stack {
     pub fn reset(&mut self) {}
 }
 
-/// Clears what a call has left over on the stack below.
+/// Clears the stale frames below the stack pointer.
 #[inline]
 pub(super) fn wipe() {
-    /// Enough for what the simulator does with names, in a build without optimisation.
+    /// Clears enough for the simulator's handling of names in an unoptimised build.
     #[cfg(all(target_arch = "x86_64", unix, not(miri)))]
     #[unsafe(naked)]
     extern "sysv64" fn clear() {
@@ -168,8 +168,7 @@ pub(super) fn wipe() {
     clear();
 }
 
-/// Calls the code with an empty stack below it and nothing in the registers that it has to save. What the simulator leaves there
-/// would get into the padding of the program's values, and make equal states look different.
+/// Calls the code with a zeroed stack and zeroed callee-saved registers, and catches its panics.
 pub(super) fn call_clean<T>(code: impl FnOnce() -> T) -> std::thread::Result<T> {
     let mut code = Some(code);
     let mut result = None;
@@ -184,11 +183,11 @@ pub(super) fn call_clean<T>(code: impl FnOnce() -> T) -> std::thread::Result<T> 
 #[cfg(all(target_arch = "x86_64", unix, not(miri)))]
 fn call_dyn(job: &mut dyn FnMut()) {
     extern "sysv64" fn go(job: *mut &mut dyn FnMut()) {
-        // SAFETY: `call_dyn` gives a pointer to its own variable. Nothing unwinds out of the job.
+        // SAFETY: `call_dyn` passes a pointer to its live local variable. The job does not unwind.
         unsafe { (*job)() }
     }
 
-    /// Clears the stack below down to `end`, then calls `go(job)` with all registers that a callee saves at 0.
+    /// Clears the stack down to `end`, zeroes the callee-saved registers, and calls `go(job)`.
     #[unsafe(naked)]
     unsafe extern "sysv64" fn clean(
         go: extern "sysv64" fn(*mut &mut dyn FnMut()),
@@ -234,11 +233,11 @@ fn call_dyn(job: &mut dyn FnMut()) {
 
     let mut job = job;
     let here = &raw const job as usize;
-    // On the stack of a thread nobody has counted. Elsewhere the simulator may have gone deeper in between than programs do, which is not seen
-    // afterwards where a later [`wipe`] has cleared it.
-    let end = if END.get() == 0 { here - DEEPEST } else { END.get().min(here - 4 * PIECE) } & !15;
-    // SAFETY: `clean` keeps to the calling convention, and what lies below the stack pointer belongs to nobody. Threads have more
-    // stack than is cleared.
+    // A thread's own stack has no high-water mark. On a sandbox's stack the simulator may have passed the mark
+    // unnoticed, if a later `wipe` removed the evidence, so a minimum is always cleared.
+    let end = if END.get() == 0 { here - MAX_DEPTH } else { END.get().min(here - 4 * PIECE) } & !15;
+    // SAFETY: `clean` follows the calling convention, and the memory below the stack pointer is unused. Threads have
+    // more stack than is cleared.
     unsafe { clean(go, &raw mut job, end) }
 }
 

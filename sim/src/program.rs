@@ -1,8 +1,8 @@
-//! Programs as automata: what a client's code has observed is all that it can be.
+//! Client programs, and the automaton that memoises them.
 //!
-//! A [`Program`] is the `async fn` of one client. It sees the world through its [`Context`] only, so it
-//! is a function of its history of observations. The [`Automaton`] runs it once for each history that
-//! is new, hash-conses the outcomes into numbered nodes, and answers every later visit from a table.
+//! A [`Program`] is the `async fn` of one client. It reaches the world only through its [`Context`], so its state is a
+//! function of its history of observations. The [`Automaton`] runs each new history, hash-conses the resulting states
+//! into nodes, and serves later visits from a table.
 
 pub use crate::automaton::bind::{Bind, OWN};
 pub use crate::automaton::classes::Effort;

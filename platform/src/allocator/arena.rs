@@ -1,9 +1,13 @@
-//! The allocator: what a program allocates while it runs lies in a chunk of its own, by size, always at the lowest place that is
-//! free. So places repeat when a program does, and each address tells its block.
+//! A deterministic segregated-fit allocator, with address-ordered first fit within each size class.
 //!
-//! Soundness. A chunk belongs to one thread from `begin` to `end` (see `Sandbox`), and only that thread takes blocks
-//! there. Each block has a slot of its own, and an entry in the chunk's table that says that it is taken; another thread may free it (a value that a program
-//! has left in a static), which only clears the entry.
+//! Each sandbox has its own chunk. A model that repeats its allocations gets the same addresses, and the block that
+//! contains an address is found by arithmetic.
+//!
+//! # Soundness
+//!
+//! A chunk belongs to one thread from `begin` to `end` (see `Sandbox`), and only that thread allocates in it. Each
+//! block occupies one slot, which is marked in the chunk's table. Another thread may free a block, such as a value that
+//! a model left in a static. That only clears the table entry.
 //!
 //! The hot functions are `#[inline]`, so they are compiled with the optimisation level of `overtake-sim`.
 
@@ -15,51 +19,51 @@ use std::sync::{Mutex, Once};
 
 use memmap2::{MmapOptions, MmapRaw};
 
-/// Blocks of one size lie side by side in a strip.
+/// The size of a strip, which holds blocks of one size class.
 const STRIP: usize = 64 << 10;
-/// Strips for blocks of 16, 32, 48 … bytes.
+/// The number of small size classes: 16, 32, 48 … bytes. Each has one strip.
 const SMALL: usize = 64;
-/// Places for larger blocks, by powers of two from 2 KiB on; each has eight strips.
+/// The number of large size classes: powers of two from 2 KiB. Each has eight strips.
 const LARGE: usize = 7;
 const HALF: usize = (SMALL + 8 * LARGE + 8) * STRIP;
-/// Room for one run: the program's blocks, and the simulator's.
+/// The memory of one run: half for the model, half for the simulator.
 const CHUNK: usize = 2 * HALF;
-/// Rooms for runs.
+/// The number of chunks for runs.
 pub(crate) const SANDBOXES: usize = 32;
-/// The others hold what is kept for ever.
+/// The remaining chunks hold permanent blocks.
 const CHUNKS: usize = SANDBOXES + 14;
-/// Room for the stack of a run: as much as a process finds.
+/// The stack size of a run, equal to the usual size of a main thread's stack.
 pub(crate) const STACK_SIZE: usize = 8 << 20;
-/// In an entry: the block was left behind by a run that is over.
-const LEFT: u32 = 1 << 31;
-/// How far a thread's variables lie apart at most.
-const VARIABLES: usize = 4 << 10;
-/// How many blocks there may be of each size, added up.
+/// Marks the table entry of a block that outlived its run.
+const LEAKED: u32 = 1 << 31;
+/// Addresses within this distance of `OWNER` are treated as thread-locals.
+const TLS_RADIUS: usize = 4 << 10;
+/// The first table index of each size class: the prefix sums of their capacities.
 const FIRST: [usize; SMALL + LARGE + 1] = {
     let (mut first, mut class) = ([0; SMALL + LARGE + 1], 0);
     while class < SMALL + LARGE {
-        first[class + 1] = first[class] + room_for(class);
+        first[class + 1] = first[class] + capacity(class);
         class += 1;
     }
     first
 };
 
-/// Who allocates.
+/// On whose behalf the current thread allocates.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Owner {
-    /// Not a run: the ordinary heap.
+    /// Code outside a run, which uses the ordinary heap.
     Outside,
-    /// The program.
+    /// A model.
     Model,
-    /// A program that runs on a machine of its own, with a runtime and libraries: nobody reads its memory.
+    /// A hosted client. Its memory is never inspected, so it uses the ordinary heap.
     Hosted,
-    /// The simulator, for what it keeps of the run.
+    /// The simulator, for the bookkeeping of the run.
     Simulator,
-    /// The simulator, for what it keeps for ever and shows to programs.
+    /// The simulator, for permanent data that clients may point to.
     Forever,
 }
 
-/// How long each block is, plus one; 0 for a free place.
+/// For each slot, the length of its block plus one, or 0 if it is free.
 type Table = [AtomicU32; FIRST[SMALL + LARGE]];
 
 static TABLES: [[Table; 2]; CHUNKS] =
@@ -79,17 +83,17 @@ thread_local! {
     static OWNER: Cell<Owner> = const { Cell::new(Owner::Outside) };
     /// The chunk of this thread's run.
     static RUN: Cell<Option<usize>> = const { Cell::new(None) };
-    /// Where the stack of this thread's run lies.
+    /// The bounds of the current run's stack.
     static STACK: Cell<(usize, usize)> = const { Cell::new((0, 0)) };
-    /// Something did not fit.
+    /// Whether an allocation did not fit in the chunk.
     static SPILLED: Cell<bool> = const { Cell::new(false) };
-    /// Blocks of the program that this thread has taken and not given back.
+    /// The number of model blocks that this thread has allocated and not freed.
     static OPEN: Cell<isize> = const { Cell::new(0) };
-    /// The program's blocks lie at the highest places: nothing may depend on which lies before which.
-    static FALLS: Cell<bool> = const { Cell::new(false) };
+    /// Whether model blocks take the highest free slot. This perturbation exposes a dependence on address order.
+    static DESCENDING: Cell<bool> = const { Cell::new(false) };
 }
 
-/// A place for a block: half of a chunk, size, number.
+/// The location of a block.
 #[derive(Clone, Copy, Debug)]
 struct Slot {
     chunk: usize,
@@ -98,9 +102,9 @@ struct Slot {
     number: usize,
 }
 
-/// How many blocks of a size there may be.
+/// The number of slots in a size class.
 #[inline]
-const fn room_for(class: usize) -> usize {
+const fn capacity(class: usize) -> usize {
     (if class < SMALL { STRIP } else { 8 * STRIP }) / size_of(class)
 }
 
@@ -115,12 +119,12 @@ fn start_of(class: usize) -> usize {
 }
 
 impl Slot {
-    /// The slot in which the address lies.
+    /// The slot that contains the address.
     #[inline]
     fn at(address: usize) -> Option<Self> {
-        let room = BASE.load(Relaxed);
-        let offset = address.wrapping_sub(room);
-        if offset >= CHUNK * CHUNKS || room == 0 {
+        let base = BASE.load(Relaxed);
+        let offset = address.wrapping_sub(base);
+        if offset >= CHUNK * CHUNKS || base == 0 {
             return None;
         }
         let (half, strip) = (offset % CHUNK / HALF, offset % HALF / STRIP);
@@ -137,36 +141,36 @@ impl Slot {
 
     #[inline]
     fn entry(self) -> Option<&'static AtomicU32> {
-        (self.class < SMALL + LARGE && self.number < room_for(self.class))
+        (self.class < SMALL + LARGE && self.number < capacity(self.class))
             .then(|| &TABLES[self.chunk][self.half][FIRST[self.class] + self.number])
     }
 
-    /// How long the block is that lies here now.
+    /// The length of the block in this slot, unless the slot is free or the block outlived its run.
     #[inline]
     fn len(self) -> Option<usize> {
         let entry = self.entry()?.load(Relaxed);
-        (entry != 0 && entry & LEFT == 0).then(|| entry as usize - 1)
+        (entry != 0 && entry & LEAKED == 0).then(|| entry as usize - 1)
     }
 }
 
-/// A new block of the run, filled with zeros: what a program leaves out when it writes must not depend on earlier runs.
+/// Allocates a block for the run. It is zeroed, so that unwritten bytes do not depend on earlier runs.
 #[inline]
 fn take(layout: Layout, half: usize) -> Option<*mut u8> {
     let chunk = RUN.get()?;
     let size = match layout.align() {
         ..=16 => layout.size(),
-        // Blocks of a power of two are aligned to it.
+        // A block whose size is a power of two is aligned to its size.
         align => layout.size().max(align).next_power_of_two().max(2048),
     };
     let first = match size {
         ..=1024 => size.div_ceil(16).max(1) - 1,
         _ => SMALL + (size.next_power_of_two().trailing_zeros() as usize).saturating_sub(11),
     };
-    // Where one size is used up, the next will do.
+    // If a size class is full, try the next ones.
     for class in first..(SMALL + LARGE).min(first + 4) {
         let table = &TABLES[chunk][half][FIRST[class]..FIRST[class + 1]];
         let is_free = |entry: &AtomicU32| entry.load(Acquire) == 0;
-        let number = match half == 0 && FALLS.get() {
+        let number = match half == 0 && DESCENDING.get() {
             true => table.iter().rposition(is_free),
             false => table.iter().position(is_free),
         };
@@ -174,7 +178,7 @@ fn take(layout: Layout, half: usize) -> Option<*mut u8> {
         table[number].store(layout.size() as u32 + 1, Relaxed);
         OPEN.set(OPEN.get() + 1 - half as isize);
         let at = Slot { chunk, half, class, number }.address() as *mut u8;
-        // SAFETY: the slot was free, is this thread's alone, and is at least that long.
+        // SAFETY: the slot was free, only this thread allocates in the chunk, and the write has the slot's size.
         unsafe { at.write_bytes(0, size_of(class)) };
         return Some(at);
     }
@@ -182,7 +186,7 @@ fn take(layout: Layout, half: usize) -> Option<*mut u8> {
     None
 }
 
-/// A block that is kept for ever. It lies beside those of runs, so that pointers to it are known.
+/// Allocates a permanent block. It is inside the arena, so that snapshots recognise pointers to it.
 fn take_forever(layout: Layout) -> Option<*mut u8> {
     let mut forever = FOREVER.lock().unwrap_or_else(|poisoned| poisoned.into_inner());
     let (chunks, next, end) = &mut *forever;
@@ -215,8 +219,8 @@ pub(super) fn free(address: usize) -> bool {
     let Some(slot) = Slot::at(address) else { return false };
     OPEN.set(OPEN.get() - 1 + slot.half as isize);
     // The release pairs with the acquire in `take`: this thread's accesses happen before the slot is reused.
-    let entry = slot.entry().map_or(LEFT, |entry| entry.swap(0, Release));
-    if entry & LEFT == 0 && slot.half == 0 && RUN.get() != Some(slot.chunk) {
+    let entry = slot.entry().map_or(LEAKED, |entry| entry.swap(0, Release));
+    if entry & LEAKED == 0 && slot.half == 0 && RUN.get() != Some(slot.chunk) {
         THREADS[slot.chunk].store(true, Relaxed);
     }
     true
@@ -250,16 +254,17 @@ pub(crate) fn tables() -> std::ops::Range<usize> {
     range.start as usize..range.end as usize
 }
 
-/// Where the stack of the runs in the chunk begins, if there is room.
+/// The lowest address of the chunk's stack, or `None` if the arena could not be reserved.
 #[inline]
 pub(crate) fn stack(chunk: usize) -> Option<usize> {
     Some(reserve()? + CHUNK * CHUNKS + chunk * STACK_SIZE)
 }
 
-/// From here on this thread has a run in the chunk, which is its alone, and on the stack. `falls`: later blocks lie lower.
+/// Starts a run on this thread, which must have exclusive use of the chunk. With `descending`, the model's blocks are
+/// allocated from high addresses to low ones.
 #[inline]
-pub(crate) fn begin(chunk: usize, stack: (usize, usize), falls: bool) {
-    FALLS.set(falls);
+pub(crate) fn begin(chunk: usize, stack: (usize, usize), descending: bool) {
+    DESCENDING.set(descending);
     THREADS[chunk].store(false, Relaxed);
     RUN.set(reserve().map(|_| chunk));
     STACK.set(stack);
@@ -267,108 +272,108 @@ pub(crate) fn begin(chunk: usize, stack: (usize, usize), falls: bool) {
     OPEN.set(0);
 }
 
-/// The run of this thread is over. What it has left behind stays, and is no part of other runs.
+/// Ends this thread's run. Blocks that outlive it stay allocated, and later snapshots exclude them.
 #[inline]
 pub(crate) fn end() {
     let Some(chunk) = RUN.take() else { return };
     if OPEN.get() != 0 {
         let taken = TABLES[chunk][0].iter().filter(|entry| entry.load(Relaxed) != 0);
-        taken.for_each(|entry| _ = entry.fetch_or(LEFT, Relaxed));
+        taken.for_each(|entry| _ = entry.fetch_or(LEAKED, Relaxed));
     }
 }
 
-/// Whether this thread has a run, all of whose blocks are known.
+/// Whether this thread is in a run and the arena knows all of the run's blocks.
 #[inline]
 pub fn is_complete() -> bool {
     RUN.get().is_some_and(|chunk| !THREADS[chunk].load(Relaxed)) && !SPILLED.get()
 }
 
-/// Whether a program's code runs on this thread, and not the simulator's.
+/// Whether this thread is executing client code rather than the simulator.
 #[inline]
 pub fn is_client() -> bool {
     RUN.get().is_some() && matches!(OWNER.get(), Owner::Model | Owner::Hosted)
 }
 
-/// Whether such code runs on a machine of its own.
+/// Whether this thread is executing a hosted client.
 #[inline]
 pub fn is_hosted() -> bool {
     RUN.get().is_some() && OWNER.get() == Owner::Hosted
 }
 
-/// Whether this thread has a run.
+/// Whether this thread is in a run.
 #[inline]
 pub(crate) fn is_running() -> bool {
     RUN.get().is_some()
 }
 
-/// Allocations of this thread are the owner's while the code runs.
+/// Attributes this thread's allocations to `owner` while `code` runs.
 pub(crate) fn owned_by<T>(owner: Owner, code: impl FnOnce() -> T) -> T {
-    struct Back(Owner);
-    impl Drop for Back {
+    struct Restore(Owner);
+    impl Drop for Restore {
         fn drop(&mut self) {
             OWNER.set(self.0);
         }
     }
-    let _back = Back(OWNER.replace(owner));
+    let _restore = Restore(OWNER.replace(owner));
     code()
 }
 
-/// What an address is to the run of this thread.
+/// What an address points to, as seen from the current run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Pointee {
-    /// Nothing that belongs to runs.
+    /// Memory that is unrelated to any run.
     Unknown,
-    /// What is gone, or what the simulator keeps: a number for the address, the same on all threads.
+    /// Freed or simulator memory, with a thread-independent encoding of the address.
     Gone(u64),
-    /// A block of the program: where it begins, and how long it is.
+    /// A live block of the model, with its start and length.
     Block(usize, usize),
 }
 
-/// Whether an address may be one of runs: in their memory, or on the stack of this thread's.
+/// Whether the address is in the arena or on the current run's stack.
 #[inline]
 pub fn is_of_runs(address: usize) -> bool {
     let (low, high) = STACK.get();
     address.wrapping_sub(BASE.load(Relaxed)) < CHUNK * CHUNKS || (low..high).contains(&address)
 }
 
-/// Where the address lies in the chunk of this thread's run, as a number that is hardly met otherwise.
+/// The offset of the address in its chunk, tagged so that it is unlikely to equal ordinary data.
 #[inline]
 pub fn place(address: usize) -> u64 {
     0xF005 << 48 | ((address - BASE.load(Relaxed)) % CHUNK) as u64
 }
 
-/// What an address points to.
+/// Classifies an address.
 #[inline]
 pub fn pointee(address: usize) -> Pointee {
-    // Apart from numbers, which are seldom so large.
+    // The tag separates these values from integers, which are rarely so large.
     let gone =
         |kind: u64, from: usize| Pointee::Gone(kind << 48 | address.wrapping_sub(from) as u64 & 0xFFFF_FFFF_FFFF);
     let Some(slot) = Slot::at(address) else {
-        // Nothing on the stack is left when a program rests, and its threads' variables are the simulator's.
+        // A quiescent model has no live stack frames, and thread-locals count as the simulator's.
         let variables = OWNER.with(|owner| std::ptr::from_ref(owner) as usize);
-        return match address.abs_diff(variables) < VARIABLES {
+        return match address.abs_diff(variables) < TLS_RADIUS {
             true => gone(0xF001, variables),
             false if is_of_runs(address) => gone(0xF002, STACK.get().0),
             false => Pointee::Unknown,
         };
     };
-    let room = BASE.load(Relaxed);
+    let base = BASE.load(Relaxed);
     match slot.len() {
-        _ if Some(slot.chunk) != RUN.get() => gone(0xF003, room),
+        _ if Some(slot.chunk) != RUN.get() => gone(0xF003, base),
         Some(len) if slot.half == 0 => Pointee::Block(slot.address(), len),
-        _ => gone(0xF004, room + slot.chunk * CHUNK),
+        _ => gone(0xF004, base + slot.chunk * CHUNK),
     }
 }
 
-/// Copies a block of the program. Bytes that it has never written are copied as they happen to be.
+/// Copies a block of the model, including its uninitialised bytes.
 #[inline]
 pub fn read(at: usize, into: &mut Vec<u64>) {
     let Pointee::Block(start, len) = pointee(at) else { panic!("no block of this run") };
     let words = len.div_ceil(8);
     into.clear();
     into.resize(words, 0);
-    // SAFETY: the block lies in this thread's run, in a slot of a multiple of 16 bytes, and nobody writes to it: the program
-    // rests. `into` has room for the words.
+    // SAFETY: the block belongs to this thread's run, and its slot is a multiple of 16 bytes long. The model is
+    // quiescent, so nothing writes to it. `into` holds `words` words.
     unsafe { crate::memory::copy_words(start as *const u64, into.as_mut_ptr(), words) };
     if len % 8 != 0 {
         into[words - 1] &= (1 << (8 * (len % 8))) - 1;

@@ -1,5 +1,5 @@
-//! In which order a `select!` of futures looks at its branches: a draw from a generator that each thread has.
-#![allow(unsafe_code, reason = "futures does not say where it keeps the generator")]
+//! Controls the branch order of `futures::select!` by seeding its thread-local xorshift* generator.
+#![allow(unsafe_code, reason = "futures has no API for seeding its generator")]
 
 use std::cell::Cell;
 use std::sync::OnceLock;
@@ -9,16 +9,16 @@ use futures_util::{FutureExt, select};
 use super::thread_locals::ThreadLocals;
 use crate::environment::{Perturbation, perturbation};
 
-/// What the first two draws can come to, as far as two or three branches go; the first order is that in which they stand.
+/// The number of outcomes of the first two draws, for two or three branches. Order 0 is the source order.
 pub const ORDERS: u8 = 12;
 
 internal_static! {
-    /// Where the generator's word lies; `None` where it was not found. Then programs for which it matters are told to be random.
+    /// The offset of the generator's state. If it is `None`, clients that depend on the order are reported as random.
     static OFFSET: OnceLock<Option<usize>> = OnceLock::new();
 }
 
 thread_local! {
-    /// What the generator was set to last, and whether anybody has drawn since the run began.
+    /// The last state that was set, and whether the generator was used since the run started.
     static PINNED: Cell<(u64, bool)> = const { Cell::new((0, false)) };
 }
 
@@ -35,30 +35,30 @@ pub fn pin_order(chosen: Option<u8>) {
     }
 }
 
-/// From here on the `select!`s of this thread take that order. What more than two draws decide is different in each `way`.
+/// Sets the order of this thread's next `select!`s. Draws after the first two depend on `variant`.
 #[inline]
-fn pin(order: u8, way: u16) {
+fn pin(order: u8, variant: u16) {
     if PINNED.get().0 == 0 {
-        // The first draw of a thread makes its generator; and whoever drew since the last run was no program.
+        // The first draw initialises the thread's generator. Draws between runs are not the client's.
         draw_one();
     }
-    set(state_for(order, way));
+    set(state_for(order, variant));
 }
 
 fn set(state: u64) {
     let Some(place) = *OFFSET.get_or_init(find) else { return };
-    // SAFETY: the place of the generator's word, which only this thread uses, and not now.
+    // SAFETY: `find` verified this offset. The state is thread-local and is not borrowed now.
     let was = unsafe { ThreadLocals::set(place, halves(state)) };
     let (pinned, has_drawn) = PINNED.get();
     PINNED.set((state, has_drawn || pinned != 0 && was != halves(pinned)));
 }
 
-/// A run begins.
+/// Resets the record of use at the start of a run.
 pub(crate) fn begin() {
     PINNED.set((0, false));
 }
 
-/// Whether the last run of this thread has come to a `select!`, which may begin with any branch.
+/// Whether this thread's last run executed an unbiased `select!`.
 pub(crate) fn was_used() -> bool {
     let (pinned, _) = PINNED.get();
     if pinned != 0 {
@@ -67,7 +67,7 @@ pub(crate) fn was_used() -> bool {
     PINNED.get().1
 }
 
-/// Whether orders can be chosen here.
+/// Whether the generator was found, so that the order can be chosen.
 pub fn can_pin() -> bool {
     OFFSET.get().is_some_and(Option::is_some)
 }
@@ -76,7 +76,7 @@ fn halves(word: u64) -> [u32; 2] {
     [word as u32, (word >> 32) as u32]
 }
 
-/// Whether the first of two branches that are ready is taken.
+/// Selects between two ready branches, and returns whether the first one won.
 fn draw_one() -> bool {
     let (mut one, mut two) = (std::future::ready(()).fuse(), std::future::ready(()).fuse());
     let either = async {
@@ -98,15 +98,15 @@ fn drawn(state: u64) -> u64 {
     state.wrapping_mul(0x2545_F491_4F6C_DD1D)
 }
 
-/// Branches are shuffled from the last one on, each with one of those before it or itself.
+/// Searches for a state that yields the order under the macro's Fisher-Yates shuffle.
 #[inline]
-fn state_for(order: u8, way: u16) -> u64 {
+fn state_for(order: u8, variant: u16) -> u64 {
     let follows = |state: &u64| {
         let one = next(*state);
         drawn(one) % 6 == 5 - u64::from(order / 2) && drawn(next(one)) % 2 == 1 - u64::from(order % 2)
     };
     let states = (1u64..).map(|seed| seed.wrapping_mul(0x9E37_79B9_7F4A_7C15));
-    states.into_iter().filter(follows).nth(way.into()).expect("one in twelve does")
+    states.into_iter().filter(follows).nth(variant.into()).expect("one in twelve does")
 }
 
 fn find() -> Option<usize> {
@@ -119,9 +119,9 @@ fn find() -> Option<usize> {
         was != 0 && next(was) == word(&after.words, *at)
     };
     let place = before.offset((0..before.words.len() - 1).find(is_drawn)?);
-    // It must do what is expected of it.
+    // Verify that the candidate controls the order.
     let does = |order: u8, is_first: bool| {
-        // SAFETY: a word that has just changed as the generator's does.
+        // SAFETY: this word has just advanced exactly as the generator's state does.
         unsafe { ThreadLocals::set(place, halves(state_for(order, 0))) };
         draw_one() == is_first
     };
@@ -132,13 +132,13 @@ fn find() -> Option<usize> {
 mod tests {
     use super::*;
 
-    /// In which order the branches are looked at, which are not ready.
-    fn looked_at<const N: usize>() -> Vec<usize> {
-        let looks = std::cell::RefCell::new(Vec::new());
+    /// The order in which `N` pending branches are polled.
+    fn poll_order<const N: usize>() -> Vec<usize> {
+        let polls = std::cell::RefCell::new(Vec::new());
         let branch = |at: usize| {
-            let looks = &looks;
+            let polls = &polls;
             std::future::poll_fn(move |_| {
-                looks.borrow_mut().push(at);
+                polls.borrow_mut().push(at);
                 std::task::Poll::<()>::Pending
             })
             .fuse()
@@ -151,11 +151,11 @@ mod tests {
             }
         };
         assert!(waits.now_or_never().is_none());
-        looks.take()
+        polls.take()
     }
 
     #[test]
-    fn the_search_can_choose_every_order_of_three_and_of_two_twice() {
+    fn every_branch_order_can_be_pinned() {
         let each = |orders: &dyn Fn() -> Vec<usize>| -> Vec<Vec<usize>> {
             let all = (0..ORDERS).map(|order| {
                 pin(order, 0);
@@ -163,11 +163,11 @@ mod tests {
             });
             all.collect()
         };
-        let three = each(&looked_at::<3>);
+        let three = each(&poll_order::<3>);
         assert_eq!(three[0], [0, 1, 2], "as they stand");
-        assert_eq!(three, each(&looked_at::<3>), "each time the same");
+        assert_eq!(three, each(&poll_order::<3>), "each time the same");
         assert_eq!(three.iter().collect::<std::collections::BTreeSet<_>>().len(), 6);
-        let two = each(&|| [looked_at::<2>(), looked_at::<2>()].concat());
+        let two = each(&|| [poll_order::<2>(), poll_order::<2>()].concat());
         assert_eq!(two.iter().collect::<std::collections::BTreeSet<_>>().len(), 4);
     }
 }

@@ -1,41 +1,42 @@
-//! The variables of this thread that belong to the program file, as words.
+//! Raw access to the executable's thread-local storage (TLS) block.
 //!
-//! Libraries keep state there that decides what they do next and cannot be set: std the keys of the next hash map, tokio with which branch a
-//! `select!` begins. Where such a variable lies is found out by what it holds; from the end of a thread's variables it is as far away in each thread.
-#![allow(unsafe_code, reason = "nobody tells where libraries keep such state")]
+//! Libraries keep seeds there and offer no way to set them: std's hash keys, and the generators behind `select!`. A
+//! seed is located by its value. Its offset from the end of the block is the same on every thread.
+#![allow(unsafe_code, reason = "accesses the private thread-locals of libraries")]
 
-/// The variables of a thread at a moment.
+/// A snapshot of a thread's TLS block.
 #[derive(Clone, Debug)]
 pub struct ThreadLocals {
-    /// All of them, in words of four bytes.
+    /// The contents, as 32-bit words.
     pub words: Vec<u32>,
 }
 
 impl ThreadLocals {
-    /// Those of this thread; `None` where it is not known how to find them.
+    /// Copies this thread's block, or returns `None` on an unsupported platform.
     pub fn snapshot() -> Option<Self> {
         let size = size();
         if size == 0 {
             return None;
         }
         let mut words = vec![0u64; size / 8];
-        // SAFETY: these are variables of this thread, all of whose bytes exist. The assembler's copy does not mind what was never written.
+        // SAFETY: the range is this thread's TLS block, which is mapped. The copy is in assembly, so it may read
+        // uninitialised bytes.
         unsafe { crate::memory::copy_words((Self::end() - size) as *const u64, words.as_mut_ptr(), words.len()) };
         Some(Self { words: words.into_iter().flat_map(|word| [word as u32, (word >> 32) as u32]).collect() })
     }
 
-    /// How far a word is from the end, in bytes: the same in each thread.
+    /// The distance in bytes from a word to the end of the block. It is the same on every thread.
     pub fn offset(&self, word: usize) -> usize {
         4 * (self.words.len() - word)
     }
 
-    /// Sets words of this thread's, and answers what they were.
+    /// Overwrites words in this thread's block, and returns their previous values.
     ///
     /// # Safety
-    /// At that offset lie so many words of a variable that may hold these, and nobody holds a reference to it.
+    /// The `N` words at `offset` must belong to a variable for which the new value is valid, and which is not borrowed.
     pub unsafe fn set<const N: usize>(offset: usize, words: [u32; N]) -> [u32; N] {
         let at = (Self::end() - offset) as *mut [u32; N];
-        // SAFETY: the caller knows that they are there.
+        // SAFETY: the caller guarantees that the words exist and are not borrowed.
         unsafe {
             let before = at.read_unaligned();
             at.write_unaligned(words);
@@ -43,11 +44,11 @@ impl ThreadLocals {
         }
     }
 
-    /// Where the variables of this thread end.
+    /// The end address of this thread's block.
     #[cfg(glibc_x86_64)]
     pub(super) fn end() -> usize {
         let end: usize;
-        // SAFETY: on this platform the first word that `fs` points to is its own address, and variables lie below.
+        // SAFETY: in the x86-64 TLS ABI, `fs:0` holds the thread pointer. The block lies directly below it.
         unsafe { std::arch::asm!("mov {}, fs:0", out(reg) end, options(nostack, preserves_flags, readonly)) };
         end
     }
@@ -58,7 +59,7 @@ impl ThreadLocals {
     }
 }
 
-/// How long the variables of the program file are.
+/// The size of the executable's TLS block.
 #[cfg(glibc_x86_64)]
 fn size() -> usize {
     let variables = crate::elf::headers().iter().find(|header| header.p_type == libc::PT_TLS);

@@ -1,5 +1,6 @@
-//! With which branch a `select!` of tokio's begins: a draw from a generator that each thread has, made anew with each runtime.
-#![allow(unsafe_code, reason = "tokio does not say where it keeps the generator")]
+//! Controls the first branch of `tokio::select!` by seeding its thread-local xorshift generator, which every runtime
+//! reseeds.
+#![allow(unsafe_code, reason = "tokio has no stable API for seeding its generator")]
 
 use std::sync::OnceLock;
 
@@ -7,29 +8,29 @@ use super::thread_locals::ThreadLocals;
 use tokio::macros::support::thread_rng_n;
 
 internal_static! {
-    /// Where the generator's two words lie; `None` where they were not found. Then programs for which it matters are told to be random.
+    /// The offset of the generator's state. If it is `None`, clients that depend on the order are reported as random.
     static OFFSET: OnceLock<Option<usize>> = OnceLock::new();
 }
 
-/// From here on each `select!` begins with its first branch, or with one of the last.
+/// Makes the next `select!`s start with their first branch or, with `last`, with one in their second half.
 ///
-/// Inside of a runtime.
+/// Call this inside a runtime.
 pub fn pin(last: bool) {
     if let Some(place) = *OFFSET.get_or_init(find) {
         let state = if last { late() } else { [0, 0] };
-        // SAFETY: the place of the generator's words, which only this thread uses, and not now.
+        // SAFETY: `find` verified this offset. The state is thread-local and is not borrowed now.
         unsafe { ThreadLocals::set(place, state) };
     }
 }
 
-/// What the generator draws next, and its state afterwards.
+/// The generator's next output and state.
 fn draw([one, two]: [u32; 2]) -> (u32, [u32; 2]) {
     let mixed = one ^ one << 17;
     let next = mixed ^ two ^ mixed >> 7 ^ two >> 16;
     (two.wrapping_add(next), [two, next])
 }
 
-/// A state after which the next draws are all high.
+/// A state whose next twelve outputs are in the upper half of the range.
 fn late() -> [u32; 2] {
     static LATE: OnceLock<[u32; 2]> = OnceLock::new();
     let is_late = |one: &u32| {
@@ -44,7 +45,7 @@ fn late() -> [u32; 2] {
 }
 
 fn find() -> Option<usize> {
-    // The first draw makes the generator.
+    // The first draw initialises the generator.
     thread_rng_n(2);
     let before = ThreadLocals::snapshot()?;
     thread_rng_n(2);
@@ -55,9 +56,9 @@ fn find() -> Option<usize> {
         was != [0, 0] && draw(was).1 == pair(&after.words, *at)
     };
     let place = before.offset((0..before.words.len() - 1).find(is_drawn)?);
-    // It must do what is expected of it.
+    // Verify that the candidate controls the output.
     let state = [0x1234_5678, 0x9ABC_DEF0];
-    // SAFETY: two words that have just changed as the generator's do.
+    // SAFETY: these two words have just advanced exactly as the generator's state does.
     unsafe { ThreadLocals::set(place, state) };
     (thread_rng_n(1 << 16) == draw(state).0 >> 16).then_some(place)
 }
@@ -67,7 +68,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn selects_begin_where_they_are_told_to() {
+    fn select_starts_with_the_pinned_branch() {
         let runtime = tokio::runtime::Builder::new_current_thread().build().unwrap();
         runtime.block_on(async {
             for last in [false, true, false] {

@@ -1,17 +1,17 @@
-//! How a node's own numbering of names is tied to the numbers of a world.
+//! Binds a node's canonical ids to the concrete ids of a world, for symmetry reduction.
 //!
-//! A node knows names by rank only: its sequence numbers are 0, 1, 2 … in their order, its foreign
-//! owners 1, 2 … in order of appearance, its own client 0. A client in a world carries the node and a
-//! [`Bind`] that says which numbers these are there. Renumbering a world so touches only bindings.
+//! A node knows ids only by rank: sequence numbers are 0, 1, 2 … in ascending order, foreign owners are 1, 2 … in order
+//! of appearance, and its own client is 0. A client in a world is a node plus a [`Bind`] with the concrete ids.
+//! Renumbering a world therefore changes only bindings.
 
 use smallvec::SmallVec;
 
 use crate::names::{GONE, Id, PER_CLIENT, VisitIds, slot_of, who};
 
-/// The slot by which a client's own values name itself, so that equal clients are equal wherever they stand.
+/// The slot by which a client refers to itself, so that equal clients in different slots compare equal.
 pub const OWN: usize = 0xFFF;
 
-/// The world's numbers for a node's names.
+/// The concrete values of a node's ids.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Bind {
     /// Sequence numbers, ascending except where [`GONE`].
@@ -22,16 +22,16 @@ pub struct Bind {
     pub who: SmallVec<[u16; 2]>,
 }
 
-/// A place in the order of the old names and the new ones.
+/// An element of the merged order of old and new ids.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Item<T> {
-    /// The node's name of that rank.
+    /// The node's id with this rank.
     Local(usize),
-    /// A name that comes with the observation.
+    /// An id that the observation introduces.
     New(T),
 }
 
-/// The names of a node together with those of an observation, in order.
+/// The ids of a node and of an observation, merged in order.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Merged {
     pub seq: Vec<Item<i32>>,
@@ -40,8 +40,8 @@ pub(super) struct Merged {
     pub who: Vec<u16>,
 }
 
-/// Puts new values into the order of the bound ones. A bound name without a number keeps its place
-/// among the bound names and counts as smaller than every newcomer.
+/// Merges new values into the bound ones. A bound id that is `gone` keeps its position among the bound ids, and
+/// compares as smaller than every new value.
 fn merge<T: Copy + Ord>(bound: &[T], gone: Option<T>, mut new: Vec<T>) -> Vec<Item<T>> {
     new.sort_unstable();
     new.dedup();
@@ -76,7 +76,7 @@ impl Merged {
         Self { seq: merge(&bind.seq, Some(GONE), seq), zxid: merge(&bind.zxid, None, zxid), who: slots }
     }
 
-    /// The position of a world's number in the order.
+    /// The rank of a concrete id in the merged order.
     fn rank<T: Copy + PartialEq>(items: &[Item<T>], bound: &[T], value: T) -> usize {
         let found = items.iter().position(|item| match item {
             Item::Local(i) => bound[*i] == value,
@@ -85,7 +85,7 @@ impl Merged {
         found.expect("every name of the observation is in the order")
     }
 
-    /// Replaces the world's numbers by positions in the order.
+    /// Replaces concrete ids with their ranks.
     pub fn encode(&self, bind: &Bind, obs: &mut impl VisitIds) {
         obs.names(&mut |name| match name {
             Id::Sequence(v) => *v = Self::rank(&self.seq, &bind.seq, *v) as i32,

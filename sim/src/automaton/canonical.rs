@@ -1,4 +1,4 @@
-//! Where a run ends, in the numbering of the node that it ends in.
+//! Canonicalises the final state of a run by replacing each id with its rank.
 
 use std::collections::BTreeSet;
 
@@ -10,7 +10,7 @@ use crate::runner::RunReport;
 use crate::runner::history::Naming;
 use crate::runner::state::NodeKey;
 
-/// The canonical form of where a run ended.
+/// The canonical final state of a run, and the origin of each of its ids.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) struct Landing {
     pub key: NodeKey,
@@ -21,10 +21,10 @@ pub(super) struct Landing {
     pub who: SmallVec<[u8; 2]>,
 }
 
-/// The numbers of a run: what the names of its node and its last observation are, in order.
+/// The concrete ids of a run's source node and last observation, in order.
 pub(super) type Numbers<'a> = (&'a [i64], &'a [i64], &'a [u16]);
 
-/// Brings the end of a run into the node's own numbering. `Err` names a number that came from nowhere.
+/// Canonicalises a report. `Err` holds an id that the client was never given.
 pub(super) fn landing(
     naming: Naming,
     end: RunReport,
@@ -97,14 +97,14 @@ impl Landing {
             && (&self.seq, &self.zxid, &self.who) == (&other.seq, &other.zxid, &other.who)
     }
 
-    /// What can be seen, with names as places among the numbers of the run. Ranks would do only if the same run left the same names in
-    /// memory each time; what it leaves in the padding of a value may be another one.
+    /// The observable state, with ids as indices into the run's ids. Ranks are not comparable between runs, because a
+    /// stale id in padding can shift them.
     pub fn seen(&self, naming: Naming) -> NodeKey {
         seen(&self.key, naming, (&self.seq, &self.zxid, &self.who))
     }
 }
 
-/// What can be seen of a node, with names as places among those that an edge to it has: the places are the edge's.
+/// The observable state of a node, with ids as indices into those of an incoming edge.
 pub(super) fn seen(key: &NodeKey, naming: Naming, (seq, zxid, whos): (&[u8], &[u8], &[u8])) -> NodeKey {
     let mut seen = key.seen();
     seen.names(&mut |name| match name {
@@ -120,8 +120,8 @@ pub(super) fn seen(key: &NodeKey, naming: Naming, (seq, zxid, whos): (&[u8], &[u
     seen
 }
 
-/// Whether each name inside the marks is still the one it was. `moved` says which sequence number of the node before each one of
-/// the next node was, `owners` where its owners come from.
+/// Whether the marks still refer to the same ids. For the next node, `moved` gives the previous rank of each sequence
+/// number, and `owners` the origin of each owner.
 pub(super) fn same_marks(before: &NodeKey, after: &NodeKey, owners: &[u8], moved: &[Option<usize>]) -> bool {
     let list = |key: &NodeKey| {
         let mut names = Vec::new();
@@ -138,7 +138,7 @@ pub(super) fn same_marks(before: &NodeKey, after: &NodeKey, owners: &[u8], moved
     let (before, after) = (list(before), list(after));
     after.iter().zip(before).all(|(&(kind, now), (_, old))| match (kind, now) {
         (0, now) => moved.get(now).is_none_or(|m| *m == Some(old)),
-        // The client itself, or a foreign owner: the node's own come first in the order.
+        // The client itself, or a foreign owner. The source node's owners come first in the merged order.
         (_, 0) => old == 0,
         (_, now) => owners.get(now - 1).is_none_or(|&source| old > 0 && usize::from(source) == old - 1),
     })

@@ -1,7 +1,6 @@
-//! Programs as the world sees them: where each one is, and what an observation does.
+//! Clients as a lazily built Mealy machine: nodes are client states, and edges are observations.
 //!
-//! A state of a program is what its memory holds ([`Table`]). Memories from which everything goes on in the same way are one state to
-//! the world, once that has been learnt ([`Classes`]).
+//! The [`Table`] memoises runs. Once [`Classes`] are learnt, equivalent nodes are one state to the world.
 
 pub mod bind;
 mod canonical;
@@ -23,18 +22,18 @@ use crate::runner::state::NodeKey;
 use crate::runner::{Profile, Program, ProgramError};
 use crate::stores::HashTable;
 
-/// What an observation does to a client.
+/// A client's transition on one observation.
 #[derive(Clone, Debug)]
 pub struct Step {
     /// The next node.
     pub to: NodeId,
-    /// What its names are.
+    /// The concrete ids of the next node.
     pub bind: Bind,
-    /// Positions, among the operations of the next node, of the requests that were made.
+    /// The indices of the newly sent requests among the next node's operations.
     pub sent: SmallVec<[u8; 2]>,
-    /// How many of the next node's last waits of its own (timers, work, choices …) are new.
+    /// How many of the next node's trailing local operations (timers, work, choices …) are new.
     pub made: u8,
-    /// Whether marks and outcome stayed as they were.
+    /// Whether the marks and the outcome are unchanged.
     pub silent: bool,
 }
 
@@ -51,59 +50,64 @@ impl std::fmt::Debug for Automaton {
 }
 
 impl Automaton {
-    /// A table for the programs, numbered in this order. `restarts`: whether one may be started again. `dht`: the hash table that they
-    /// find owners of keys by. `faults`: those that a client can see.
+    /// Creates an empty automaton. Programs are numbered in the given order.
+    ///
+    /// `restarts` says whether clients may restart, `dht` is the key-value store in which they look up the owners of
+    /// keys, and `faults` bounds the faults that one client can observe.
     pub fn new(programs: Vec<Program>, naming: Naming, restarts: bool, dht: Option<HashTable>, faults: Faults) -> Self {
         Self { table: Arc::new(Table::new(programs, naming, restarts, dht.map(Arc::new), faults)), classes: None }
     }
 
-    /// The same programs, with states that are known to go on in the same way taken for one. `None` when that could not be found out.
-    pub fn learnt(&self, effort: Effort, takes_alike: bool) -> Option<Self> {
-        let classes = Classes::learn(&self.table, effort, takes_alike)?;
+    /// The quotient automaton, in which equivalent states are merged. Returns `None` if learning fails.
+    pub fn learnt(&self, effort: Effort, assumes_equivalence: bool) -> Option<Self> {
+        let classes = Classes::learn(&self.table, effort, assumes_equivalence)?;
         Some(Self { table: self.table.clone(), classes: Some(classes) })
     }
 
-    /// How many states were taken to be like others although nobody looked: those of a program whose memory never repeats.
+    /// The number of states assumed to be equivalent without being explored, for clients whose states never repeat.
+    #[doc(alias = "assumed_equivalent")]
     pub fn taken_to_be_alike(&self) -> usize {
-        self.classes.as_ref().map_or(0, Classes::alike)
+        self.classes.as_ref().map_or(0, Classes::assumed)
     }
 
-    /// Whether a client has observed something since of which nothing had been learnt, so that a search decides nothing yet.
+    /// Whether a client has taken an edge that was unknown when the classes were learnt. The search is then not
+    /// conclusive yet.
     pub fn met_news(&self) -> bool {
         self.classes.as_ref().is_some_and(|classes| classes.met_news(&self.table))
     }
 
-    /// In how many [orders](crate::zookeeper::orders) lists of children come at most, since a program was seen to go on differently then.
+    /// The maximum number of [orders](crate::zookeeper::orders) in which children are listed. It grows when a client is
+    /// found to depend on the order.
     pub fn orders_of_lists(&self) -> u8 {
         self.table.orders_of_lists.load(Ordering::Relaxed)
     }
 
-    /// Whether names of nodes may come again, since a counter of them begins anew.
+    /// Whether znode names can recur because a sequence counter restarts.
     pub fn names_return(&self) -> bool {
         self.table.names_return.load(Ordering::Relaxed)
     }
 
-    /// Keeps sequence numbers as they are from now on.
+    /// Stops renumbering sequence numbers.
     pub fn let_names_return(&self) {
         self.table.names_return.store(true, Ordering::Relaxed);
     }
 
-    /// Whether it makes a difference that the program at the node sees this only together with what comes next.
+    /// Whether the client behaves differently at this node if the observation and the next one share a wake-up.
     pub fn coalesces(&self, node: NodeId, obs: &Obs) -> bool {
         self.table.coalesced.at(self.node(node), obs)
     }
 
-    /// Whether it does so anywhere.
+    /// Whether wake-ups are coalesced at any node.
     pub fn coalesces_somewhere(&self) -> bool {
         self.table.coalesced.is_anywhere()
     }
 
-    /// At how many places that was learnt.
+    /// The number of sites at which coalescing was found to matter.
     pub fn coalesced(&self) -> usize {
         self.table.coalesced.len()
     }
 
-    /// Shows programs in more than one way what the other does, too.
+    /// Adopts the sources of nondeterminism that `other` has discovered.
     pub fn shows_as(&self, other: &Self) {
         self.table.orders_of_lists.fetch_max(other.orders_of_lists(), Ordering::Relaxed);
         if other.names_return() {
@@ -112,43 +116,44 @@ impl Automaton {
         self.table.coalesced.learn_from(&other.table.coalesced);
     }
 
-    /// Lets every program see what comes together with what comes next from now on.
+    /// Explores coalesced wake-ups at every node from now on.
     pub fn coalesce(&self) {
         self.table.coalesced.everywhere();
     }
 
-    /// Lets lists of children come in all orders from now on.
+    /// Explores all orders of children from now on.
     pub fn list_in_any_order(&self) {
         self.table.orders_of_lists.store(u8::MAX, Ordering::Relaxed);
     }
 
-    /// The first rule that a program was caught breaking. Every later answer is worthless.
+    /// The first client error. All results after it are invalid.
     pub fn error(&self) -> Option<&ProgramError> {
         self.table.error()
     }
 
-    /// Records that a program was caught breaking a rule.
+    /// Records a client error, unless there is one already.
     pub fn fail(&self, error: ProgramError) {
         self.table.fail(error);
     }
 
-    /// From then on no program is run, and the automaton fails with [`ProgramError::Stopped`] where one would have to be.
+    /// Sets the deadline. After it, a step that needs a run fails with [`ProgramError::Stopped`].
     pub fn ends(&self, end: End) {
         let _ = self.table.end.set(end);
     }
 
-    /// Runs all that a search went through once more. A program that shares something with others outside the world is caught at it.
+    /// Replays the explored edges to detect nondeterminism and state shared outside the world.
     pub fn run_again(&self) {
         self.table.run_again();
     }
 
-    /// What the program on its machine logs on its way from node to node; from nowhere: at its start.
+    /// The lines that a hosted client logs between two nodes, or at its start if `from` is `None`.
     pub fn logged(&self, from: Option<NodeId>, to: NodeId) -> Vec<String> {
         let has_logs = self.classes.is_none() && self.profile(self.node(to).program).captures_logs;
         if has_logs { self.table.logged(from, to) } else { Vec::new() }
     }
 
-    /// Whether the memory of a program is a machine's, which never repeats.
+    /// Whether any client's state is known only through its history, as a hosted client's is.
+    #[doc(alias = "has_hosted_clients")]
     pub fn has_machines(&self) -> bool {
         self.any_runner(Profile::is_opaque)
     }
@@ -164,7 +169,7 @@ impl Automaton {
         self.table.any_runner(test)
     }
 
-    /// Whether a program had a timer running while it waited for an answer.
+    /// Whether a client had a timer running while it waited for a reply.
     pub fn has_hurried(&self) -> bool {
         self.table.has_hurried()
     }
@@ -174,7 +179,7 @@ impl Automaton {
         self.table.naming()
     }
 
-    /// What a node holds, in its own numbering.
+    /// The state of a node, with canonical ids.
     pub fn node(&self, id: NodeId) -> &NodeKey {
         match &self.classes {
             None => &self.table.nodes[id as usize].key,
@@ -182,7 +187,8 @@ impl Automaton {
         }
     }
 
-    /// A hash of what can be seen of the node: unlike its number the same in every run.
+    /// A fingerprint of the node's observable state. Unlike the node's index, it is the same in every search.
+    #[doc(alias = "fingerprint")]
     pub fn print(&self, id: NodeId) -> u64 {
         match &self.classes {
             None => self.table.nodes[id as usize].print,
@@ -190,7 +196,7 @@ impl Automaton {
         }
     }
 
-    /// Whether a program was seen to ask ZooKeeper for anything, or to listen to its session.
+    /// Whether any client has sent a ZooKeeper request or watched its session.
     pub fn uses_zookeeper(&self) -> bool {
         let uses = |op: &OpView| matches!(op, OpView::Request(..) | OpView::Watch(..));
         (0..self.len() as NodeId).any(|id| self.node(id).ops.iter().any(uses))
@@ -206,27 +212,27 @@ impl Automaton {
         self.len() == 0
     }
 
-    /// Bytes held, roughly.
+    /// The approximate memory use in bytes.
     pub fn bytes(&self) -> usize {
         self.table.bytes()
     }
 
-    /// Runs of programs from their start that filled the table.
+    /// The number of runs that filled the table.
     pub fn runs(&self) -> u64 {
         self.table.stats.runs.load(Ordering::Relaxed)
     }
 
-    /// How long these took, all in all.
+    /// The total duration of the runs.
     pub fn run_time(&self) -> Duration {
         Duration::from_nanos(self.table.stats.nanos.load(Ordering::Relaxed))
     }
 
-    /// Observations in these runs: what they have cost.
+    /// The total number of observations that the runs replayed.
     pub fn observed(&self) -> u64 {
         self.table.stats.observed.load(Ordering::Relaxed)
     }
 
-    /// Whether the program finds a session open when it starts.
+    /// Whether the program starts with an open session.
     pub fn starts_connected(&self, program: u16) -> bool {
         self.table.starts_connected(program)
     }
@@ -236,8 +242,8 @@ impl Automaton {
         self.table.program_name(program)
     }
 
-    /// The node in which the program waits at its start, with the binding and the requests it made. `born` is the index
-    /// of the session that it finds: higher in a second life.
+    /// The initial node of a program, with its binding and the requests sent. `born` is the index of the first session,
+    /// which is higher after a restart.
     pub fn start(&self, program: u16, slot: usize, born: u8) -> (NodeId, Bind, SmallVec<[u8; 2]>) {
         let (node, bind, sent) = self.table.start(program, slot, born);
         match &self.classes {
@@ -249,7 +255,7 @@ impl Automaton {
         }
     }
 
-    /// Moves a client from node to node. `obs` names the world's numbers, the own client as [`OWN`](bind::OWN).
+    /// Takes one transition. `obs` uses the world's ids, with [`OWN`](bind::OWN) for the client itself.
     pub fn step(&self, node: NodeId, bind: &Bind, obs: Obs) -> Step {
         let (to, bind, known) = match &self.classes {
             None => {
@@ -268,7 +274,7 @@ impl Automaton {
     }
 }
 
-/// Positions of the operations that the world can end by itself.
+/// The local operations, which the world can complete without a server, with their indices.
 pub fn local_ops(key: &NodeKey) -> impl Iterator<Item = (u8, &OpView)> {
     let open = key.ops.iter().enumerate().filter(|(_, op)| **op != OpView::Timer(IDLE_TIMER));
     open.filter_map(|(i, op)| {

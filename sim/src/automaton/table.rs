@@ -1,4 +1,4 @@
-//! What programs do: a table of the states that their memory was seen in, filled as the search asks for it.
+//! The memoised transition table. States are hash-consed, and a missing edge is computed by replaying a history.
 
 mod coalesced_wakeups;
 mod deadline;
@@ -32,43 +32,43 @@ use crate::runner::{Profile, RunReport, RunRequest, RunSpec};
 use crate::runner::{Program, ProgramError};
 use crate::stores::HashTable;
 
-/// Number of a node.
+/// The index of a node.
 pub type NodeId = u32;
 
-/// An observation from a node, and where it led.
+/// An explored edge.
 pub(super) type Known = Arc<(EdgeKey, Edge)>;
 
-/// How a history is run.
+/// The conditions under which a history is replayed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Again {
-    AsItWas,
-    /// With other values in place of what programs must not look at.
-    Disguised,
-    /// So, and with another clock and other random numbers: others for each of these.
-    Elsewhere(u16),
-    /// As it was, but that each `select!` begins with another branch, as it does elsewhere.
-    OtherStart(u16),
-    /// As it was, but that what is in hash maps comes in another order.
-    OtherKeys(u16),
+enum Replay {
+    Exact,
+    /// With different values for the fields that clients must ignore.
+    Masked,
+    /// As `Masked`, and with the given variant of the clock and the random numbers.
+    Perturbed(u16),
+    /// Only the order of `select!` branches is perturbed.
+    SelectOrder(u16),
+    /// Only the iteration order of hash maps is perturbed.
+    HashKeys(u16),
 }
 
-/// A first node, and positions among its operations of the requests that were made.
+/// An initial node, and the indices of the sent requests among its operations.
 type Start = (NodeId, SmallVec<[u8; 2]>);
 
-/// Counters of the work done and the checks made.
+/// The cost of filling the table.
 #[derive(Debug, Default)]
 pub struct AutomatonStats {
-    /// Runs of a program from its start, those of the checks left out.
+    /// The number of runs, excluding determinism checks.
     pub runs: AtomicU64,
     /// Observations in these runs.
     pub observed: AtomicU64,
-    /// Nanoseconds that they took.
+    /// Their total duration in nanoseconds.
     pub nanos: AtomicU64,
 }
 
 pub(super) struct Node {
     pub key: NodeKey,
-    /// Hash of what can be seen of the key: unlike the node's number the same in every run.
+    /// A fingerprint of the node's observable state. Unlike the node's index, it is the same in every search.
     pub print: u64,
     pub history: History,
     pub known: Mutex<Vec<Known>>,
@@ -78,7 +78,7 @@ pub(super) struct Node {
 pub(super) struct EdgeKey {
     node: NodeId,
     pub obs: Obs,
-    /// Where the node's own names stand in the merged order.
+    /// The positions of the node's ids in the merged order.
     pub seq: SmallVec<[u8; 6]>,
     pub zxid: SmallVec<[u8; 2]>,
     new_seq: u8,
@@ -86,51 +86,52 @@ pub(super) struct EdgeKey {
     new_who: u8,
 }
 
-/// What an observation does.
+/// The result of an observation.
 #[derive(Debug)]
 pub(super) struct Edge {
-    /// Whether the run was repeated, and nothing else came of it.
+    /// Whether a search has taken the edge, which triggers its determinism check.
     pub repeated: AtomicBool,
     /// The next node.
     pub to: NodeId,
-    /// Positions, among the operations of the next node, of the requests that were made.
+    /// The indices of the newly sent requests among the next node's operations.
     pub sent: SmallVec<[u8; 2]>,
-    /// How many of the next node's last waits of its own (timers, work, choices …) are new.
+    /// How many of the next node's trailing local operations (timers, work, choices …) are new.
     pub made: u8,
-    /// Whether marks and outcome stayed as they were.
+    /// Whether the marks and the outcome are unchanged.
     pub silent: bool,
-    /// Where the next node's names come from, among those of this node and the observation.
+    /// The origins of the next node's ids, among those of this node and the observation.
     pub seq: SmallVec<[u8; 6]>,
     pub zxid: SmallVec<[u8; 2]>,
     pub who: SmallVec<[u8; 2]>,
 }
 
-/// How often a client can observe what only faults bring about, at the most.
+/// Upper bounds on the faults that one client can observe.
 #[derive(Clone, Copy, Debug)]
 pub struct Faults {
-    /// Its connection breaks.
+    /// Lost connections.
     pub disconnected: u8,
-    /// Its session is over.
+    /// Expired sessions.
     pub expired: u8,
-    /// It is interrupted.
+    /// Interrupts.
     pub interrupted: u8,
-    /// A call gets no answer.
+    /// Calls that get no reply.
     pub unanswered: u8,
 }
 
 /// Programs as a lazily filled table.
 pub(super) struct Table {
     pub faults: Faults,
-    /// In how many orders lists of children come: in more than one where a program was seen to go on differently then.
+    /// The number of orders in which children are listed. It exceeds 1 if a client depends on the order.
     pub orders_of_lists: AtomicU8,
-    /// A counter of sequence numbers begins anew when its node is deleted, so names may come again: how far numbers are apart matters then.
+    /// Whether znode names can recur, because deleting a parent restarts its sequence counter. The gaps between
+    /// sequence numbers then matter.
     pub names_return: AtomicBool,
-    /// Where a program goes on differently when it is polled only once for two things that have come.
+    /// The sites at which a client behaves differently if two observations share a wake-up.
     pub coalesced: Coalesced,
     programs: Vec<Program>,
-    /// What they share without a word in the world, as it was before they ran.
+    /// A snapshot of the statics from before the first run.
     statics: Statics,
-    /// Where they run.
+    /// Where the clients run.
     sandbox: Sandbox,
     naming: Naming,
     restarts: bool,
@@ -139,7 +140,7 @@ pub(super) struct Table {
     /// Nodes by the hash of their keys.
     by_key: Mutex<FxHashMap<u64, SmallVec<[NodeId; 1]>>>,
     edges: RwLock<FxHashMap<EdgeKey, Known>>,
-    /// The first node of each program and life, and the requests made there.
+    /// The initial node of each program, slot and incarnation.
     starts: Mutex<FxHashMap<(u16, usize, u8), Start>>,
     error: OnceLock<ProgramError>,
     pub end: OnceLock<End>,
@@ -149,7 +150,7 @@ pub(super) struct Table {
 }
 
 impl Table {
-    /// A table for the programs, numbered in this order. `restarts`: whether one may be started again.
+    /// Creates an empty table. Programs are numbered in the given order.
     pub fn new(
         programs: Vec<Program>,
         naming: Naming,
@@ -179,12 +180,12 @@ impl Table {
         }
     }
 
-    /// The first rule that a program was caught breaking. Every later answer is worthless.
+    /// The first client error. All results after it are invalid.
     pub fn error(&self) -> Option<&ProgramError> {
         self.error.get()
     }
 
-    /// Records that a program was caught breaking a rule.
+    /// Records a client error, unless there is one already.
     pub fn fail(&self, error: ProgramError) {
         let _ = self.error.set(error);
     }
@@ -202,12 +203,12 @@ impl Table {
         self.naming
     }
 
-    /// Bytes held, roughly: nodes with their histories, and edges.
+    /// The approximate memory use in bytes.
     pub fn bytes(&self) -> usize {
         self.bytes.load(Ordering::Relaxed)
     }
 
-    /// Whether the program finds a session open when it starts.
+    /// Whether the program starts with an open session.
     pub fn starts_connected(&self, program: u16) -> bool {
         self.programs[program as usize].starts_connected()
     }
@@ -217,11 +218,11 @@ impl Table {
         self.programs[program as usize].name()
     }
 
-    fn spec(&self, program: u16, slot: usize, born: u8, again: Again) -> RunSpec {
+    fn spec(&self, program: u16, slot: usize, born: u8, again: Replay) -> RunSpec {
         let hidden = match again {
-            Again::AsItWas | Again::OtherStart(_) | Again::OtherKeys(_) => 0,
-            Again::Disguised | Again::Elsewhere(0) => 7,
-            Again::Elsewhere(way) => way.into(),
+            Replay::Exact | Replay::SelectOrder(_) | Replay::HashKeys(_) => 0,
+            Replay::Masked | Replay::Perturbed(0) => 7,
+            Replay::Perturbed(variant) => variant.into(),
         };
         RunSpec {
             program,
@@ -233,22 +234,22 @@ impl Table {
                 untracked_zxid: i64::from(hidden) << 32,
                 cversion: (!self.naming.literal_numbers).then_some(hidden),
                 jitter: match again {
-                    Again::Elsewhere(0) if !self.naming.timed => u32::MAX,
-                    Again::Elsewhere(way) if !self.naming.timed => way.into(),
+                    Replay::Perturbed(0) if !self.naming.timed => u32::MAX,
+                    Replay::Perturbed(variant) if !self.naming.timed => variant.into(),
                     _ => 0,
                 },
             },
             perturbation: match again {
-                Again::AsItWas | Again::Disguised => Perturbation::None,
-                Again::Elsewhere(way) => Perturbation::All { variant: way, reorders_ids: !self.naming.literal_owners },
-                Again::OtherStart(way) => Perturbation::SelectOrder(way),
-                Again::OtherKeys(way) => Perturbation::HashKeys(way),
+                Replay::Exact | Replay::Masked => Perturbation::None,
+                Replay::Perturbed(variant) => Perturbation::All { variant, reorders_ids: !self.naming.literal_owners },
+                Replay::SelectOrder(variant) => Perturbation::SelectOrder(variant),
+                Replay::HashKeys(variant) => Perturbation::HashKeys(variant),
             },
         }
     }
 
-    /// The node in which the program waits at its start, with the binding and the requests it made. `born` is the index
-    /// of the session that it finds: higher in a second life.
+    /// The initial node of a program, with its binding and the requests sent. `born` is the index of the first session,
+    /// which is higher after a restart.
     pub fn start(&self, program: u16, slot: usize, born: u8) -> (NodeId, Bind, SmallVec<[u8; 2]>) {
         let slot = if self.naming.literal_owners { slot } else { 0 };
         let mut starts = self.starts.lock().expect("starts");
@@ -256,11 +257,11 @@ impl Table {
         (*node, Bind::default(), sent.clone())
     }
 
-    /// Moves a client from node to node. `obs` names the world's numbers, the own client as [`OWN`](super::bind::OWN).
-    pub fn step(&self, node: NodeId, bind: &Bind, mut obs: Obs, sure: bool) -> (Bind, Known) {
+    /// Takes one transition. `obs` uses the world's ids, with [`OWN`](super::bind::OWN) for the client itself.
+    pub fn step(&self, node: NodeId, bind: &Bind, mut obs: Obs, verify: bool) -> (Bind, Known) {
         if self.naming.literal_numbers && self.naming.literal_owners {
             let key = self.edge_key(node, obs, &Merged::default());
-            return (Bind::default(), self.edge(key, sure));
+            return (Bind::default(), self.edge(key, verify));
         }
         let mut merged = Merged::new(bind, &mut obs);
         let mut literal = obs.clone();
@@ -273,7 +274,7 @@ impl Table {
             merged.who.clear();
             restore(&mut obs, &mut literal, false);
         }
-        let known = self.edge(self.edge_key(node, obs, &merged), sure);
+        let known = self.edge(self.edge_key(node, obs, &merged), verify);
         let edge = &known.1;
         let seq = edge.seq.iter().map(|&i| match merged.seq[i as usize] {
             Item::Local(j) => bind.seq[j],
@@ -313,22 +314,22 @@ impl Table {
         EdgeKey { node, obs, seq, zxid, new_seq, new_zxid, new_who }
     }
 
-    /// `sure`: a search goes this way, so the run is repeated.
-    fn edge(&self, key: EdgeKey, sure: bool) -> Known {
+    /// Looks up or computes an edge. A search sets `verify`, to have the run checked for determinism.
+    fn edge(&self, key: EdgeKey, verify: bool) -> Known {
         let node = &self.nodes[key.node as usize];
         let known = self.edges.read().expect("edge table").get(&key).cloned();
         if let Some(edge) = known {
-            if sure && !edge.1.repeated.swap(true, Ordering::Relaxed) {
+            if verify && !edge.1.repeated.swap(true, Ordering::Relaxed) {
                 let history = self.extended(&node.history, &key);
                 let repeated =
-                    self.follow(node, &history, Again::AsItWas).and_then(|end| self.repeat(node, &history, &end, 0));
+                    self.follow(node, &history, Replay::Exact).and_then(|end| self.repeat(node, &history, &end, 0));
                 repeated.unwrap_or_else(|error| self.fail(error));
             }
             return edge;
         }
-        let edge = self.compute(node, &key, sure).unwrap_or_else(|error| {
+        let edge = self.compute(node, &key, verify).unwrap_or_else(|error| {
             self.fail(error);
-            // The search ends as soon as it sees the error; until then this stands in.
+            // A placeholder until the search notices the error.
             Edge {
                 repeated: AtomicBool::new(true),
                 to: self.broken(node.key.program),
@@ -351,28 +352,28 @@ impl Table {
         edge
     }
 
-    fn compute(&self, node: &Node, key: &EdgeKey, sure: bool) -> Result<Edge, ProgramError> {
-        self.goes_on()?;
+    fn compute(&self, node: &Node, key: &EdgeKey, verify: bool) -> Result<Edge, ProgramError> {
+        self.ensure_running()?;
         let mut history = self.extended(&node.history, key);
         let begun = Instant::now();
-        let end = self.follow(node, &history, Again::AsItWas)?;
+        let end = self.follow(node, &history, Replay::Exact)?;
         self.stats.nanos.fetch_add(begun.elapsed().as_nanos() as u64, Ordering::Relaxed);
         self.stats.runs.fetch_add(1, Ordering::Relaxed);
         self.stats.observed.fetch_add(history.observations.len() as u64, Ordering::Relaxed);
-        if sure {
+        if verify {
             self.repeat(node, &history, &end, 0)?;
         }
         let Landing { key: to, sent, made, seq, zxid, who } = self.land(node, &history, end)?;
-        // Marks may keep their rank while other names come and go; compare what they are bound to.
+        // A rank can stay the same while its id changes, so compare the origins too.
         let moved: Vec<_> = seq.iter().map(|s| key.seq.iter().position(|p| p == s)).collect();
         let silent = to.marks == node.key.marks
             && to.outcome == node.key.outcome
             && (to.marks.is_empty() || same_marks(&node.key, &to, &who, &moved));
         history.keep(&seq, &zxid, &who);
-        Ok(Edge { repeated: AtomicBool::new(sure), to: self.intern(to, history), sent, made, silent, seq, zxid, who })
+        Ok(Edge { repeated: AtomicBool::new(verify), to: self.intern(to, history), sent, made, silent, seq, zxid, who })
     }
 
-    /// Where the run of the history has ended, in the numbering of the next node.
+    /// Canonicalises the final state of a run.
     fn land(&self, node: &Node, history: &History, end: RunReport) -> Result<Landing, ProgramError> {
         let land = |end, history: &History| {
             let numbers = (&history.seq[..], &history.zxid[..], &history.who[..]);
@@ -382,28 +383,28 @@ impl Table {
         let landed = land(end.clone(), history)?;
         if landed.key.memory.is_some() && !history.met.is_empty() {
             let disguised = history.disguised(self.naming);
-            let again = self.follow(node, &disguised, Again::AsItWas)?;
+            let again = self.follow(node, &disguised, Replay::Exact)?;
             if land(again, &disguised).is_ok_and(|again| again.key.memory != landed.key.memory) {
-                // The program has made something of a name (a number, a hash), in which nobody can find the name again.
+                // The client holds a value derived from an id, such as a hash, which the snapshot cannot rename.
                 return land(end.with_names(history), history);
             }
         }
         Ok(landed)
     }
 
-    /// A history of the node and the observation, with numbers for the names that are new.
+    /// Appends the edge's observation to a history, and picks concrete values for its new ids.
     fn extended(&self, history: &History, key: &EdgeKey) -> History {
         let naming = self.naming;
         let mut history = history.clone();
         if !naming.literal_numbers {
-            let room = |h: &History| {
+            let assign = |h: &History| {
                 let seq = place_numbers(&h.seq, &key.seq, key.new_seq, FIRST_SEQ.into(), &h.met.seq)?;
                 let zxid = place_numbers(&h.zxid, &key.zxid, key.new_zxid, FIRST_ZXID.into(), &h.met.zxid)?;
                 Some((seq, zxid))
             };
-            (history.seq, history.zxid) = room(&history).unwrap_or_else(|| {
+            (history.seq, history.zxid) = assign(&history).unwrap_or_else(|| {
                 history = history.spread(naming);
-                room(&history).expect("there is room after spreading")
+                assign(&history).expect("there is room after spreading")
             });
         }
         if !naming.literal_owners {
@@ -426,11 +427,11 @@ impl Table {
     }
 
     /// Runs the node's program through a history.
-    fn follow(&self, node: &Node, history: &History, again: Again) -> Result<RunReport, ProgramError> {
+    fn follow(&self, node: &Node, history: &History, again: Replay) -> Result<RunReport, ProgramError> {
         run(&self.request(self.spec_of(node, history, again), history))
     }
 
-    fn spec_of(&self, node: &Node, history: &History, again: Again) -> RunSpec {
+    fn spec_of(&self, node: &Node, history: &History, again: Replay) -> RunSpec {
         self.spec(node.key.program, (node.key.slot + history.own).into(), node.key.born, again)
     }
 
@@ -442,13 +443,13 @@ impl Table {
     fn intern(&self, key: NodeKey, history: History) -> NodeId {
         let hash = FxBuildHasher.hash_one(&key);
         let mut by_key = self.by_key.lock().expect("node table");
-        let alike = by_key.entry(hash).or_default();
-        if let Some(&id) = alike.iter().find(|&&id| self.nodes[id as usize].key == key) {
+        let bucket = by_key.entry(hash).or_default();
+        if let Some(&id) = bucket.iter().find(|&&id| self.nodes[id as usize].key == key) {
             return id;
         }
         let print = FxBuildHasher.hash_one(key.seen());
         let id = self.nodes.push(Node { print, key, history, known: Mutex::default() }) as NodeId;
-        alike.push(id);
+        bucket.push(id);
         id
     }
 }

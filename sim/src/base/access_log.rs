@@ -1,33 +1,33 @@
-//! What a property looks at while it judges a state.
+//! Records the read set of a property while it is evaluated.
 //!
-//! A search that leaves states out has to know what its properties look at, and a property that asks for something that is never there
-//! proves nothing. Neither is left to whoever writes the property: what is asked notes it. A property is a plain function over plain
-//! values and runs on one thread, so the notes are the thread's.
+//! Partial-order reduction must know which state the properties read, and a property that reads a name that never
+//! exists is vacuous. The accessors record each read, so users declare nothing. A property runs on one thread, so the
+//! log is thread-local.
 
 use std::cell::{Cell, RefCell};
 use std::fmt;
 
 use crate::names::{Text, VisitIds};
 
-/// Something that a property asks for by its name.
+/// An item that a property reads by name.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Named {
     /// A mark of a client.
     Mark(String),
-    /// A node of ZooKeeper.
+    /// A znode.
     Node(Text),
     /// A collection of documents.
     Collection(String),
-    /// A key of the hash table.
+    /// A key in the key-value store.
     Key(Text),
     /// A queue of messages.
     Queue(String),
-    /// Writes of holders to what the lock protects.
+    /// The writes to the resource that the lock protects.
     Writes,
 }
 
 impl Named {
-    /// The name alone.
+    /// The name, without its kind.
     pub fn name(&self) -> String {
         match self {
             Self::Mark(name) | Self::Collection(name) | Self::Queue(name) => name.clone(),
@@ -55,31 +55,32 @@ impl fmt::Display for Named {
     }
 }
 
-/// What one property has looked at so far.
+/// The read set of one property.
 #[derive(Clone, Debug, Default)]
+#[doc(alias = "ReadSet")]
 pub struct Looks {
-    /// What it has asked for by a fixed name. Names that are made while the world runs are not among them.
+    /// The items read by a constant name. Names that contain generated ids are excluded.
     pub named: Vec<Named>,
-    /// Whether it has looked at more of a client than marks, connection, and whether and how its program has ended: at what is on the
-    /// wires, at what the program waits for or watches.
+    /// Whether the property read more of a client than its marks, connection and outcome: for example its messages in
+    /// flight, pending operations or watches.
     pub details: bool,
 }
 
 thread_local! {
-    static NOTING: Cell<bool> = const { Cell::new(false) };
+    static RECORDING: Cell<bool> = const { Cell::new(false) };
     static DETAILS: Cell<bool> = const { Cell::new(false) };
     static NAMED: RefCell<Vec<Named>> = const { RefCell::new(Vec::new()) };
 }
 
 impl Looks {
-    /// Calls `look` and notes what it looks at.
+    /// Calls `look` and records its reads.
     pub fn note<T>(&mut self, look: impl FnOnce() -> T) -> T {
-        // One that panicked may have left its notes behind.
+        // Overwrite any entries left by a property that panicked.
         NAMED.set(std::mem::take(&mut self.named));
         DETAILS.set(self.details);
-        NOTING.set(true);
+        RECORDING.set(true);
         let answer = look();
-        NOTING.set(false);
+        RECORDING.set(false);
         self.details = DETAILS.get();
         self.named = NAMED.take();
         answer
@@ -94,61 +95,61 @@ fn note(is_it: impl Fn(&Named) -> bool, named: impl FnOnce() -> Option<Named>) {
     });
 }
 
-/// More of a client is looked at than deliveries that go first leave as it is.
+/// Records a read of client state that partial-order reduction does not preserve.
 #[inline]
 pub(crate) fn details() {
     DETAILS.set(true);
 }
 
-/// A mark is asked for.
+/// Records a read of a mark.
 #[inline]
 pub(crate) fn mark(name: &str) {
-    if NOTING.get() {
+    if RECORDING.get() {
         note(|known| matches!(known, Named::Mark(mark) if mark == name), || Some(Named::Mark(name.to_owned())));
     }
 }
 
-/// A collection is asked for.
+/// Records a read of a collection.
 #[inline]
 pub(crate) fn collection(name: &str) {
-    if NOTING.get() {
+    if RECORDING.get() {
         let is_it = |known: &Named| matches!(known, Named::Collection(collection) if collection == name);
         note(is_it, || Some(Named::Collection(name.to_owned())));
     }
 }
 
-/// A queue is asked for.
+/// Records a read of a queue.
 #[inline]
 pub(crate) fn queue(name: &str) {
-    if NOTING.get() {
+    if RECORDING.get() {
         note(|known| matches!(known, Named::Queue(queue) if queue == name), || Some(Named::Queue(name.to_owned())));
     }
 }
 
-/// Writes of holders are asked for.
+/// Records a read of the resource's writes.
 pub(crate) fn writes() {
-    if NOTING.get() {
+    if RECORDING.get() {
         note(|known| *known == Named::Writes, || Some(Named::Writes));
     }
 }
 
-/// A node is asked for.
+/// Records a read of a znode.
 #[inline]
 pub(crate) fn node(path: Text) {
-    if NOTING.get() && may_be_fixed(path) {
+    if RECORDING.get() && may_be_fixed(path) {
         note(|known| *known == Named::Node(path), || is_fixed(path).then_some(Named::Node(path)));
     }
 }
 
-/// A key is asked for.
+/// Records a read of a key.
 #[inline]
 pub(crate) fn key(key: Text) {
-    if NOTING.get() && may_be_fixed(key) {
+    if RECORDING.get() && may_be_fixed(key) {
         note(|known| *known == Named::Key(key), || is_fixed(key).then_some(Named::Key(key)));
     }
 }
 
-/// Most texts with names inside are known at a glance.
+/// A fast test that rejects most texts that contain ids.
 fn may_be_fixed(text: Text) -> bool {
     text.seq[0] == 0 && text.who[0] == 0
 }
@@ -164,7 +165,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn fixed_names_are_noted_once_and_made_ones_never() {
+    fn only_constant_names_are_recorded_once() {
         let mut looks = Looks::default();
         let first = Text::new("/lock/n-0000000000");
         for _ in 0..2 {

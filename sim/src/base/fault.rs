@@ -1,14 +1,14 @@
-//! The faults that may still happen.
+//! Kinds of fault, and budgets that are packed into four bits per kind.
 //!
-//! A kind of fault is a row of [the table](Fault) below. What else it needs: a step that spends it (`engine/`), a reason where it can never
-//! strike and a method of scenarios (`scenario/faults.rs` of the checker).
+//! A new [`Fault`] needs a row in the table below, a step in `world/engine` that injects it, and, in the checker's
+//! `scenario` module, a builder method and a diagnostic for scenarios in which it cannot occur.
 
 use std::fmt::Debug;
 use std::ops::SubAssign;
 
 use overtake_platform::Refusal;
 
-/// Makes the kinds of faults, and a budget with a number for each.
+/// Defines `Fault`, and `Budget` with one field per kind.
 macro_rules! faults {
     ($($kind:ident $field:ident $name:literal $one:literal $about:literal;)*) => {
         /// A kind of fault.
@@ -17,24 +17,24 @@ macro_rules! faults {
             $(#[doc = $about] $kind,)*
         }
 
-        /// How many faults of each kind may still happen, each at most [`Budget::MOST`].
+        /// How many faults of each kind may still be injected, each at most [`Budget::MOST`].
         #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
         pub struct Budget {
             $(#[doc = $about] pub $field: u8,)*
         }
 
         impl Fault {
-            /// All kinds, in the order of their places in a state.
+            /// All kinds, in packing order.
             pub const ALL: [Self; [$(Self::$kind),*].len()] = [$(Self::$kind),*];
-            /// As traces and options name the kinds, in the same order.
+            /// The names used in traces and options, in the same order.
             pub const NAMES: [&str; Self::ALL.len()] = [$($name),*];
 
-            /// One of it, for sentences.
+            /// The singular name, for messages.
             pub fn singular(self) -> &'static str {
                 match self { $(Self::$kind => $one),* }
             }
 
-            /// What happens.
+            /// A one-line description.
             pub fn about(self) -> &'static str {
                 match self { $(Self::$kind => $about),* }
             }
@@ -70,46 +70,46 @@ faults! {
     Redelivery  redeliveries  "redeliveries"  "redelivery"   "Messages that may be delivered again while their consumer is at work on them";
 }
 
-/// Kinds that are counted in the first word of a state, where they are at hand; the others are in a word of the services.
-const AT_HAND: u32 = u32::BITS / 4;
-const _: () = assert!(Fault::ALL.len() <= (AT_HAND + u64::BITS / 4) as usize, "the words of a budget are full");
+/// The number of kinds packed into the first word of a state. The rest are in a word of the services.
+const INLINE_KINDS: u32 = u32::BITS / 4;
+const _: () = assert!(Fault::ALL.len() <= (INLINE_KINDS + u64::BITS / 4) as usize, "the words of a budget are full");
 
 impl Fault {
-    /// As traces and options name it: the plural.
+    /// The plural name, as used in traces and options.
     pub fn name(self) -> &'static str {
         Self::NAMES[self as usize]
     }
 
-    /// The lowest bit of its number in its word.
+    /// The bit offset of this kind's counter in its word.
     #[inline]
     const fn shift(self) -> u32 {
         let place = self as u32;
-        4 * if place < AT_HAND { place } else { place - AT_HAND }
+        4 * if place < INLINE_KINDS { place } else { place - INLINE_KINDS }
     }
 
-    /// The bits of its number in its word.
+    /// The bit mask of this kind's counter in its word.
     pub(crate) const fn mask(self) -> u32 {
         15 << self.shift()
     }
 
-    /// How many are left in the word that it is in.
+    /// The remaining count, given the word that holds this kind.
     #[inline]
     pub(crate) fn left(self, word: impl Into<u64>) -> u8 {
         (word.into() >> self.shift() & 15) as u8
     }
 
-    /// How many are left in the first word of a state and the word of its services.
+    /// The remaining count, given both words of a packed budget.
     #[inline]
     pub(crate) fn left_in(self, words: (u32, u64)) -> u8 {
-        if (self as u32) < AT_HAND { self.left(words.0) } else { self.left(words.1) }
+        if (self as u32) < INLINE_KINDS { self.left(words.0) } else { self.left(words.1) }
     }
 
-    /// The kind of which the second pair of packed budgets has one less than the first.
+    /// The kind that was injected between two packed budgets.
     pub(crate) fn spent(before: (u32, u64), after: (u32, u64)) -> Option<Self> {
         Self::ALL.into_iter().find(|fault| fault.left_in(before) != fault.left_in(after))
     }
 
-    /// Takes one off the word that it is in.
+    /// Decrements this kind's counter in the word that holds it.
     #[inline]
     pub(crate) fn spend<W: SubAssign + Copy + Into<u64> + TryFrom<u64, Error: Debug>>(self, word: &mut W) {
         debug_assert!(self.left(*word) > 0, "no {} left", self.name());
@@ -118,7 +118,8 @@ impl Fault {
 }
 
 impl Budget {
-    /// Most faults of one kind.
+    /// The maximum number of faults of one kind.
+    #[doc(alias = "MAX")]
     pub const MOST: u8 = 15;
 
     /// Number of faults of the kind.
@@ -127,21 +128,21 @@ impl Budget {
         *copy.field(fault)
     }
 
-    /// The same with another number of faults of the kind.
+    /// Returns the budget with the count of one kind replaced.
     pub fn with(mut self, fault: Fault, n: u8) -> Self {
         *self.field(fault) = n;
         self
     }
 
-    /// Each kind with its number.
+    /// Iterates over the kinds and their counts.
     pub fn iter(self) -> impl Iterator<Item = (Fault, u8)> {
         Fault::ALL.into_iter().map(move |fault| (fault, self.get(fault)))
     }
 
-    /// As the first word of a state, and a word of its services.
+    /// Packs the budget into the first word of a state and a word of its services.
     ///
     /// # Panics
-    /// When a kind is above [`Budget::MOST`].
+    /// When a count exceeds [`Budget::MOST`].
     pub fn pack(self) -> (u32, u64) {
         let mut words = (0, 0);
         for (fault, n) in self.iter() {
@@ -151,12 +152,12 @@ impl Budget {
                 Refusal::invalid_scenario(evidence, "allow fewer").raise();
             }
             let part = u64::from(n) << fault.shift();
-            if (fault as u32) < AT_HAND { words.0 |= part as u32 } else { words.1 |= part }
+            if (fault as u32) < INLINE_KINDS { words.0 |= part as u32 } else { words.1 |= part }
         }
         words
     }
 
-    /// From the first word of a state and the word of its services.
+    /// The inverse of [`pack`](Self::pack).
     pub fn unpack(words: (u32, u64)) -> Self {
         Fault::ALL.into_iter().fold(Self::default(), |budget, fault| budget.with(fault, fault.left_in(words)))
     }
@@ -167,7 +168,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn each_kind_has_bits_of_its_own() {
+    fn packed_counters_do_not_overlap() {
         for fault in Fault::ALL {
             let one = Budget::NONE.with(fault, Budget::MOST);
             assert_eq!(Budget::unpack(one.pack()), one);

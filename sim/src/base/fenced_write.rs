@@ -4,16 +4,16 @@ use overtake_recipes::Token as Shown;
 
 use crate::names::{Id, OwnerId, Text, VisitIds};
 
-/// A token on the wire, with names kept apart.
+/// A fencing token, in a form whose ids can be renamed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub enum Token {
     /// No token.
     None,
-    /// The number behind a lock node's name.
+    /// A lock node's sequence number.
     Suffix(i32),
     /// A lock node's czxid.
     Czxid(u32),
-    /// A number of the holders' own.
+    /// A counter that the holders maintain.
     Counter(i64),
 }
 
@@ -28,14 +28,14 @@ impl From<Shown> for Token {
     }
 }
 
-/// A write of the holder of a lock.
+/// A write by a lock holder.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct Effect {
     /// The session in which the holder got the lock.
     pub session: OwnerId,
-    /// The node by which it holds.
+    /// The holder's lock node.
     pub path: Text,
-    /// What it shows to the resource.
+    /// The token presented to the resource.
     pub token: Token,
 }
 

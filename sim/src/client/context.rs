@@ -1,4 +1,4 @@
-//! The only door between a program and the world.
+//! The `Context`, a client's only interface to the world.
 
 use std::cell::RefCell;
 use std::future::Future;
@@ -23,7 +23,7 @@ use super::zookeeper::SimZooKeeper;
 use crate::base::fenced_write::Effect;
 use crate::names::{Text, many_ids, who};
 
-/// Gives a program its services, time, randomness, tasks and marks, and nothing else.
+/// Gives a client access to servers, time, randomness, tasks and marks.
 #[derive(Clone)]
 pub struct Context {
     pub(crate) inner: Rc<RefCell<Inner>>,
@@ -34,7 +34,7 @@ impl Context {
         Self { inner }
     }
 
-    /// Shows a fact to the properties, with a value that says more (the path of the lock node).
+    /// Sets a mark that properties can read, with a value such as the path of the lock node.
     pub fn mark_with(&self, name: &'static str, value: &str) {
         sandbox::wiped(|| {
             let mut value = value.as_bytes().to_vec();
@@ -43,12 +43,12 @@ impl Context {
         });
     }
 
-    /// Shows a fact to the properties.
+    /// Sets a mark that properties can read.
     pub fn mark(&self, name: &'static str) {
         self.set_mark(name, None);
     }
 
-    /// Takes a fact back.
+    /// Removes a mark.
     pub fn unmark(&self, name: &'static str) {
         self.inner.borrow_mut().marks.remove(name);
     }
@@ -58,7 +58,7 @@ impl Context {
         sandbox::simulator(|| inner.marks.insert(name, value));
     }
 
-    /// A step of the program's own that takes time: the work inside a critical section.
+    /// A local step that takes time, such as the work in a critical section.
     pub fn work(&self, label: &'static str) -> impl Future<Output = ()> + use<> {
         let op = self.op(Kind::Work(label));
         op.give(drop)
@@ -69,7 +69,7 @@ impl Context {
         SimResource { ctx: self.clone() }
     }
 
-    /// A free choice of a number below `n`: the search tries each.
+    /// Nondeterministically chooses a number below `n`. The search explores every value.
     pub fn choose(&self, n: u8) -> impl Future<Output = u8> + use<> {
         let op = self.op(Kind::Choice(n));
         op.give(|obs| match obs {
@@ -78,13 +78,13 @@ impl Context {
         })
     }
 
-    /// Completes when the caller is interrupted (a fault with a budget of its own).
+    /// Completes when an interrupt is injected. Interrupts have their own fault budget.
     pub fn interrupted(&self) -> impl Future<Output = ()> + use<> {
         let op = self.op(Kind::Interrupt);
         op.give(drop)
     }
 
-    /// Runs a call that may be cancelled at any of its awaits: `None` when it was, its future dropped.
+    /// Runs a future that may be cancelled at any await point. If it is, drops the future and returns `None`.
     pub async fn cancellable<F: Future>(&self, call: F) -> Option<F::Output> {
         let call = std::pin::pin!(call);
         let interrupted = std::pin::pin!(self.interrupted());
@@ -94,14 +94,15 @@ impl Context {
         }
     }
 
-    /// Runs a future beside the others of this client and hands out its result. The program is over when all its tasks are.
+    /// Spawns a concurrent task in this client. The client finishes when all of its tasks have finished.
     pub fn spawn_task<T: 'static>(&self, task: impl Future<Output = T> + 'static) -> JoinHandle<T> {
         self.start_task(task, false)
     }
 
-    /// As [`spawn_task`](Self::spawn_task), for a task that may watch for ever: the program is over although it still waits. What it
-    /// does otherwise it does to its end, as in a process that lives on after its job. A real one may exit instead, so a task
-    /// that still writes then is proved only where crashes are allowed.
+    /// Like [`spawn_task`](Self::spawn_task), but the client can finish while this task still waits.
+    ///
+    /// The task keeps running, as in a process that outlives its job. A real process may exit instead, so a task that
+    /// still writes at that point can be proved only if the scenario allows crashes.
     ///
     /// ```
     /// use overtake_recipes::{Environment, SessionState, Watch, WatchedEvent, ZooKeeper};
@@ -114,7 +115,7 @@ impl Context {
     ///         while events.next().await != WatchedEvent::Session(SessionState::Expired) {}
     ///         watches.mark("expired");
     ///     });
-    ///     // … what the program is there for; then, if nobody is to listen any more:
+    ///     // … do the main work, then stop the listener:
     ///     listener.abort();
     /// }
     /// ```
@@ -195,8 +196,8 @@ impl Environment for Context {
     }
 }
 
-/// The resource, as a program reaches it. Its wire has nothing to do with the connection to ZooKeeper: a write goes through
-/// whatever has become of the session.
+/// A handle to the protected resource. It is independent of the ZooKeeper connection, so a write arrives even after the
+/// session has expired.
 #[derive(Clone)]
 pub struct SimResource {
     ctx: Context,
@@ -221,7 +222,7 @@ impl FencedResource for SimResource {
     }
 }
 
-/// In which order each `select!` looks at its branches is a choice of the search, before a task goes on, where it matters.
+/// Lets the search choose the order of `select!` branches before each poll, if the client depends on it.
 pub(crate) struct Orders {
     ctx: Context,
     choice: Option<Pin<Box<dyn Future<Output = u8>>>>,
@@ -243,25 +244,25 @@ impl Orders {
     }
 }
 
-/// What a task and its handle share.
+/// The state that a task shares with its handle.
 #[derive(Debug)]
 struct Joint<T> {
     result: Option<T>,
-    /// Who waits for the result.
+    /// The waker of the joining task.
     joins: Option<Waker>,
-    /// The task itself.
+    /// The waker of the task itself.
     runs: Option<Waker>,
     aborted: bool,
 }
 
-/// The result of a spawned task. Dropping it lets the task go on.
+/// A handle for awaiting the result of a spawned task. Dropping it detaches the task.
 #[derive(Debug)]
 pub struct JoinHandle<T> {
     joint: Rc<RefCell<Joint<T>>>,
 }
 
 impl<T> JoinHandle<T> {
-    /// Ends the task where it waits, as soon as others have gone as far as they can. One that has ended keeps its result.
+    /// Cancels the task at its current await point, when it is next scheduled. A finished task keeps its result.
     pub fn abort(&self) {
         let mut joint = self.joint.borrow_mut();
         joint.aborted = true;
@@ -275,7 +276,7 @@ impl<T> Future for JoinHandle<T> {
     type Output = T;
 
     /// # Panics
-    /// When the task was aborted: there will be no result.
+    /// When the task was aborted before it finished.
     fn poll(self: Pin<&mut Self>, cx: &mut TaskContext<'_>) -> Poll<T> {
         let mut joint = self.joint.borrow_mut();
         if let Some(result) = joint.result.take() {
@@ -287,9 +288,9 @@ impl<T> Future for JoinHandle<T> {
     }
 }
 
-/// What the simulator answers a program.
+/// Passes the result of a simulator future to the client.
 pub(crate) trait Give: Future + Unpin + Sized {
-    /// Gives the program what it has asked for, and nothing of what that was made from.
+    /// Maps the output, and clears the intermediate values from the stack.
     fn give<T>(self, make: impl FnOnce(Self::Output) -> T) -> Given<Map<Self, impl FnOnce(Self::Output) -> T>> {
         Given(self.map(make))
     }
@@ -297,7 +298,7 @@ pub(crate) trait Give: Future + Unpin + Sized {
 
 impl<F: Future + Unpin> Give for F {}
 
-/// A future of the simulator that leaves nothing over in the program's memory.
+/// A simulator future that clears its stack frames after each poll.
 pub(crate) struct Given<F>(F);
 
 impl<F: Future + Unpin> Future for Given<F> {
@@ -308,7 +309,7 @@ impl<F: Future + Unpin> Future for Given<F> {
     }
 }
 
-/// An operation whose end the program waits for.
+/// Waits for an operation to complete.
 pub(crate) struct OpFuture {
     pub(crate) inner: Rc<RefCell<Inner>>,
     pub(crate) id: usize,

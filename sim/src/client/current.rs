@@ -9,29 +9,29 @@ use super::context::Context;
 use super::operations::Inner;
 use super::uuids;
 
-/// Puts unique ids of its client in place of the UUIDs that the program on this thread has made of random numbers, in what it sends or shows.
+/// Replaces the current client's random UUIDs with its unique ids, in outgoing data or a mark.
 pub fn inside(frame: &mut [u8]) {
     if let Some(inner) = RUNNING.with_borrow(Clone::clone) {
         uuids::inside(&inner, frame);
     }
 }
 
-/// Puts the program's own UUIDs back into what it is told.
+/// Restores the current client's UUIDs in incoming data.
 pub fn outside(frame: &mut [u8]) {
     RUNNING.with_borrow(|running| running.iter().for_each(|inner| uuids::outside(&inner.borrow(), frame)));
 }
 
-/// Keeps a line that the program's code has logged, for whoever tells what happened.
+/// Records a line that the client has logged, for counterexamples.
 pub fn log(line: String) {
     RUNNING.with_borrow(|running| running.iter().for_each(|inner| inner.borrow_mut().logged.push(line.clone())));
 }
 
 thread_local! {
-    /// The run that goes on on this thread.
+    /// The current run of this thread.
     static RUNNING: RefCell<Option<Rc<RefCell<Inner>>>> = const { RefCell::new(None) };
 }
 
-/// While it lives, ids are drawn from the run.
+/// Makes a run the current one until dropped.
 pub(crate) struct Running;
 
 impl Running {
@@ -47,7 +47,8 @@ impl Drop for Running {
     }
 }
 
-/// A unique id as bytes, the last first: a UUID that the crate `uuid` makes of them has the text of [`Environment::unique_id`].
+/// A unique id as little-endian bytes. The UUID that the `uuid` crate builds from them has the text of
+/// [`Environment::unique_id`].
 pub(crate) fn unique_bytes() -> [u8; 16] {
     let inner = RUNNING.with_borrow(Clone::clone).expect("a program runs");
     let id = Context::new(inner).unique_id().replace('-', "");

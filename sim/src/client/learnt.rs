@@ -3,47 +3,47 @@
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
-/// What was learnt of a program, by which it is run from then on.
+/// The facts known about one program.
 #[derive(Debug, Default)]
 pub(crate) struct Learnt {
     draws: AtomicBool,
     starts: AtomicBool,
-    /// Whether it was given random numbers that are no ids.
+    /// Whether the client has drawn random numbers other than ids.
     has_drawn: AtomicBool,
-    /// Whether a timer of its own ran while it waited for an answer.
+    /// Whether the client had a timer running while it waited for a reply.
     has_hurried: AtomicBool,
-    /// Whether it waited for a write after all but its background tasks had ended.
+    /// Whether a write was pending when only background tasks were left.
     pub writes_late: AtomicBool,
-    /// Whether what a process draws once, for all of its life, is there.
+    /// Whether the once-per-process initialisation has run.
     has_begun: AtomicBool,
-    /// The texts in the form of a random UUID that it has sent, each with the random numbers that it was given then.
+    /// The version 4 UUIDs that the client has sent, each with the random stream of that run.
     uuids: Mutex<Vec<(String, u64)>>,
-    /// Those that are the same with other random numbers.
+    /// The UUIDs that stayed the same under another stream.
     constants: Mutex<Vec<String>>,
-    /// How many of its runs were given hash maps in another order, and whether that showed.
+    /// The number of requests to perturb the hash map order.
     turned: AtomicU64,
     has_turned: AtomicBool,
-    /// Which stream of random numbers it is given.
+    /// The stream of random numbers in use.
     pub stream: AtomicU64,
 }
 
 impl Learnt {
-    /// It makes something of random numbers that cannot be renamed, so each client is given others.
+    /// Whether the program derives random values that cannot be renamed, so that each client needs its own stream.
     pub fn draws(&self) -> bool {
         self.draws.load(Ordering::Relaxed)
     }
 
-    /// It matters with which branch a `select!` begins, so that is a choice of the search.
+    /// Whether the search must choose the first branch of each `select!`.
     pub fn starts(&self) -> bool {
         self.starts.load(Ordering::Relaxed)
     }
 
-    /// Whether it draws random numbers that are no ids, whatever it makes of them.
+    /// Whether the client has drawn random numbers other than ids, even if they had no effect.
     pub fn has_drawn(&self) -> bool {
         self.has_drawn.load(Ordering::Relaxed)
     }
 
-    /// Whether it would have done something else if an answer had taken longer.
+    /// Whether the client had a timer running while it waited for a reply.
     pub fn has_hurried(&self) -> bool {
         self.has_hurried.load(Ordering::Relaxed)
     }
@@ -56,12 +56,12 @@ impl Learnt {
         self.has_drawn.store(true, Ordering::Relaxed);
     }
 
-    /// Whether this is the first time that it is asked.
+    /// Returns `true` on the first call only.
     pub fn begins(&self) -> bool {
         !self.has_begun.swap(true, Ordering::Relaxed)
     }
 
-    /// How many of the ids that it has sent are not made of random numbers.
+    /// The number of sent UUIDs that turned out to be constants.
     pub fn constants(&self) -> usize {
         self.constants.lock().expect("constants").len()
     }
@@ -85,18 +85,18 @@ impl Learnt {
         }
     }
 
-    /// Whether its hash maps are still to be tried in another order.
+    /// Counts an attempt to perturb the hash map order, and returns whether it is within the budget.
     pub fn turns_maps(&self) -> bool {
-        const MOST: u64 = 60;
-        self.turned.fetch_add(1, Ordering::Relaxed) < MOST
+        const MAX_ATTEMPTS: u64 = 60;
+        self.turned.fetch_add(1, Ordering::Relaxed) < MAX_ATTEMPTS
     }
 
-    /// Whether it matters in which order its hash maps are.
+    /// Whether the client depends on the iteration order of hash maps.
     pub fn has_turned(&self) -> bool {
         self.has_turned.load(Ordering::Relaxed)
     }
 
-    /// It does, so each client is given another one.
+    /// Records a dependence on hash map order, so that each client gets its own.
     pub fn learn_orders(&self) {
         self.has_turned.store(true, Ordering::Relaxed);
         self.learn_draws();

@@ -10,59 +10,60 @@ use crate::names::{Id, Text, VisitIds};
 use crate::stores::{Answer, Call};
 use crate::zookeeper::{Request, Response, WatchTable};
 
-/// One thing that a program observes. Positions count the operations of the node it is in.
+/// An input to a client. Indices refer to the pending operations of its current node.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
+#[doc(alias = "Observation")]
 pub enum Obs {
-    /// The answer to the request at the position; `None` when the program no longer waits for it.
+    /// The reply to the request at this index, or `None` if the client has cancelled it.
     Reply(u8, Option<Result<Response, ZkError>>),
-    /// A watch event for the watches at the positions. The path is given where it is not the watch's own.
+    /// An event for the watches at these indices, with its path if that differs from the watch's.
     Event(SmallVec<[u8; 2]>, EventKind, Option<Text>),
-    /// The connection changed; goes to every watch, and fails the open requests where it must.
+    /// A change of the connection state. Every watch receives it, and pending requests fail on a loss.
     Session(SessionState),
-    /// The timer, the piece of work or the interrupt at the position is over.
+    /// The timer, work step or interrupt at this index completes.
     Fire(u8),
-    /// The choice at the position came out so.
+    /// The choice at this index returns the value.
     Choice(u8, u8),
-    /// The resource has taken the write at the position, or refused it.
+    /// The resource accepts or rejects the write at this index.
     Written(u8, bool),
-    /// The answer of a store to the call at the position; `None` when the program no longer waits for it.
+    /// A store's reply to the call at this index, or `None` if the client has cancelled it.
     Answer(u8, Option<Result<Answer, StoreError>>),
-    /// The client has learnt which nodes the hash table has.
+    /// The client learns a new version of the hash ring.
     Ring(u16),
-    /// This has come, and wakes tasks; but none of them is polled before more has come.
+    /// An observation that wakes tasks, which are not polled until the next one arrives.
     Unpolled(Box<Obs>),
 }
 
-/// What a watch has been told and its program has not yet read.
+/// An event that a watch has received and the client has not read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Unread {
-    /// A node event; the path where it is not the watch's own.
+    /// A znode event, with its path if that differs from the watch's.
     Node(EventKind, Option<Text>),
     /// A change of the connection.
     Session(SessionState),
 }
 
-/// Stands for the duration of a timer that never has an effect: the world does not let it run out.
+/// The duration that marks a timer without effect. The world never fires it.
 pub const IDLE_TIMER: u64 = u64::MAX;
 
-/// An operation of a program that is not over.
+/// A pending operation of a client.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum OpView {
-    /// A request without an answer. `true`: the program has dropped the call, the request is out all the same.
+    /// A request in flight, and whether the client has dropped its future.
     Request(Request, bool),
-    /// An answer that the program has not looked at yet.
+    /// A result that the client has not read yet.
     Ready(Obs),
-    /// A watch, one-shot or lasting; without a table it only hears of the connection.
+    /// A one-shot or persistent watch. Without a table it receives only session events.
     Watch(Option<WatchTable>, Text, SmallVec<[Unread; 1]>),
-    /// A timer, with its nanoseconds in a timed world (0 elsewhere: it may run out at any moment).
+    /// A timer, with its duration in nanoseconds. In an untimed world this is 0, and it may fire at any moment.
     Timer(u64),
-    /// A step of the program's own, such as the work inside a critical section.
+    /// A local step, such as the work in a critical section.
     Work(&'static str),
-    /// A free choice among so many.
+    /// A nondeterministic choice among this many values.
     Choice(u8),
     /// A write on its way to the resource.
     Effect(Effect),
-    /// A call to a store without an answer. `true`: the program has dropped it, it is out all the same.
+    /// A store call in flight, and whether the client has dropped its future.
     Call(Call, bool),
     /// A point at which the call may be interrupted.
     Interrupt,
@@ -87,7 +88,7 @@ impl Obs {
         }
     }
 
-    /// The operations that it is about.
+    /// The indices of the operations that the observation concerns.
     pub(crate) fn places(&self) -> &[u8] {
         match self {
             Obs::Reply(at, _) | Obs::Answer(at, _) | Obs::Fire(at) | Obs::Choice(at, _) | Obs::Written(at, _) => {
@@ -99,7 +100,7 @@ impl Obs {
         }
     }
 
-    /// The same about operations at other places; `None` where one of them is nowhere.
+    /// Maps the operation indices, or returns `None` if one has no image.
     pub(crate) fn moved(mut self, to: impl Fn(u8) -> Option<u8>) -> Option<Self> {
         match &mut self {
             Obs::Reply(at, _) | Obs::Answer(at, _) | Obs::Fire(at) | Obs::Choice(at, _) | Obs::Written(at, _) => {
@@ -144,7 +145,7 @@ impl VisitIds for OpView {
     }
 }
 
-/// Short, for messages and for step names.
+/// The short form, for messages and step names.
 impl fmt::Display for Obs {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {

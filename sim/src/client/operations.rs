@@ -1,4 +1,4 @@
-//! The operations of a run: what a program has asked for, and what the client library makes of what is observed.
+//! The pending operations of a run, and how the simulated client library applies observations to them.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::pin::Pin;
@@ -18,23 +18,23 @@ use crate::names::{OwnerId, Text};
 use crate::stores::{Call, HashTable};
 use crate::zookeeper::{Request, Response, WatchTable};
 
-/// What a task does. Only the main one ends with a result.
+/// The future of a task. Only the main task returns a result.
 pub(crate) type Code = dyn Future<Output = Option<Result<(), String>>>;
 
 /// One task of a program.
 pub(crate) struct Task {
     /// Polled when it is woken.
     pub code: Pin<Box<Code>>,
-    /// It may watch for ever.
+    /// Whether the client can finish while this task still waits.
     pub background: bool,
 }
 
-/// What an operation is, beyond its being open.
+/// The kind of an operation, with its arguments.
 #[derive(Clone, Debug)]
 pub(crate) enum Kind {
     Request(Request),
     Watch(Option<WatchTable>, Text),
-    /// For so many nanoseconds.
+    /// The duration is in nanoseconds.
     Timer(u64),
     Work(&'static str),
     Choice(u8),
@@ -46,36 +46,36 @@ pub(crate) enum Kind {
 #[derive(Debug)]
 pub(crate) struct OpState {
     pub kind: Kind,
-    /// The answer, once it is there and until it is read.
+    /// The result, from its arrival until it is read.
     pub ready: Option<Obs>,
-    /// The watch that came with the answer.
+    /// The watch that the reply registered.
     pub watch: Option<usize>,
     /// For watches: events not yet read.
     pub unread: VecDeque<Unread>,
-    /// For watches: no node event can come any more.
+    /// For watches: no further znode event can arrive.
     pub spent: bool,
     pub answered: bool,
-    /// A request or call that nobody has awaited yet.
+    /// Whether this is a request or call that has not been polled yet.
     pub unsent: bool,
     pub dropped: bool,
-    /// The program has a handle to it.
+    /// Whether the client holds a handle to the operation.
     pub held: bool,
-    /// How many operations were made before it.
+    /// The position in creation order.
     pub made: usize,
-    /// A task that may watch for ever has made it.
+    /// Whether a background task created the operation.
     pub background: bool,
-    /// Who waits for the answer, or for the next event.
+    /// The task that waits for the result or the next event.
     pub waker: Option<Waker>,
 }
 
-/// What is shown in place of numbers that a program is not meant to look at.
+/// Substitutes for values that a client must not depend on.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Disguise {
-    /// Stands for zxids that the world does not track; where it is not 0, each is lower than the one before, as no real ones are.
+    /// Replaces untracked zxids. Unless it is 0, it decreases with each use, which real zxids never do.
     pub untracked_zxid: i64,
-    /// Stands for a parent's cversion where sequence numbers are renumbered.
+    /// Replaces a parent's cversion when sequence numbers are renumbered.
     pub cversion: Option<i32>,
-    /// What jitter is, within its bound: without a clock, nothing but a pause may depend on it.
+    /// The jitter, before clamping. In an untimed world only sleep durations may depend on it.
     pub jitter: u32,
 }
 
@@ -84,37 +84,37 @@ pub(crate) struct Inner {
     pub slot: usize,
     pub ops: Vec<OpState>,
     pub marks: BTreeMap<&'static str, Option<Text>>,
-    /// The task that is polled may watch for ever.
+    /// Whether the task being polled is a background task.
     pub in_background: bool,
-    /// There was a moment with no other tasks than such.
+    /// Whether at some point only background tasks were left.
     pub has_returned: bool,
-    #[allow(clippy::vec_box, reason = "each task keeps its address when it gets its place")]
+    #[allow(clippy::vec_box, reason = "a task must keep its address when it is moved")]
     pub spawned: Vec<Box<Task>>,
     pub session: OwnerId,
-    /// The newest ring of the hash table that the client has heard of.
+    /// The latest version of the hash ring that the client knows.
     pub ring: u16,
-    /// The hash table as it is set up, to find owners of keys by.
+    /// The configuration of the key-value store, for finding the owner of a key.
     pub table: Option<Arc<HashTable>>,
-    /// The services that the world does not have, a bit each.
+    /// A bit set of the services that the world lacks.
     pub absent: u8,
-    /// Whether it matters with which branch a `select!` begins.
+    /// Whether the search must choose the first branch of each `select!`.
     pub starts: bool,
-    /// What was learnt of the program on its machine, and which random numbers it is given.
+    /// The facts known about a hosted client. `numbers` identifies its random stream.
     pub learnt: Option<Arc<Learnt>>,
     pub numbers: u64,
-    /// The UUIDs that it has made of them.
+    /// The random UUIDs that the client has generated.
     pub uuids: Vec<uuids::Known>,
     /// How many Redis servers the world has.
     pub redis: usize,
-    /// Whether a replica may take over from one of them.
+    /// Whether a Redis server can fail over to a replica.
     pub fails_over: bool,
-    /// How many nodes its hash table has.
+    /// The number of nodes in the key-value store.
     pub nodes: usize,
     pub deployment: super::stores::Deployment,
-    /// The numbers of transactions that are in use, a bit each.
+    /// A bit set of the transaction numbers in use.
     pub transactions: u64,
     pub drawn: usize,
-    /// Ids that this life of the program may not reach.
+    /// The exclusive end of this incarnation's range of unique ids.
     pub ids_end: usize,
     pub since: u8,
     pub dead: bool,
@@ -125,16 +125,16 @@ pub(crate) struct Inner {
     pub sent: Vec<usize>,
     /// Number of operations made.
     pub made: usize,
-    /// The same before the last observation.
+    /// The value of `made` before the last observation.
     pub made_before: usize,
-    /// What the program's machine was told to log since the last observation.
+    /// The lines that a hosted client has logged since the last observation.
     pub logged: Vec<String>,
-    /// There is no world: the program runs on real servers, at these addresses.
+    /// The server addresses, if the client runs against real servers instead of a world.
     pub real: Option<RealServers>,
 }
 
 impl Inner {
-    /// Begins an operation, at the first place that nobody looks at: places repeat when a program does.
+    /// Starts an operation at the lowest free index, so that indices repeat when the client's behaviour does.
     pub(crate) fn issue(&mut self, kind: Kind) -> usize {
         sandbox::simulator(|| self.begin(kind))
     }
@@ -143,7 +143,7 @@ impl Inner {
         let place = self.ops.iter().position(|op| !op.held && !op.is_open());
         let id = place.unwrap_or(self.ops.len());
         match place {
-            Some(id) => self.ops[id].begin_anew(kind),
+            Some(id) => self.ops[id].reuse(kind),
             None => self.ops.push(OpState {
                 kind,
                 ready: None,
@@ -163,7 +163,7 @@ impl Inner {
         (op.held, op.made, op.background) = (true, self.made, self.in_background);
         self.made += 1;
         if self.real.is_some() {
-            // Nobody decides when; it takes no time.
+            // Without a scheduler, local operations complete immediately.
             match op.kind {
                 Kind::Work(_) | Kind::Timer(_) => op.ends(Obs::Fire(0)),
                 Kind::Choice(_) => op.ends(Obs::Choice(0, 0)),
@@ -180,7 +180,7 @@ impl Inner {
         id
     }
 
-    /// Sends a request or a call when it is polled first: a future that nobody awaits does nothing.
+    /// Sends a request or call on its first poll, because futures are lazy.
     pub(crate) fn send(&mut self, id: usize) {
         let op = &mut self.ops[id];
         if !std::mem::take(&mut op.unsent) {
@@ -189,7 +189,7 @@ impl Inner {
         op.made = self.made;
         self.made += 1;
         if self.dead && matches!(&op.kind, Kind::Request(request) if *request != Request::OpenSession) {
-            // A dead handle answers at once, without the server.
+            // An expired handle fails the request locally.
             op.ready = Some(Obs::Reply(0, Some(Err(ZkError::SessionExpired))));
             op.answered = true;
             return;
@@ -198,19 +198,19 @@ impl Inner {
         self.since = self.since.saturating_add(1);
     }
 
-    /// Ids of the operations that are not over, in the order of their making.
+    /// The ids of the pending operations, in creation order.
     pub(crate) fn open(&self) -> Vec<usize> {
         let mut open: Vec<usize> = (0..self.ops.len()).filter(|&i| self.ops[i].is_open()).collect();
         open.sort_unstable_by_key(|&i| self.ops[i].made);
         open
     }
 
-    /// The open operations, each by how many were made before it.
+    /// The creation numbers of the pending operations.
     pub(crate) fn open_by_making(&self) -> Vec<usize> {
         self.open().into_iter().map(|id| self.ops[id].made).collect()
     }
 
-    /// Whether nobody waits for anything but those who may watch for ever.
+    /// Whether all pending operations belong to background tasks.
     pub(crate) fn is_idle(&self) -> bool {
         self.open().into_iter().all(|id| self.ops[id].background)
     }
@@ -224,7 +224,7 @@ impl Inner {
         })
     }
 
-    /// Those that were made first fail first, and whoever waits for them is woken in that order.
+    /// Fails the pending requests, and wakes their tasks, in creation order.
     fn fail_requests(&mut self, error: ZkError) {
         for id in self.open() {
             let op = &mut self.ops[id];
@@ -234,8 +234,8 @@ impl Inner {
         }
     }
 
-    /// Numbers the operations anew, in the order in which they were made. A count that goes on for ever would be left over on the stack, get
-    /// into the padding of a program's values, and make a state of its own of each round of a loop.
+    /// Compacts the creation numbers. An ever-growing counter would leak through the stack into the padding of the
+    /// model's values, and make every iteration of a loop a new state.
     pub(crate) fn count_anew(&mut self) {
         sandbox::simulator(|| {
             let mut order: Vec<usize> = (0..self.ops.len()).collect();
@@ -246,7 +246,7 @@ impl Inner {
         self.made_before = self.made;
     }
 
-    /// Whether what is observed was waited for: a program that shares something with others may have gone another way by now.
+    /// Whether the observation's indices are in range. A nondeterministic client may have diverged from its history.
     pub(crate) fn waits_for(&self, obs: &Obs) -> bool {
         let open = self.open().len();
         obs.places().iter().all(|at| usize::from(*at) < open)
@@ -262,7 +262,7 @@ impl Inner {
                 self.answer(id, result);
                 self.ops[id].ends(Obs::Reply(0, Some(result.clone())));
                 if result.is_ok() && matches!(self.ops[id].kind, Kind::Request(Request::CloseSession)) {
-                    // What was sent behind the close is not taken any more.
+                    // The server ignores requests that were sent after the close.
                     self.fail_requests(ZkError::SessionExpired);
                 }
             }
@@ -292,7 +292,7 @@ impl Inner {
         }
     }
 
-    /// What a change of the connection does inside the client library.
+    /// Applies a change of the connection state to requests and watches.
     pub(crate) fn session_changed(&mut self, state: SessionState) {
         match state {
             SessionState::Disconnected => self.fail_requests(ZkError::ConnectionLoss),
@@ -311,7 +311,7 @@ impl Inner {
         }
     }
 
-    /// What an answer does inside the client library.
+    /// Applies a reply to the session, and registers its watch.
     pub(crate) fn answer(&mut self, id: usize, result: &Result<Response, ZkError>) {
         let Kind::Request(request) = &self.ops[id].kind else {
             return;
@@ -336,8 +336,8 @@ impl Inner {
 }
 
 impl OpState {
-    /// Another operation at this place. Keeps the room for events.
-    fn begin_anew(&mut self, kind: Kind) {
+    /// Reuses this entry for a new operation, and keeps the event queue's allocation.
+    fn reuse(&mut self, kind: Kind) {
         self.kind = kind;
         self.ready = None;
         self.waker = None;
@@ -346,26 +346,26 @@ impl OpState {
         (self.spent, self.answered, self.dropped) = (false, false, false);
     }
 
-    /// Whether the world or the program still has something to do with it.
+    /// Whether the operation is pending for the world or for the client.
     pub(crate) fn is_open(&self) -> bool {
         match self.kind {
             _ if self.unsent => false,
             Kind::Request(_) => !self.answered || (self.ready.is_some() && !self.dropped),
             Kind::Watch(..) => !(self.dropped || self.spent && self.unread.is_empty()),
-            // What is sent is sent, whether or not somebody waits for the answer.
+            // A sent message stays in flight even if its future is dropped.
             Kind::Effect(_) | Kind::Call(_) => !self.answered || (self.ready.is_some() && !self.dropped),
             _ => !self.dropped && (!self.answered || self.ready.is_some()),
         }
     }
 
-    /// The answer is there.
+    /// Completes the operation and wakes its task.
     pub(crate) fn ends(&mut self, answer: Obs) {
         self.answered = true;
         self.ready = Some(answer);
         self.wake();
     }
 
-    /// The watch is told of something.
+    /// Delivers an event to the watch.
     pub(crate) fn watch_matches(&mut self, event: Unread) {
         sandbox::simulator(|| self.unread.push_back(event));
         self.wake();
@@ -377,7 +377,7 @@ impl OpState {
         }
     }
 
-    /// The answer, if it is there; otherwise the caller is woken when it comes.
+    /// Takes the result, or registers the waker if there is none yet.
     pub(crate) fn take_or_wait(&mut self, cx: &mut Context<'_>) -> Option<Obs> {
         let ready = self.ready.take();
         if ready.is_none() {
@@ -393,7 +393,7 @@ impl OpState {
         }
     }
 
-    /// How the operation looks in the key of a node.
+    /// The operation as it appears in a node's key.
     pub(crate) fn view(&self, timed: bool) -> OpView {
         match &self.kind {
             Kind::Request(request) if !self.answered => OpView::Request(request.clone(), self.dropped),

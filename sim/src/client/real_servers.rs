@@ -6,12 +6,12 @@ use std::rc::Rc;
 use super::context::Context;
 use super::operations::Inner;
 
-/// Where real servers are.
+/// The addresses of real servers.
 #[derive(Clone, Debug, Default)]
 pub struct RealServers {
     /// URLs of Redis servers.
     pub redis: Vec<String>,
-    /// `host:port` of ZooKeeper servers, with commas between.
+    /// A comma-separated list of the `host:port` of ZooKeeper servers.
     pub zookeeper: Option<String>,
     /// The URL of a MongoDB server.
     pub mongodb: Option<String>,
@@ -20,8 +20,8 @@ pub struct RealServers {
 }
 
 impl RealServers {
-    /// What a program is given that runs outside of all worlds, with its own runtime, against these servers: the code is the same.
-    /// Marks are kept for nobody, and work takes no time.
+    /// Creates a context for running client code against these servers, on the caller's runtime. Marks have no effect,
+    /// and work completes immediately.
     pub fn host(self) -> Context {
         Context::new(Rc::new(RefCell::new(Inner { real: Some(self), ..Inner::default() })))
     }

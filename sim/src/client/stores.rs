@@ -1,4 +1,4 @@
-//! The stores as a program sees them, inside the simulator.
+//! Client handles for the simulated stores.
 
 use std::fmt;
 use std::future::Future;
@@ -18,7 +18,7 @@ use super::operations::Kind;
 use crate::names::Text;
 use crate::stores::{Answer, Call, Documents, Stores, inside, outside, redis};
 
-/// What a program may ask its world for.
+/// A service that a world may provide.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Service {
     ZooKeeper,
@@ -68,17 +68,18 @@ impl Context {
         }
     }
 
-    /// Whether the search chooses with which branch a `select!` begins, since it matters.
+    /// Whether the search chooses the first branch of each `select!`, because the client depends on it.
     pub fn chooses_starts(&self) -> bool {
         self.inner.borrow().starts
     }
 
-    /// Notes that a timer runs while the program waits for an answer: whoever asks for a proof has to say whether answers may take so long.
+    /// Records that a timer is running while the client waits for a reply. The scenario must then say whether replies
+    /// can be that late.
     pub fn hurries(&self) {
         self.inner.borrow().learnt.iter().for_each(|learnt| learnt.note_hurry());
     }
 
-    /// Whether a timer lasts as long as it says. Elsewhere it may run out at any moment.
+    /// Whether timers honour their durations. Otherwise a timer may fire at any moment.
     pub fn has_clock(&self) -> bool {
         self.inner.borrow().timed
     }
@@ -88,7 +89,7 @@ impl Context {
         self.inner.borrow().absent & 1 << Service::ZooKeeper as u8 == 0
     }
 
-    /// Where ZooKeeper is, as production code wants to be told.
+    /// The ZooKeeper address to pass to a client library.
     pub fn zookeeper_address(&self) -> String {
         if let Some(real) = &self.inner.borrow().real {
             return real.zookeeper.clone().expect("the address of a ZooKeeper is given");
@@ -97,7 +98,7 @@ impl Context {
         "127.0.0.1:2181".into()
     }
 
-    /// Whether the world has documents.
+    /// Whether the world has a document store.
     pub fn has_documents(&self) -> bool {
         self.inner.borrow().absent & 1 << Service::Documents as u8 == 0
     }
@@ -119,7 +120,7 @@ impl Context {
         self.inner.borrow().deployment.document_replica
     }
 
-    /// Where the documents are, as production code wants to be told.
+    /// The MongoDB URL to pass to a client library.
     pub fn mongodb_url(&self) -> String {
         if let Some(real) = &self.inner.borrow().real {
             return real.mongodb.clone().expect("the address of a MongoDB server is given");
@@ -128,12 +129,12 @@ impl Context {
         "mongodb://127.0.0.1:27017/?directConnection=true".into()
     }
 
-    /// How many nodes the hash table of the world has.
+    /// The number of nodes in the key-value store.
     pub fn hash_table_nodes(&self) -> usize {
         self.inner.borrow().nodes
     }
 
-    /// Where the nodes of the hash table are, as a client library of memcached wants to be told.
+    /// The addresses of the key-value store's nodes, to pass to a memcached client library.
     pub fn memcached_addresses(&self) -> Vec<String> {
         if let Some(real) = &self.inner.borrow().real {
             return real.memcached.clone();
@@ -147,17 +148,17 @@ impl Context {
         self.inner.borrow().redis
     }
 
-    /// Whether a replica may take over from one of them, which ends all connections.
+    /// Whether a Redis server can fail over to a replica, which closes all connections.
     pub fn redis_fails_over(&self) -> bool {
         self.inner.borrow().fails_over
     }
 
-    /// Where the (first) Redis server is, as production code wants to be told.
+    /// The URL of the first Redis server, to pass to a client library.
     pub fn redis_url(&self) -> String {
         self.redis_url_of(0)
     }
 
-    /// Where the Redis server of that number is.
+    /// The URL of the Redis server with this index.
     pub fn redis_url_of(&self, server: u16) -> String {
         if let Some(real) = &self.inner.borrow().real {
             return real.redis.get(usize::from(server)).expect("an address of a Redis server is given").clone();
@@ -166,7 +167,7 @@ impl Context {
         format!("redis://127.0.0.1:{}", 6379 + server)
     }
 
-    /// Asks a Redis server. Client libraries do so by their own protocol, through the machine on which they run.
+    /// Sends a request to a Redis server. The host runtime calls this on behalf of client libraries.
     pub fn redis(&self, request: redis::Request) -> impl Future<Output = Result<redis::Response, StoreError>> + use<> {
         self.needs(Service::Redis);
         let call = self.call(|| Call::Redis(request));
@@ -176,7 +177,7 @@ impl Context {
         })
     }
 
-    /// Sends the call once it is awaited. Dropping the future then gives the answer up, not the call.
+    /// Sends the call on the first poll. Dropping the future afterwards discards the reply but not the call.
     fn call(&self, call: impl FnOnce() -> Call) -> Map<OpFuture, ToAnswer> {
         let op = sandbox::wiped(|| self.op(Kind::Call(call())));
         op.map(|obs| match obs {
@@ -230,7 +231,7 @@ macro_rules! handle {
 }
 
 handle!(
-    /// The hash table's client.
+    /// The key-value store's client.
     SimHashTable
 );
 handle!(

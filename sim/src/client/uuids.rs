@@ -1,5 +1,4 @@
-//! Ids that a library makes of random numbers. To the search each is a unique id of its client, like those that a program draws from its context:
-//! so clients that run the same code stay interchangeable.
+//! Maps a client's random UUIDs to its unique ids, so that clients with the same code stay symmetric.
 
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -11,13 +10,13 @@ use super::context::Context;
 use super::operations::Inner;
 use crate::names::is_unique_id;
 
-/// The length of a UUID as a text.
+/// The length of a hyphenated UUID.
 const LEN: usize = 36;
 
-/// An id by the name that its program gives it, and by that of the world, which is equally long.
+/// A client's UUID and the world's id for it. They have the same length.
 pub(crate) type Known = [String; 2];
 
-/// Puts the world's names into what a program sends or shows.
+/// Replaces UUIDs with the world's ids in outgoing data.
 pub(crate) fn inside(inner: &Rc<RefCell<Inner>>, frame: &mut [u8]) {
     each_uuid(frame, |uuid| {
         if let Some([_, name]) = inner.borrow().uuids.iter().find(|known| known[0] == uuid) {
@@ -32,17 +31,17 @@ pub(crate) fn inside(inner: &Rc<RefCell<Inner>>, frame: &mut [u8]) {
     });
 }
 
-/// Puts a program's own names into what it is told.
+/// Restores the client's UUIDs in incoming data.
 pub(crate) fn outside(inner: &Inner, frame: &mut [u8]) {
     each_uuid(frame, |uuid| Some(inner.uuids.iter().find(|known| known[1] == uuid)?[0].clone()));
 }
 
-/// Whether the program has made it of random numbers, rather than that it stands in its code.
+/// Whether the UUID is random rather than a constant in the code.
 fn is_drawn(inner: &Inner, uuid: &str) -> bool {
     inner.learnt.as_ref().is_some_and(|learnt| !learnt.draws() && learnt.is_drawn(uuid, inner.numbers))
 }
 
-/// Puts another in place of each UUID of random numbers (version 4).
+/// Replaces each version 4 UUID for which `other` returns a substitute.
 fn each_uuid(frame: &mut [u8], mut other: impl FnMut(&str) -> Option<String>) {
     let is_uuid = |bytes: &[u8]| {
         bytes.iter().enumerate().all(|(at, byte)| match at {

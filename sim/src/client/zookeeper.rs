@@ -1,4 +1,4 @@
-//! ZooKeeper's client library as a program sees it, inside the simulator.
+//! The simulated ZooKeeper client library.
 
 use std::fmt;
 use std::future::Future;
@@ -36,13 +36,13 @@ impl SimZooKeeper {
         Self { ctx }
     }
 
-    /// Sends the request once it is awaited; the future waits for the answer and the watch that came with it.
+    /// Sends the request on the first poll, and resolves to the reply and its watch.
     fn call(&self, request: impl FnOnce() -> Request) -> Call {
         sandbox::wiped(|| Call { op: self.ctx.op(Kind::Request(request())) })
     }
 
-    /// Sends a request as the protocol has it, for client libraries that run on a machine. The future waits for the answer, and the watch
-    /// that came with it. A multi that failed is [`Response::Refused`] there.
+    /// Sends a protocol-level request on behalf of a hosted client, and resolves to the reply and its watch. A failed
+    /// multi resolves to [`Response::Refused`].
     pub fn request(
         &self,
         request: Request,
@@ -50,7 +50,7 @@ impl SimZooKeeper {
         self.call(|| request)
     }
 
-    /// A Stat as programs see it.
+    /// Converts a `Stat` to the form that clients see.
     pub fn stat(&self, stat: WireStat) -> Stat {
         let disguise = &mut self.ctx.inner.borrow_mut().disguise;
         let stat = WireStat { cversion: disguise.cversion.unwrap_or(stat.cversion), ..stat };
@@ -61,7 +61,7 @@ impl SimZooKeeper {
     }
 }
 
-/// A request whose answer the program waits for.
+/// Waits for the reply to a request.
 struct Call {
     op: OpFuture,
 }
@@ -90,7 +90,7 @@ impl ZooKeeper for SimZooKeeper {
     fn create(&self, path: &str, data: &[u8], mode: CreateMode) -> impl Future<Output = Result<String, ZkError>> {
         let data = || Some(Text::from_bytes(data));
         let call = self.call(|| Request::Write(Write::Create { path: Text::new(path), data: data(), mode }));
-        call.give(move |answer| match answer?.0 {
+        call.give(move |reply| match reply?.0 {
             Response::Created(path) => Ok(path.full()),
             other => unreachable!("create answered with {other}"),
         })
@@ -98,14 +98,14 @@ impl ZooKeeper for SimZooKeeper {
 
     fn delete(&self, path: &str, version: Option<i32>) -> impl Future<Output = Result<(), ZkError>> {
         let call = self.call(|| Request::Write(Write::Delete { path: Text::new(path), version }));
-        call.give(|answer| answer.map(drop))
+        call.give(|reply| reply.map(drop))
     }
 
     fn set_data(&self, path: &str, data: &[u8], version: Option<i32>) -> impl Future<Output = Result<Stat, ZkError>> {
         let data = || Some(Text::from_bytes(data));
         let call = self.call(|| Request::Write(Write::SetData { path: Text::new(path), data: data(), version }));
         let this = self.clone();
-        call.give(move |answer| match answer?.0 {
+        call.give(move |reply| match reply?.0 {
             Response::Set(stat) => Ok(this.stat(stat)),
             other => unreachable!("setData answered with {other}"),
         })
@@ -114,7 +114,7 @@ impl ZooKeeper for SimZooKeeper {
     fn get_data(&self, path: &str) -> impl Future<Output = Result<(Vec<u8>, Stat), ZkError>> {
         let call = self.call(|| Request::GetData { path: Text::new(path), watch: false });
         let this = self.clone();
-        call.give(move |answer| match answer?.0 {
+        call.give(move |reply| match reply?.0 {
             Response::Data(data, stat) => Ok((bytes(data), this.stat(stat))),
             other => unreachable!("getData answered with {other}"),
         })
@@ -123,7 +123,7 @@ impl ZooKeeper for SimZooKeeper {
     fn watch_data(&self, path: &str) -> impl Future<Output = Result<(Vec<u8>, Stat, SimWatch), ZkError>> {
         let call = self.call(|| Request::GetData { path: Text::new(path), watch: true });
         let this = self.clone();
-        call.give(move |answer| match answer? {
+        call.give(move |reply| match reply? {
             (Response::Data(data, stat), Some(watch)) => Ok((bytes(data), this.stat(stat), watch)),
             (other, _) => unreachable!("getData answered with {other}"),
         })
@@ -132,7 +132,7 @@ impl ZooKeeper for SimZooKeeper {
     fn exists(&self, path: &str) -> impl Future<Output = Result<Option<Stat>, ZkError>> {
         let call = self.call(|| Request::Exists { path: Text::new(path), watch: false });
         let this = self.clone();
-        call.give(move |answer| match answer?.0 {
+        call.give(move |reply| match reply?.0 {
             Response::Exists(stat) => Ok(stat.map(|s| this.stat(s))),
             other => unreachable!("exists answered with {other}"),
         })
@@ -141,7 +141,7 @@ impl ZooKeeper for SimZooKeeper {
     fn watch_exists(&self, path: &str) -> impl Future<Output = Result<(Option<Stat>, SimWatch), ZkError>> {
         let call = self.call(|| Request::Exists { path: Text::new(path), watch: true });
         let this = self.clone();
-        call.give(move |answer| match answer? {
+        call.give(move |reply| match reply? {
             (Response::Exists(stat), Some(watch)) => Ok((stat.map(|s| this.stat(s)), watch)),
             (other, _) => unreachable!("exists answered with {other}"),
         })
@@ -149,7 +149,7 @@ impl ZooKeeper for SimZooKeeper {
 
     fn children(&self, path: &str) -> impl Future<Output = Result<Vec<String>, ZkError>> {
         let call = self.call(|| Request::GetChildren { path: Text::new(path), watch: false });
-        call.give(move |answer| match answer?.0 {
+        call.give(move |reply| match reply?.0 {
             Response::Children(names) => Ok(names.iter().map(|name| name.full()).collect()),
             other => unreachable!("getChildren answered with {other}"),
         })
@@ -157,7 +157,7 @@ impl ZooKeeper for SimZooKeeper {
 
     fn watch_children(&self, path: &str) -> impl Future<Output = Result<(Vec<String>, SimWatch), ZkError>> {
         let call = self.call(|| Request::GetChildren { path: Text::new(path), watch: true });
-        call.give(move |answer| match answer? {
+        call.give(move |reply| match reply? {
             (Response::Children(names), Some(watch)) => Ok((names.iter().map(|name| name.full()).collect(), watch)),
             (other, _) => unreachable!("getChildren answered with {other}"),
         })
@@ -166,8 +166,8 @@ impl ZooKeeper for SimZooKeeper {
     fn multi(&self, ops: Vec<Op>) -> impl Future<Output = Result<Vec<OpResult>, ZkError>> {
         let call = self.call(|| Request::Multi(ops.into_iter().map(Write::from).collect()));
         let this = self.clone();
-        call.give(move |answer| {
-            let results = match answer?.0 {
+        call.give(move |reply| {
+            let results = match reply?.0 {
                 Response::Multi(results) => results,
                 Response::Refused(members) => {
                     return Err(members.into_iter().flatten().next().expect("a member has failed"));
@@ -180,17 +180,17 @@ impl ZooKeeper for SimZooKeeper {
 
     fn sync(&self, _: &str) -> impl Future<Output = Result<(), ZkError>> {
         let call = self.call(|| Request::Sync);
-        call.give(|answer| answer.map(drop))
+        call.give(|reply| reply.map(drop))
     }
 
     fn add_watch(&self, path: &str, mode: AddWatchMode) -> impl Future<Output = Result<SimWatch, ZkError>> {
         let call = self.call(|| Request::AddWatch { path: Text::new(path), mode });
-        call.give(|answer| Ok(answer?.1.expect("addWatch leaves a watch")))
+        call.give(|reply| Ok(reply?.1.expect("addWatch leaves a watch")))
     }
 
     fn remove_watches(&self, path: &str) -> impl Future<Output = Result<(), ZkError>> {
         let call = self.call(|| Request::RemoveWatches { path: Text::new(path) });
-        call.give(|answer| answer.map(drop))
+        call.give(|reply| reply.map(drop))
     }
 
     fn session_id(&self) -> i64 {
@@ -207,12 +207,12 @@ impl ZooKeeper for SimZooKeeper {
 
     fn close(&self) -> impl Future<Output = Result<(), ZkError>> {
         let call = self.call(|| Request::CloseSession);
-        call.give(|answer| answer.map(drop))
+        call.give(|reply| reply.map(drop))
     }
 
     fn connect(&self) -> impl Future<Output = Result<(), ZkError>> {
         let call = self.call(|| Request::OpenSession);
-        call.give(|answer| answer.map(drop))
+        call.give(|reply| reply.map(drop))
     }
 }
 

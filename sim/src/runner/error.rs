@@ -5,7 +5,7 @@ use std::fmt;
 use overtake_platform::refusal::Cause;
 use overtake_platform::{Diagnostic, Refusal};
 
-/// A program that breaks the rules under which a table may stand for it.
+/// The reason why a program's runs cannot be memoised or continued.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ProgramError {
     /// Two runs on one history ended differently.
@@ -24,20 +24,22 @@ pub enum ProgramError {
         /// The program.
         program: String,
     },
-    /// The program goes on differently with another clock or other random numbers.
+    /// The program depends on the clock or on random numbers.
+    #[doc(alias = "DependsOnEnvironment")]
     DependsOnSurroundings {
         /// The program.
         program: String,
         /// The last observation of the history.
         observation: String,
-        /// It has looked at the clock.
+        /// Whether the program read the clock.
         clock: bool,
         /// What the first run did.
         first: String,
         /// What the second run did.
         second: String,
     },
-    /// The program looks at more of a name than equality and order.
+    /// The program depends on more than the equality and order of ids.
+    #[doc(alias = "DependsOnConcreteIds")]
     LooksIntoNames {
         /// The program.
         program: String,
@@ -48,25 +50,25 @@ pub enum ProgramError {
         /// What it did with other numbers in the same order.
         second: String,
     },
-    /// The check was to end: its time is over, or it was interrupted.
+    /// The check ran out of time or was interrupted.
     Stopped,
-    /// Something was learnt of a program, by which it has to be run from now on: search again.
+    /// A controllable source of nondeterminism was discovered. The search must restart.
     LearntMore {
         /// The program.
         program: String,
     },
-    /// The program needs more than a world can hold.
+    /// The program exceeds a limit of the simulator, or does something unsupported.
     Limit {
         /// The program.
         program: String,
-        /// Of what.
+        /// The diagnostic.
         what: String,
     },
     /// The program asks for a service that the world does not have.
     Absent {
         /// The program.
         program: String,
-        /// Which, and what to do.
+        /// The diagnostic.
         what: String,
     },
     /// A client opened more sessions than a world can name.
@@ -74,12 +76,13 @@ pub enum ProgramError {
         /// The program.
         program: String,
     },
-    /// A thread on which no program runs has woken one.
+    /// A thread outside the simulation woke the program.
     WokenFromOutside {
         /// The program.
         program: String,
     },
-    /// The program went on and on without waiting for anything.
+    /// The program never became quiescent.
+    #[doc(alias = "NeverQuiescent")]
     NeverRests {
         /// The program.
         program: String,

@@ -1,4 +1,4 @@
-//! Histories that lead to a node, and the numbers they use.
+//! Representative histories, and order-preserving renamings of their ids.
 
 use std::collections::BTreeSet;
 
@@ -6,32 +6,31 @@ use crate::client::observation::Obs;
 use crate::names::{FIRST_SEQ, FIRST_ZXID};
 use crate::names::{Id, PER_CLIENT, VisitIds, slot_of, who};
 
-/// Distance between the numbers that stand for names in representative histories. It is odd, so that whoever looks at a number's last
-/// bit is caught when names are numbered anew.
+/// The gap between ids in a representative history. It is odd, so that renumbering exposes a dependence on parity.
 pub(crate) const SPREAD: i64 = 1001;
 
-/// Which names a program may only compare.
+/// Which details the automaton keeps concrete, and which it abstracts.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Naming {
-    /// Sequence numbers and zxids are what they are, not just an order (the program reads them as numbers).
+    /// Sequence numbers and zxids keep their values, because the program computes with them.
     pub literal_numbers: bool,
-    /// Sessions and ids are what they are (the program orders by them), so clients are not interchangeable.
+    /// Sessions and unique ids keep their values, because the program orders them. Clients are then not symmetric.
     pub literal_owners: bool,
     /// Programs see no zxids, even where the world keeps them.
     pub hides_zxids: bool,
-    /// Timers keep their durations, so that a clock can let them run out.
+    /// Timers keep their durations, so that a clock can fire them.
     pub timed: bool,
     /// Nodes count requests since the last event.
     pub count_requests: bool,
-    /// A node is a whole history, whatever the program's memory is: for comparing with direct execution.
+    /// Nodes are identified by history instead of by snapshot, for comparison with direct execution.
     pub whole_histories: bool,
 }
 
-/// A history that leads to a node, with numbers of its own.
+/// A history that leads to a node, with concrete ids.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct History {
     pub observations: Vec<Obs>,
-    /// The numbers of the node's names, by rank.
+    /// The concrete values of the node's ids, by rank.
     pub seq: Vec<i64>,
     pub zxid: Vec<i64>,
     pub who: Vec<u16>,
@@ -41,7 +40,7 @@ pub(crate) struct History {
     pub met: Met,
 }
 
-/// Names that a program has met.
+/// The ids that a client has observed.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Met {
     pub seq: BTreeSet<i64>,
@@ -50,12 +49,12 @@ pub(crate) struct Met {
 }
 
 impl Met {
-    /// How many numbers there are.
+    /// The count of sequence numbers and zxids.
     pub fn numbers(&self) -> usize {
         self.seq.len() + self.zxid.len()
     }
 
-    /// Whether there are none.
+    /// Whether no id was observed.
     pub fn is_empty(&self) -> bool {
         self.seq.is_empty() && self.zxid.is_empty() && self.who.is_empty()
     }
@@ -67,14 +66,14 @@ impl History {
         self.observations.last().map_or("its start".into(), Obs::describe)
     }
 
-    /// Only the names at these places are still the node's.
+    /// Retains only the node's ids at these indices.
     pub fn keep(&mut self, seq: &[u8], zxid: &[u8], who: &[u8]) {
         self.seq = seq.iter().map(|&i| self.seq[i as usize]).collect();
         self.zxid = zxid.iter().map(|&i| self.zxid[i as usize]).collect();
         self.who = who.iter().map(|&i| self.who[i as usize]).collect();
     }
 
-    /// The program observes something more.
+    /// Appends an observation.
     pub fn push(&mut self, mut obs: Obs) {
         obs.names(&mut |name| match name {
             Id::Sequence(v) => drop(self.met.seq.insert(i64::from(*v))),
@@ -85,7 +84,7 @@ impl History {
         self.observations.push(obs);
     }
 
-    /// The same history with room between the numbers.
+    /// Renumbers the history with gaps between its ids.
     pub fn spread(&self, naming: Naming) -> Self {
         let mut to = self.clone();
         to.number(naming, |rank| {
@@ -94,38 +93,36 @@ impl History {
         to
     }
 
-    /// The same history as a server would number it that has just begun, with the owners the other way round: nothing may depend on it.
-    /// `way`: how many others have come before and between, so that whoever looks for a certain number, or at what is left over when it is
-    /// divided, meets it.
-    pub fn renamed(&self, naming: Naming, way: u16) -> Self {
+    /// Renumbers the history with small ids, as on a fresh server, and reverses the order of owners. `variant` selects
+    /// the offset and the gaps, to expose a dependence on a particular value or remainder.
+    pub fn renamed(&self, naming: Naming, variant: u16) -> Self {
         let mut to = self.clone();
         to.number(naming, |rank| {
-            let number = match way {
+            let number = match variant {
                 0 => rank,
                 1 => 2 * rank + 1,
-                // Where a number gets another digit, texts are in another order than numbers.
+                // Cross from 9 to 10, where lexicographic and numeric order differ.
                 2 => rank * (rank + 1) / 2 + 9,
-                _ => rank + 2 * ((rank + 1) / 2) + i64::from(way - 1),
+                _ => rank + 2 * ((rank + 1) / 2) + i64::from(variant - 1),
             };
             [number, number + 1]
         });
         if !naming.literal_owners {
-            let most = self.met.who.last().copied().unwrap_or(0);
-            let turned = |slot: u16| if slot == 0 { most + 1 + 37 * way } else { most + 1 - slot };
-            to.own = turned(0);
-            to.met.who = self.met.who.iter().map(|slot| turned(*slot)).collect();
-            to.who.iter_mut().for_each(|slot| *slot = turned(*slot));
+            let max = self.met.who.last().copied().unwrap_or(0);
+            let reversed = |slot: u16| if slot == 0 { max + 1 + 37 * variant } else { max + 1 - slot };
+            to.own = reversed(0);
+            to.met.who = self.met.who.iter().map(|slot| reversed(*slot)).collect();
+            to.who.iter_mut().for_each(|slot| *slot = reversed(*slot));
             to.observations.names(&mut |name| {
                 if let Id::Owner(w) = name {
-                    *w = who(turned(slot_of(*w) as u16) as usize, (*w % PER_CLIENT) as usize);
+                    *w = who(reversed(slot_of(*w) as u16) as usize, (*w % PER_CLIENT) as usize);
                 }
             });
         }
         to
     }
 
-    /// The same history with names that have no digit in common with its own, in the same order. Whatever a program has made of a name is
-    /// another value then.
+    /// Renumbers the history with very different ids in the same order, so that any value derived from an id changes.
     pub fn disguised(&self, naming: Naming) -> Self {
         let mut to = self.clone();
         to.number(naming, |rank| [987_654_321 + 1303 * rank, 4_001_002_003 + 1303 * rank]);
@@ -142,19 +139,19 @@ impl History {
         to
     }
 
-    /// The same history with lists of children in another order, which is as good as the first to a real server. `way`: one of the others.
-    pub fn reordered(&self, way: u16) -> Self {
+    /// Permutes each list of children, as a real server may. `variant` selects the permutation.
+    pub fn reordered(&self, variant: u16) -> Self {
         let mut to = self.clone();
         for obs in &mut to.observations {
             let obs = if let Obs::Unpolled(obs) = obs { &mut **obs } else { obs };
             if let Obs::Reply(_, Some(Ok(response))) = obs {
-                response.reorder_children(way as u8 + 1);
+                response.reorder_children(variant as u8 + 1);
             }
         }
         to
     }
 
-    /// Numbers the names anew, by their rank: sequence numbers and zxids.
+    /// Renumbers sequence numbers and zxids as a function of their rank.
     fn number(&mut self, naming: Naming, number: impl Fn(i64) -> [i64; 2]) {
         if naming.literal_numbers {
             return;
@@ -174,7 +171,7 @@ impl History {
     }
 }
 
-/// Finds numbers for the new names between the old ones. `None` when there is no room.
+/// Picks values for new ids between the old ones. Returns `None` if a gap is too small.
 pub(crate) fn place_numbers(old: &[i64], places: &[u8], new: u8, first: i64, used: &BTreeSet<i64>) -> Option<Vec<i64>> {
     let len = places.len() + new as usize;
     let mut numbers: Vec<Option<i64>> = vec![None; len];

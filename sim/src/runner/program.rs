@@ -13,9 +13,9 @@ use crate::client::learnt::Learnt;
 use crate::client::stores::{Deployment, Service};
 use crate::stores::{Redis, Stores};
 
-/// What a program ends with: nothing, or a result whose error is reported as a failure.
+/// The return type of a program: `()`, or a `Result` whose error is reported as a failure.
 pub trait ProgramResult {
-    /// `Err` carries the reason why the program gave up.
+    /// Converts the value to a result with an error message.
     fn into_outcome(self) -> Result<(), String>;
 }
 
@@ -44,7 +44,7 @@ pub struct Program {
     pub(crate) fails_over: bool,
     pub(crate) nodes: usize,
     pub(crate) deployment: Deployment,
-    /// What was learnt of how to run it.
+    /// The facts that earlier runs have revealed.
     pub(crate) learnt: Arc<Learnt>,
 }
 
@@ -77,7 +77,7 @@ impl Program {
         }
     }
 
-    /// There is no ZooKeeper for it.
+    /// Declares that the world has no ZooKeeper.
     pub fn without_zookeeper(self) -> Self {
         self.without(Service::ZooKeeper, true).unconnected()
     }
@@ -110,23 +110,25 @@ impl Program {
         self
     }
 
-    /// Runs on a machine of its own, with a runtime and libraries.
+    /// Runs the program as a hosted client, with its own runtime and libraries.
+    #[doc(alias = "hosted")]
     pub fn on(self, machine: Machine) -> Self {
         let Some(closure) = self.closure.clone() else { return self };
         Self { runner: Arc::new(HostedRunner { closure, runtime: machine }), ..self }
     }
 
-    /// Whether it matters in which order its hash maps are: each client then has an order of its own.
+    /// Whether the program depends on hash map order. Each client then has its own order.
     pub fn orders_maps(&self) -> bool {
         self.learnt.has_turned()
     }
 
-    /// Whether it was seen to draw random numbers other than ids. Then each client needs a program of its own, since each draws others.
+    /// Whether the program was found to depend on random numbers other than ids. Each client then needs its own
+    /// program, because their streams differ.
     pub fn draws_numbers(&self) -> bool {
         self.learnt.draws()
     }
 
-    /// The same program with other random numbers from now on, if it was seen to draw any.
+    /// Switches the program to another stream of random numbers.
     pub fn draw_others(&self) {
         self.learnt.stream.fetch_add(1, std::sync::atomic::Ordering::Relaxed);
     }
@@ -148,7 +150,7 @@ impl Program {
         self.learnt.writes_late.load(std::sync::atomic::Ordering::Relaxed)
     }
 
-    /// Whether the program finds a session open when it starts.
+    /// Whether the program starts with an open session.
     pub fn starts_connected(&self) -> bool {
         self.connected
     }

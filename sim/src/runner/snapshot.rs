@@ -16,7 +16,7 @@ use rustc_hash::FxHashSet;
 
 use crate::names::{FIRST_SEQ, OwnerId, parse_id, session_number, slot_of};
 
-/// A name that stands in the memory.
+/// An id found in memory.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub(crate) enum Value {
     /// A sequence number.
@@ -27,30 +27,31 @@ pub(crate) enum Value {
     OwnerId(OwnerId),
 }
 
-/// What a program can reach. Each thing has its place: where it lies in the chunk of the run.
+/// A snapshot of the memory that a model can reach. Entries are keyed by their location in the run's chunk.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(crate) struct Image {
-    /// Words that are not 0, with pointers as the places that they point to and names blotted out.
+    /// The non-zero words, with pointers replaced by offsets and ids masked.
     pub words: Vec<(u64, u64)>,
-    /// The names, in the order of the walk.
+    /// The ids, in traversal order.
     pub names: Vec<(u64, Value)>,
 }
 
-/// The names that a program may have met.
+/// The ids that may occur in a model's memory.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Known {
-    /// Sequence numbers, ascending, and whether the program can still know them. Others are left over from the simulator.
+    /// Sequence numbers in ascending order, each with whether the model can still hold it. The others are stale
+    /// simulator data.
     pub seq: Vec<(i32, bool)>,
     /// Transaction numbers, likewise.
     pub zxid: Vec<(u32, bool)>,
-    /// Clients whose sessions and ids are names, likewise.
+    /// The slots of the owners of sessions and unique ids, likewise.
     pub owners: Vec<(usize, bool)>,
 }
 
-/// Stands where a name was.
+/// The mask that replaces an id.
 const NAME: u64 = 0xF00D_0000_0000_0002;
 overtake_platform::internal_static! {
-    /// A session as a text.
+    /// A session id in hexadecimal.
     static SESSION: LazyLock<String> = LazyLock::new(|| format!("{:x}", session_number(0)));
 }
 
@@ -60,14 +61,15 @@ fn mix(a: u64, b: u64) -> u64 {
 }
 
 struct Walk<'a> {
-    /// Blocks that were met.
+    /// The visited blocks.
     seen: FxHashSet<usize>,
     queue: Vec<(usize, usize)>,
     known: &'a Known,
     image: Image,
 }
 
-/// The image of what the roots, places of blocks, can reach. `None` when not all is known that the program has allocated.
+/// Takes a snapshot of everything reachable from the roots. Returns `None` if the model's memory cannot be read
+/// completely.
 pub(crate) fn image(roots: impl Iterator<Item = (u64, usize)>, known: &Known) -> Option<Image> {
     if !CAN_READ_PADDING || !arena::is_complete() {
         return None;
@@ -88,11 +90,11 @@ pub(crate) fn image(roots: impl Iterator<Item = (u64, usize)>, known: &Known) ->
 }
 
 impl Walk<'_> {
-    /// What stands for the word if it is a pointer into a run.
+    /// Encodes the word if it points into a run, and queues its block.
     fn pointer(&mut self, word: u64) -> Option<u64> {
         match arena::pointee(word as usize) {
             Pointee::Unknown => None,
-            // It may be the rest of an old pointer, of which a small value has taken some bytes. So all of it counts.
+            // A small value may have overwritten part of a stale pointer, so the whole word counts.
             Pointee::Gone(place) => Some(place),
             Pointee::Block(start, len) => {
                 if self.seen.insert(start) {
@@ -103,8 +105,8 @@ impl Walk<'_> {
         }
     }
 
-    /// Pointers that do not lie where pointers lie: left over from values that were moved, or of packed ones.
-    fn crooked(&mut self, place: u64, words: &mut [u64]) {
+    /// Extracts unaligned pointers, which come from packed structs or are left by moved values.
+    fn unaligned_pointers(&mut self, place: u64, words: &mut [u64]) {
         for i in 0..words.len() {
             for shift in (8..64).step_by(8) {
                 let next = words.get(i + 1).copied().unwrap_or(0);
@@ -126,7 +128,7 @@ impl Walk<'_> {
     fn read(&mut self, place: u64, size: usize, words: &mut [u64]) {
         self.image.words.push((place, size as u64));
         self.texts(place, words);
-        self.crooked(place, words);
+        self.unaligned_pointers(place, words);
         for (i, &word) in words.iter().enumerate() {
             if word == 0 {
                 continue;
@@ -137,7 +139,7 @@ impl Walk<'_> {
         }
     }
 
-    /// A word that is no pointer: names among its halves are kept apart.
+    /// Extracts and masks the ids in a word that is not a pointer.
     fn number(&mut self, word: u64, here: u64) -> u64 {
         if word >> 16 == session_number(0) as u64 >> 16
             && let Some(is_known) = self.owner(word as OwnerId)
@@ -166,9 +168,9 @@ impl Walk<'_> {
         value
     }
 
-    /// Takes the names out of the texts in a block.
+    /// Extracts and masks the ids in a block's strings.
     fn texts(&mut self, place: u64, words: &mut [u64]) {
-        // Each name is at least ten digits long, so that one aligned half of a word is all digits.
+        // An id has at least ten digits, so it covers an aligned half-word.
         let digits = |half: u32| half & 0xF0F0_F0F0 == 0x3030_3030;
         let mut done = 0;
         for i in 0..words.len() * 2 {
@@ -201,7 +203,7 @@ impl Walk<'_> {
         find(&self.known.owners, slot_of(who))
     }
 
-    /// The name with which the text begins: how long it is, and whether the program can still know it.
+    /// Parses an id at the start of the text. Returns its length, whether the model can still hold it, and its value.
     fn name(&self, text: &[u8]) -> Option<(usize, bool, Value)> {
         let hex = |text: &[u8]| {
             let who = OwnerId::from_str_radix(std::str::from_utf8(text).ok()?, 16).ok()?;
@@ -222,7 +224,7 @@ impl Walk<'_> {
     }
 }
 
-/// Whether the program can still know the name; `None` when it is none.
+/// Whether the model can still hold the id, or `None` if the value is not an id.
 fn find<T: Ord + Copy>(names: &[(T, bool)], name: T) -> Option<bool> {
     names.binary_search_by_key(&name, |known| known.0).ok().map(|at| names[at].1)
 }

@@ -10,7 +10,7 @@ use crate::client::observation::{Obs, OpView};
 use crate::names::{Id, OwnerId, Text, VisitIds};
 use crate::stores::Call;
 
-/// A fact that a program shows to the properties: `("holds", Some("/lock/n-0000000003"))`.
+/// A fact that a client exposes to properties, such as `("holds", Some("/lock/n-0000000003"))`.
 pub type Mark = (&'static str, Option<Text>);
 
 /// How a program ended.
@@ -24,38 +24,38 @@ pub enum Outcome {
     Panicked(String),
 }
 
-/// The identity of a node: everything that the program's future can depend on, and what the world sees of it.
+/// The identity of a node: a client's observable state, and everything that its future behaviour can depend on.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct NodeKey {
-    /// Number of the program.
+    /// The index of the program.
     pub program: u16,
     /// The client's slot where owners are literal, else 0.
     pub slot: u16,
-    /// Index of the session that the program found at its start.
+    /// The index of the session that the client started with.
     pub born: u8,
-    /// What the program's tasks can reach.
+    /// The heap snapshot.
     pub(crate) memory: Option<Box<Image>>,
-    /// All that the program has observed, where its memory is not known.
+    /// The client's observations, if there is no snapshot.
     pub history: Vec<Obs>,
-    /// Operations that are not over, in the order of their making.
+    /// The pending operations, in creation order.
     pub ops: Vec<OpView>,
     /// Marks, by name.
     pub marks: SmallVec<[Mark; 2]>,
-    /// The end, if it has come.
+    /// The outcome, once there is one.
     pub outcome: Option<Outcome>,
-    /// All tasks are over but those that may watch for ever.
+    /// Whether all tasks except background tasks have finished.
     pub idle: bool,
-    /// All tasks are over.
+    /// Whether all tasks have finished.
     pub ended: bool,
     /// The session that the client library has, 0 for none.
     pub session: OwnerId,
-    /// The handle is dead: requests are answered with SessionExpired by the library itself.
+    /// Whether the session has ended, so that the library fails requests locally with `SessionExpired`.
     pub dead: bool,
     /// Unique ids drawn so far.
     pub drawn: u8,
     /// Requests since the last event or change of marks, if they are counted.
     pub since: u8,
-    /// The newest ring of the hash table that the client has heard of.
+    /// The latest version of the hash ring that the client knows.
     pub ring: u16,
     /// Tasks are woken, and not yet polled.
     pub unpolled: Unpolled,
@@ -65,7 +65,8 @@ pub struct NodeKey {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Unpolled(pub bool);
 
-/// Hashes decide which of several counterexamples of the same length is told; what is the same nearly everywhere has no part in that.
+/// Hashes break ties between counterexamples of equal length. The usual value hashes nothing, so it does not affect
+/// that choice.
 impl Hash for Unpolled {
     fn hash<H: Hasher>(&self, state: &mut H) {
         if self.0 {
@@ -124,7 +125,7 @@ impl NodeKey {
         if parts.is_empty() { "waits forever".into() } else { parts.join(" and ") }
     }
 
-    /// The same without what only the program knows.
+    /// The observable state: the key without its snapshot and history.
     pub(crate) fn seen(&self) -> Self {
         Self {
             memory: None,
@@ -141,7 +142,7 @@ impl NodeKey {
         self.marks.iter().find(|m| m.0 == name).map(|m| m.1)
     }
 
-    /// Positions of the calls to stores without an answer, the oldest first.
+    /// The store calls in flight, oldest first, each with its index and whether its future was dropped.
     pub fn calls(&self) -> impl Iterator<Item = (u8, &Call, bool)> {
         self.ops.iter().enumerate().filter_map(|(pos, op)| match op {
             OpView::Call(call, dropped) => Some((pos as u8, call, *dropped)),
@@ -149,7 +150,7 @@ impl NodeKey {
         })
     }
 
-    /// Position of the oldest request without an answer.
+    /// The index of the oldest request in flight.
     pub fn first_request(&self) -> Option<u8> {
         let at = self.ops.iter().position(|op| matches!(op, OpView::Request(..)));
         at.map(|i| i as u8)
@@ -182,7 +183,7 @@ impl VisitIds for NodeKey {
     }
 }
 
-/// What the node shows: for error messages that compare two of them.
+/// The observable state, in a compact form.
 impl fmt::Display for NodeKey {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "[")?;

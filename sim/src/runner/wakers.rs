@@ -1,4 +1,4 @@
-//! Wakers: what is woken is polled, in the order of waking, as in any runtime.
+//! Wakers, and the executor's FIFO run queue.
 
 use std::cell::{Cell, RefCell};
 use std::collections::VecDeque;
@@ -8,18 +8,18 @@ use std::task::{Wake, Waker};
 
 use overtake_platform::sandbox;
 
-/// Most tasks that a program may have at once.
+/// The maximum number of concurrent tasks in a client.
 pub(crate) const MAX_TASKS: usize = 256;
 
-/// Stands for the task at a place. The same for all runs: each thread runs one program at a time, and has a queue of its own.
-struct Place(usize);
+/// Wakes the task at an index. All runs share it, because each thread has its own queue and runs one client at a time.
+struct TaskWaker(usize);
 
 overtake_platform::internal_static! {
     static WAKERS: [OnceLock<Waker>; MAX_TASKS] = [const { OnceLock::new() }; MAX_TASKS];
 }
 
 overtake_platform::internal_static! {
-    /// A program was woken on a thread on which no program runs.
+    /// Whether a thread that runs no client has woken one.
     static FROM_OUTSIDE: AtomicBool = AtomicBool::new(false);
 }
 
@@ -28,7 +28,7 @@ thread_local! {
     static RUNS_PROGRAMS: Cell<bool> = const { Cell::new(false) };
 }
 
-impl Wake for Place {
+impl Wake for TaskWaker {
     fn wake(self: Arc<Self>) {
         self.wake_by_ref();
     }
@@ -41,38 +41,38 @@ impl Wake for Place {
     }
 }
 
-/// The waker of the task at the place.
+/// The waker of the task at this index.
 pub(crate) fn waker(task: usize) -> &'static Waker {
-    WAKERS[task].get_or_init(|| sandbox::forever(|| Arc::new(Place(task)).into()))
+    WAKERS[task].get_or_init(|| sandbox::forever(|| Arc::new(TaskWaker(task)).into()))
 }
 
-/// Has the task at the place polled.
+/// Schedules the task at this index.
 pub(crate) fn wake(task: usize) {
     WOKEN.with_borrow_mut(|woken| {
         if !woken.contains(&task) {
-            // The queue outlives the run: in its room it would move the blocks of those that run there later.
+            // The queue outlives the run. In the arena it would shift the addresses of later runs.
             sandbox::outside(|| woken.push_back(task));
         }
     });
 }
 
-/// The tasks that are to be polled, in that order.
+/// The scheduled tasks, in order.
 pub(crate) fn woken() -> Vec<usize> {
     WOKEN.with_borrow(|woken| woken.iter().copied().collect())
 }
 
-/// The task that is to be polled next.
+/// Takes the next task to poll.
 pub(crate) fn next() -> Option<usize> {
     WOKEN.with_borrow_mut(VecDeque::pop_front)
 }
 
-/// Programs run on this thread from now on, and none of them is woken yet.
+/// Marks this thread as running clients, and empties its queue.
 pub(crate) fn begin() {
     RUNS_PROGRAMS.set(true);
     WOKEN.with_borrow_mut(VecDeque::clear);
 }
 
-/// Whether a program was woken by a thread that runs none, since this was last asked.
+/// Whether a thread that runs no client has woken one since the last call.
 pub(crate) fn was_woken_from_outside() -> bool {
     FROM_OUTSIDE.load(Ordering::Relaxed) && FROM_OUTSIDE.swap(false, Ordering::Relaxed)
 }
@@ -83,9 +83,9 @@ mod tests {
     use overtake_platform::environment::Perturbation;
     use overtake_platform::sandbox::Sandbox;
 
-    /// States would depend on which thread ran which program first.
+    /// Otherwise states would depend on which thread ran which client first.
     #[test]
-    fn the_queue_takes_no_place_in_the_room_of_a_run() {
+    fn run_queue_is_allocated_outside_the_arena() {
         let place = || std::ptr::from_ref(&*Box::new([0u8; 32])) as usize;
         let run = move || {
             let before = place();
@@ -93,7 +93,7 @@ mod tests {
             (0..4).for_each(wake);
             (before, place())
         };
-        // On a thread whose queue is new.
+        // Use a new thread, whose queue has not allocated yet.
         let (before, after) =
             std::thread::spawn(move || Sandbox::acquire().run(Perturbation::None, run, drop).0).join().unwrap();
         assert_eq!(before, after);

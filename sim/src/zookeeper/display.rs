@@ -1,4 +1,4 @@
-//! Requests, answers and events as people read them.
+//! Formats ZooKeeper requests and replies. Traces match these texts on replay.
 
 use std::fmt;
 

@@ -1,4 +1,4 @@
-//! An edge of the table as a class sees it: with the names that matter only.
+//! Projects the edges of the table onto their live ids.
 
 use std::collections::BTreeSet;
 
@@ -9,29 +9,29 @@ use crate::automaton::table::{Edge, EdgeKey, NodeId};
 use crate::client::observation::Obs;
 use crate::names::{Id, PER_CLIENT, VisitIds, slot_of, who};
 
-/// An observation, and where the names that matter stand among its own.
+/// An input symbol: an observation, and the ranks of the live ids among the observed ones.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Label {
     pub obs: Obs,
     pub seq: SmallVec<[u8; 6]>,
     pub zxid: SmallVec<[u8; 2]>,
-    /// How many names there are in all: sequence numbers, zxids, owners.
+    /// The total numbers of sequence numbers, zxids and owners.
     pub all: [u8; 3],
 }
 
-/// What an edge does beside leading somewhere.
+/// The output of an edge: its effects, apart from its target.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub struct Deed {
-    /// Where the names that matter to the next node come from.
+pub struct Output {
+    /// The origins of the target's live ids.
     pub live: Live,
     pub sent: SmallVec<[u8; 2]>,
     pub made: u8,
     pub silent: bool,
 }
 
-/// Sequence numbers, or zxids: those that matter to a node, or occur in what it observes.
+/// The sequence numbers, or the zxids, that are live or observed.
 struct Order {
-    /// Places in the order of the node's names and the observation's.
+    /// Their positions in the merged order of the node and the observation.
     seen: SmallVec<[u8; 8]>,
 }
 
@@ -48,7 +48,7 @@ impl Order {
         self.seen.binary_search(&place).ok().map(|at| at as u8)
     }
 
-    /// Where the names come from; those of the node that must matter for it are added to `missing`.
+    /// The origins of the target's live ids. Origins that are not yet live are added to `missing`.
     fn sources<const N: usize>(
         &self,
         live: &[u8],
@@ -70,16 +70,16 @@ impl Order {
     }
 }
 
-/// The edge as the class of its node sees it. `next`: the names that matter to the node that it leads to. `Err`: names of the node that
-/// matter, since the next node has them from there.
-pub fn look(
+/// Projects an edge, given the live ids of its source (`mine`) and its target (`next`). `Err` holds the source's ids
+/// that must become live because they flow into `next`.
+pub fn project(
     mine: &Live,
     next: &Live,
     numbers: bool,
     owners: bool,
     key: &EdgeKey,
     edge: &Edge,
-) -> Result<(Label, NodeId, Deed), Live> {
+) -> Result<(Label, NodeId, Output), Live> {
     let mut obs = key.obs.clone();
     let (mut seqs, mut zxids) = (BTreeSet::new(), BTreeSet::new());
     let mut whos: SmallVec<[u8; 8]> = mine.who.iter().copied().collect();
@@ -130,12 +130,12 @@ pub fn look(
         who: owners,
     };
     match missing == Live::default() {
-        true => Ok((label, edge.to, Deed { live, sent: edge.sent.clone(), made: edge.made, silent: edge.silent })),
+        true => Ok((label, edge.to, Output { live, sent: edge.sent.clone(), made: edge.made, silent: edge.silent })),
         false => Err(missing),
     }
 }
 
-/// Names of the node whose places differ between two edges that its class cannot tell apart.
+/// The dead ids whose positions differ between two edges with the same label.
 pub fn differing(mine: &Live, owners: usize, a: &EdgeKey, b: &EdgeKey) -> Live {
     let observed = |key: &EdgeKey| {
         let mut all = [BTreeSet::new(), BTreeSet::new(), BTreeSet::new()];
@@ -147,7 +147,7 @@ pub fn differing(mine: &Live, owners: usize, a: &EdgeKey, b: &EdgeKey) -> Live {
         });
         all
     };
-    /// Where each name stands among those that the class sees.
+    /// The position of each id among the live and observed ones.
     fn stands(live: &[u8], own: &[u8], observed: &BTreeSet<u8>) -> Vec<(usize, bool)> {
         let seen = Order::new(live, own, observed).seen;
         own.iter().map(|place| (seen.partition_point(|p| p < place), seen.contains(place))).collect()
@@ -165,7 +165,7 @@ pub fn differing(mine: &Live, owners: usize, a: &EdgeKey, b: &EdgeKey) -> Live {
     }
 }
 
-/// Adds names to a list of them; answers whether there were new ones.
+/// Adds ids to a list, and returns whether any was new.
 pub fn add<const N: usize>(list: &mut SmallVec<[u8; N]>, more: &[u8], sorted: bool) -> bool
 where
     [u8; N]: smallvec::Array<Item = u8>,

@@ -1,20 +1,20 @@
-//! Merging nodes whose memory never repeats: each history is a node of its own, so all that is known of what goes on alike is what was seen of it.
+//! RPNI-style state merging (Oncina and García, 1992), for clients whose state is their history.
 //!
-//! Nodes are merged one after another into the first class of which they contradict nothing, with all that follows from it: where both have
-//! observed the same, they have come to the same class. Parting them by the classes that they lead to would not end, since there are always nodes
-//! of which nothing is known yet, and these would belong to several classes.
+//! The nodes form a prefix tree. Each is merged into the first compatible class, and successors under equal labels are
+//! folded together recursively. A merge that meets a conflict is rolled back. Partition refinement would not converge
+//! here: there are always unexplored leaves, which are compatible with several classes.
 
 use rustc_hash::FxHashMap;
 
 use crate::automaton::table::NodeId;
 
-/// What a node does on a label, and where that leads.
+/// A node's output and target for each label.
 type Known = FxHashMap<u32, (u32, NodeId)>;
 
-/// A label, what the node does on it and where that leads, and the place of the edge among the node's.
+/// A label, its output and target, and the edge's index in its node.
 type Edge = (u32, (u32, NodeId), u32);
 
-/// The class of each node. `Err`: a node, and two of its edges that look alike and lead to different places.
+/// Returns the class of each node. `Err` holds a node and two of its edges that share a label but conflict.
 pub fn merge<E: Iterator<Item = Edge>>(
     shapes: &[u32],
     edges: impl Fn(usize) -> E,
@@ -22,9 +22,9 @@ pub fn merge<E: Iterator<Item = Edge>>(
     let mut merge = Merge::new(shapes);
     for node in 0..shapes.len() {
         let mut first = FxHashMap::default();
-        for (label, (deed, to), at) in edges(node) {
+        for (label, (output, to), at) in edges(node) {
             let before = *first.entry(label).or_insert(at);
-            if !merge.observe(node as NodeId, label, deed, to) {
+            if !merge.observe(node as NodeId, label, output, to) {
                 return Err((node as NodeId, before as usize, at as usize));
             }
         }
@@ -32,12 +32,12 @@ pub fn merge<E: Iterator<Item = Edge>>(
     Ok(merge.all())
 }
 
-/// Classes in the making: each node points to an earlier one of its class, or to itself.
+/// A union-find structure with rollback. Each node points to an earlier node of its class, or to itself.
 struct Merge<'s> {
     shapes: &'s [u32],
     to: Vec<NodeId>,
     known: Vec<Known>,
-    /// What was done since the last time that all was well.
+    /// The undo log of the current merge.
     done: Vec<Done>,
 }
 
@@ -47,13 +47,13 @@ enum Done {
 }
 
 impl<'s> Merge<'s> {
-    /// Each node is a class of its own. `shapes` tells what can be seen of a node.
+    /// Starts with singleton classes. `shapes` identifies the observable state of each node.
     fn new(shapes: &'s [u32]) -> Self {
         let known = vec![Known::default(); shapes.len()];
         Self { shapes, to: (0..shapes.len() as NodeId).collect(), known, done: Vec::new() }
     }
 
-    /// The first node of the node's class.
+    /// The representative of the node's class.
     fn first(&self, mut node: NodeId) -> NodeId {
         while self.to[node as usize] != node {
             node = self.to[node as usize];
@@ -61,16 +61,16 @@ impl<'s> Merge<'s> {
         node
     }
 
-    /// A node was seen to do something. `false`: that contradicts what it was seen to do before.
-    fn observe(&mut self, node: NodeId, label: u32, deed: u32, to: NodeId) -> bool {
+    /// Records an edge. Returns `false` if it conflicts with an earlier one.
+    fn observe(&mut self, node: NodeId, label: u32, output: u32, to: NodeId) -> bool {
         let first = self.first(node) as usize;
         match self.known[first].get(&label).copied() {
-            None => self.known[first].insert(label, (deed, to)).is_none(),
-            Some((other, before)) => other == deed && self.join(before, to),
+            None => self.known[first].insert(label, (output, to)).is_none(),
+            Some((other, before)) => other == output && self.join(before, to),
         }
     }
 
-    /// Makes two nodes one, with all that follows. `false`, and nothing is changed: they were seen to differ.
+    /// Merges two nodes and folds their successors. On a conflict, rolls back and returns `false`.
     fn join(&mut self, one: NodeId, two: NodeId) -> bool {
         let mut open = vec![(one, two)];
         while let Some((one, two)) = open.pop() {
@@ -85,12 +85,12 @@ impl<'s> Merge<'s> {
             self.to[two as usize] = one;
             self.done.push(Done::Joined(two));
             let known: Vec<_> = self.known[two as usize].iter().map(|(label, known)| (*label, *known)).collect();
-            for (label, (deed, to)) in known {
+            for (label, (output, to)) in known {
                 match self.known[one as usize].get(&label) {
-                    Some((other, _)) if *other != deed => return self.undo(),
+                    Some((other, _)) if *other != output => return self.undo(),
                     Some((_, other)) => open.push((*other, to)),
                     None => {
-                        self.known[one as usize].insert(label, (deed, to));
+                        self.known[one as usize].insert(label, (output, to));
                         self.done.push(Done::Learnt(one, label));
                     }
                 }
@@ -110,16 +110,16 @@ impl<'s> Merge<'s> {
         false
     }
 
-    /// Joins what contradicts nothing, the nodes that were met first before the others.
+    /// Greedily merges compatible nodes, in order of discovery.
     fn all(mut self) -> Vec<NodeId> {
         let mut classes: FxHashMap<u32, Vec<NodeId>> = FxHashMap::default();
         for node in 0..self.shapes.len() as NodeId {
             if self.first(node) != node {
                 continue;
             }
-            let alike = classes.entry(self.shapes[node as usize]).or_default();
-            if !alike.iter().any(|&class| self.join(class, node)) {
-                alike.push(node);
+            let candidates = classes.entry(self.shapes[node as usize]).or_default();
+            if !candidates.iter().any(|&class| self.join(class, node)) {
+                candidates.push(node);
             }
         }
         (0..self.shapes.len() as NodeId).map(|node| self.first(node)).collect()
@@ -131,8 +131,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_loop_is_found_and_a_last_round_is_told_apart() {
-        // Rounds of two steps; the third ends. Of the last nothing but its looks is known.
+    fn loop_is_folded_until_its_exit_is_known() {
+        // A loop of two steps that exits in its third iteration. The last node has no known edges.
         let shapes = [0, 1, 0, 1, 0, 1, 2];
         let classes = |edges: NodeId| {
             let mut merge = Merge::new(&shapes);

@@ -1,7 +1,8 @@
-//! Memories from which everything goes on in the same way are one state to the world.
+//! The quotient of the table under behavioural equivalence: equivalent nodes are one state to the world.
 //!
-//! See *Classes* in `ARCHITECTURE.md` for the rule and why it is sound. [`Learner`](learn::Learner) finds the classes; here is what
-//! a search does with them.
+//! [`Learner`] finds the classes by partition refinement or state merging. This module maps between nodes and classes
+//! during a search. An id of a node is *live* if it can affect behaviour, and *dead* otherwise. See `ARCHITECTURE.md`
+//! for the soundness argument.
 
 mod label;
 mod merge;
@@ -21,21 +22,21 @@ use crate::automaton::table::{NodeId, Table};
 use crate::names::{GONE, Id, PER_CLIENT, VisitIds, slot_of, who};
 use crate::runner::state::NodeKey;
 
-/// Memories of a class that are followed where there is no end to them.
-const FOLLOWED: usize = 8;
-/// Slots from here on stand for owners that do not matter.
+/// The number of members explored per class when states never repeat.
+const MAX_EXPLORED_MEMBERS: usize = 8;
+/// The first placeholder slot for dead owners.
 const NOBODY: u16 = 0xF00;
 
-/// How much may be done to find classes.
+/// How much work to spend on finding equivalence classes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Effort {
-    /// As much as a search will probably save by it.
+    /// About as much as the search is likely to save.
     Quick,
-    /// What it takes to have the fewest classes, whatever was met first: so their number can be compared.
+    /// Enough to minimise the classes regardless of discovery order, so that counts are comparable.
     Thorough,
 }
 
-/// Which names of a memory matter, in the order that is common to its class.
+/// The live ids of a node, in the order that its class shares.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 struct Live {
     seq: SmallVec<[u8; 6]>,
@@ -43,34 +44,34 @@ struct Live {
     who: SmallVec<[u8; 2]>,
 }
 
-/// To which class a memory belongs.
+/// A node's membership in a class.
 #[derive(Clone, Debug)]
 struct Member {
     class: NodeId,
     live: Live,
 }
 
-/// A class as the world sees it.
+/// An equivalence class.
 struct Class {
     key: NodeKey,
     print: u64,
-    /// The memory that stands for all.
+    /// The representative node.
     first: NodeId,
     live: Live,
 }
 
-/// What has been learnt of a table, and what a search adds to it.
+/// The learnt classes of a table, and those that a search has added since.
 pub(super) struct Classes {
     members: Vec<Member>,
     classes: boxcar::Vec<Class>,
-    /// Memories that nothing had been learnt of: each is a class of its own.
+    /// Nodes discovered after learning. Each is a singleton class.
     new: Mutex<FxHashMap<NodeId, Member>>,
-    /// Runs of programs when this was learnt.
+    /// The table's run count when learning ended.
     runs: u64,
-    alike: usize,
+    assumed: usize,
 }
 
-/// A key in which only the names that matter are counted.
+/// The observable state of a node, with ids ranked among the live ones only.
 fn key_of(table: &Table, node: NodeId, live: &Live) -> NodeKey {
     let naming = table.naming();
     let mut key = table.nodes[node as usize].key.seen();
@@ -87,17 +88,19 @@ fn key_of(table: &Table, node: NodeId, live: &Live) -> NodeKey {
 }
 
 impl Classes {
-    /// Finds out which memories go on in the same way. `takes_alike`: only some of each class are followed, and the others are taken to be
-    /// like them ([`alike`](Self::alike)), since there is no end to memories that never repeat. `None` when a program broke a rule, or it
-    /// takes too long.
-    pub fn learn(table: &Table, effort: Effort, takes_alike: bool) -> Option<Self> {
-        let mut learner = Learner::new(table, effort, if takes_alike { FOLLOWED } else { usize::MAX });
+    /// Computes the classes. Returns `None` if a client cannot be checked or the budget runs out.
+    ///
+    /// With `assumes_equivalence`, only some members of each class are explored, and the rest are
+    /// [assumed](Self::assumed) to be equivalent. Clients whose states never repeat need this.
+    pub fn learn(table: &Table, effort: Effort, assumes_equivalence: bool) -> Option<Self> {
+        let mut learner =
+            Learner::new(table, effort, if assumes_equivalence { MAX_EXPLORED_MEMBERS } else { usize::MAX });
         learner.settle().then(|| learner.into_classes())
     }
 
-    /// How many memories were taken to be like others, though nobody looked.
-    pub fn alike(&self) -> usize {
-        self.alike
+    /// The number of nodes assumed to be equivalent without being explored.
+    pub fn assumed(&self) -> usize {
+        self.assumed
     }
 
     fn add(&self, table: &Table, first: NodeId, live: &Live) -> NodeId {
@@ -110,7 +113,7 @@ impl Classes {
         self.classes.count()
     }
 
-    /// Whether something was observed since that no member of a class was tried on.
+    /// Whether the table has gained an edge since learning ended.
     pub fn met_news(&self, table: &Table) -> bool {
         table.stats.runs.load(Ordering::Relaxed) != self.runs
     }
@@ -123,7 +126,7 @@ impl Classes {
         self.classes[class as usize].print
     }
 
-    /// From a memory to its class.
+    /// Maps a node to its class.
     pub fn enter(&self, table: &Table, node: NodeId, bind: &Bind) -> (NodeId, Bind) {
         let pick = |member: &Member| {
             let Live { seq, zxid, who } = &member.live;
@@ -153,7 +156,7 @@ impl Classes {
         }))
     }
 
-    /// From a class to the memory that stands for it. Names that do not matter stand for nothing in the world.
+    /// Maps a class to its representative. Dead ids are bound to placeholders.
     pub fn leave(&self, table: &Table, class: NodeId, bind: &Bind) -> (NodeId, Bind) {
         let Class { first, live, .. } = &self.classes[class as usize];
         let history = &table.nodes[*first as usize].history;

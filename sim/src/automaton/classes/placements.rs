@@ -1,4 +1,4 @@
-//! All that a label can mean for a memory: where names that do not seem to matter may stand.
+//! Enumerates the concrete instances of a label: every placement of a node's dead ids among the other ids.
 
 use std::collections::BTreeSet;
 
@@ -8,17 +8,17 @@ use crate::automaton::bind::{Bind, OWN};
 use crate::client::observation::Obs;
 use crate::names::{Id, PER_CLIENT, VisitIds, slot_of, who};
 
-/// Most meanings that are tried. Where there are more, all names matter.
-const MOST: usize = 48;
-/// Between the numbers of two names that a class sees.
+/// The maximum number of placements to try. With more, all ids are treated as live.
+const MAX_PLACEMENTS: usize = 48;
+/// The gap between consecutive live or observed ids.
 const STEP: i64 = 1000;
 
 fn number(place: u8) -> i64 {
     STEP * (i64::from(place) + 1)
 }
 
-/// Numbers for a node's names in each order that a class cannot tell from another. `live` are the names that matter, `at` where
-/// they stand among `all` that the class sees.
+/// Numbers a node's ids in every order that projects to the same label. `at` gives the ranks of the `live` ids among
+/// `all` ids of the label.
 fn orders(names: usize, live: &[u8], at: &[u8], all: u8) -> Option<Vec<Vec<i64>>> {
     let mut done: Vec<Vec<i64>> = vec![Vec::new()];
     let free: Vec<i64> = (0..all).filter(|place| !at.contains(place)).map(number).collect();
@@ -33,7 +33,7 @@ fn orders(names: usize, live: &[u8], at: &[u8], all: u8) -> Option<Vec<Vec<i64>>
                 add(number);
                 continue;
             }
-            // Right behind the last one, on each that is only observed, or right behind that.
+            // A dead id directly follows the previous id, equals an observed id, or directly follows one.
             add(last + 1);
             for &number in free.iter().filter(|n| **n > last && **n < end) {
                 add(number);
@@ -41,14 +41,14 @@ fn orders(names: usize, live: &[u8], at: &[u8], all: u8) -> Option<Vec<Vec<i64>>
             }
         }
         done = next;
-        if done.len() > MOST {
+        if done.len() > MAX_PLACEMENTS {
             return None;
         }
     }
     Some(done)
 }
 
-/// Slots for a node's foreign owners: each that does not matter is one that is only observed, or none of them.
+/// Assigns slots to a node's foreign owners. A dead owner equals one of the observed owners, or none.
 fn owners(names: usize, live: &[u8], all: u8) -> Option<Vec<Vec<u16>>> {
     let slot = |place: usize| 100 + place as u16;
     let free: Vec<u16> = (live.len()..all.into()).map(slot).collect();
@@ -66,15 +66,15 @@ fn owners(names: usize, live: &[u8], all: u8) -> Option<Vec<Vec<u16>>> {
             }
         }
         done = next;
-        if done.len() > MOST {
+        if done.len() > MAX_PLACEMENTS {
             return None;
         }
     }
     Some(done)
 }
 
-/// The observation of the label, and each way to number a node's names for it. `None`: there are too many.
-pub fn meanings(
+/// The label's observation, and one binding per placement. Returns `None` if there are too many.
+pub fn placements(
     names: [usize; 3],
     live: &Live,
     label: &Label,
@@ -84,7 +84,7 @@ pub fn meanings(
     let seqs = orders(names[0], &live.seq, &label.seq, label.all[0])?;
     let zxids = orders(names[1], &live.zxid, &label.zxid, label.all[1])?;
     let whos = owners(names[2], &live.who, label.all[2])?;
-    if seqs.len() * zxids.len() * whos.len() > MOST {
+    if seqs.len() * zxids.len() * whos.len() > MAX_PLACEMENTS {
         return None;
     }
     let mut binds = BTreeSet::new();

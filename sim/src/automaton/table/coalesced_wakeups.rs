@@ -1,5 +1,7 @@
-//! Wake-ups that are coalesced: two things have come before a task is polled, which then sees both at once. Most programs go on as if they had
-//! looked in between; where one does not, the world shows it both.
+//! Finds where coalesced wake-ups matter, by differential replay.
+//!
+//! Two observations may arrive before a task is polled. Most clients behave as if they had been polled in between.
+//! Where one does not, the search explores both cases.
 
 use std::collections::VecDeque;
 use std::hash::{Hash, Hasher};
@@ -10,14 +12,14 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use overtake_recipes::EventKind;
 use rustc_hash::{FxHashSet, FxHasher};
 
-use super::{Again, EdgeKey, Known, Node, Table};
+use super::{EdgeKey, Known, Node, Replay, Table};
 use crate::client::observation::{Obs, OpView};
 use crate::runner::RunReport;
 use crate::runner::history::History;
 use crate::runner::state::NodeKey;
 use crate::zookeeper::WatchTable;
 
-/// Where it makes a difference to some program that what comes is seen together with what comes next.
+/// The sites at which a client behaves differently if two observations share a wake-up.
 #[derive(Default)]
 pub struct Coalesced {
     places: RwLock<FxHashSet<u64>>,
@@ -25,7 +27,7 @@ pub struct Coalesced {
 }
 
 impl Coalesced {
-    /// Nodes that look alike are one place: more states, but none is missed.
+    /// Similar nodes share a site. This over-approximation adds states but misses none.
     fn place(key: &NodeKey, obs: &Obs) -> u64 {
         let mut hash = FxHasher::default();
         (key.program, discriminant(obs), key.ops.len(), key.unpolled).hash(&mut hash);
@@ -34,7 +36,7 @@ impl Coalesced {
         hash.finish()
     }
 
-    /// Whether it does at the node.
+    /// Whether coalescing is explored for this node and observation.
     pub fn at(&self, key: &NodeKey, obs: &Obs) -> bool {
         self.everywhere.load(Ordering::Relaxed) || {
             let places = self.places.read().expect("places");
@@ -42,37 +44,36 @@ impl Coalesced {
         }
     }
 
-    /// At how many places it was learnt that it does.
+    /// The number of learnt sites.
     pub fn len(&self) -> usize {
         self.places.read().expect("places").len()
     }
 
-    /// Whether it is shown anywhere.
+    /// Whether coalescing is explored anywhere.
     pub fn is_anywhere(&self) -> bool {
         self.everywhere.load(Ordering::Relaxed) || self.len() > 0
     }
 
-    /// Takes over what another table has learnt of the same programs.
+    /// Adds the sites that another table has learnt for the same programs.
     pub fn learn_from(&self, other: &Self) {
         let places = other.places.read().expect("places").clone();
         self.places.write().expect("places").extend(places);
     }
 
-    /// Shows it everywhere, whether or not it makes a difference.
+    /// Explores coalescing everywhere, whether or not it matters.
     pub fn everywhere(&self) {
         self.everywhere.store(true, Ordering::Relaxed);
     }
 }
 
 impl Table {
-    /// Lets programs see two things at once that a search has shown them one after the other, and notes where they go on as they would in no
-    /// order of the two.
+    /// Delivers pairs of observations in one wake-up, and records where the result matches neither sequential order.
     pub(super) fn coalesce(&self) {
         let nodes = self.nodes.iter().filter(|(_, node)| self.profile(node.key.program).coalesces_wakeups);
         for (_, node) in nodes.collect::<Vec<_>>() {
             let known = node.known.lock().expect("known edges").clone();
-            for first in known.iter().filter(|first| comes(&node.key, &first.0.obs)) {
-                if self.goes_on().is_err() {
+            for first in known.iter().filter(|first| is_asynchronous(&node.key, &first.0.obs)) {
+                if self.ensure_running().is_err() {
                     return;
                 }
                 if !self.coalesced.at(&node.key, &first.0.obs) && self.may_coalesce(node, &known, first) {
@@ -83,7 +84,7 @@ impl Table {
         }
     }
 
-    /// Whether the program goes on differently when it sees the first only together with something else that it waits for.
+    /// Whether coalescing `first` with another pending observation changes the client's behaviour.
     fn may_coalesce(&self, node: &Node, known: &[Known], first: &Known) -> bool {
         let (key, edge) = &**first;
         let next = &self.nodes[edge.to as usize];
@@ -93,15 +94,15 @@ impl Table {
         let after: Vec<Known> = next.known.lock().expect("known edges").clone();
         let comes_after = after.iter().filter(|second| {
             let sent = second.0.obs.places().iter().any(|at| edge.sent.contains(at));
-            !sent && comes(&next.key, &second.0.obs)
+            !sent && is_asynchronous(&next.key, &second.0.obs)
         });
         let mut comes_after = comes_after.peekable();
-        let beside = self.beside(node, known, key);
-        if comes_after.peek().is_none() && beside.is_empty() {
+        let concurrent = self.concurrent(node, known, key);
+        if comes_after.peek().is_none() && concurrent.is_empty() {
             return false;
         }
-        // Where the operations are now that were open when the first had come.
-        let Ok(RunReport { places, .. }) = self.follow(node, &history, Again::AsItWas) else { return false };
+        // The new indices of the operations that were pending when the first observation arrived.
+        let Ok(RunReport { places, .. }) = self.follow(node, &history, Replay::Exact) else { return false };
         let differs = |both: &History, early: Obs, turn: &[Obs], after: &[Known]| {
             self.differs(node, both, &early, turn, &self.after(both, after)).unwrap_or(false)
         };
@@ -112,22 +113,23 @@ impl Table {
             let early = late.clone().moved(|at| Some(places.iter().position(|place| *place == Some(at))? as u8));
             let after = self.nodes[second.1.to as usize].known.lock().expect("known edges").clone();
             early.is_some_and(|early| differs(&both, early, &[alone.clone(), late], &after))
-        }) || beside.into_iter().any(|early| {
-            // Whether it does not wait for that any more once it has seen the first.
+        }) || concurrent.into_iter().any(|early| {
+            // Whether the first observation makes the client cancel this operation.
             let is_dropped = early.places().iter().all(|at| places.get(usize::from(*at)) == Some(&None));
             is_dropped && differs(&history, early, std::slice::from_ref(&alone), &after)
         })
     }
 
-    /// What may come next, each by itself, and some of what may come after that. `known`: the edges where the history has ended.
+    /// Continuations of a history in breadth-first order: all of length one, and some longer ones. `known` holds the
+    /// edges of the history's final node.
     fn after(&self, history: &History, known: &[Known]) -> Vec<Vec<Obs>> {
-        const MOST: usize = 12;
+        const MAX_CONTINUATIONS: usize = 12;
         const DEPTH: usize = 4;
         let mut all: Vec<Vec<Obs>> = Vec::new();
         let mut open = VecDeque::from([(history.clone(), Vec::new(), known.to_vec())]);
         while let Some((history, before, known)) = open.pop_front() {
             for known in known {
-                if !before.is_empty() && all.len() >= MOST {
+                if !before.is_empty() && all.len() >= MAX_CONTINUATIONS {
                     return all;
                 }
                 let mut next = self.extended(&history, &known.0);
@@ -143,11 +145,12 @@ impl Table {
         all
     }
 
-    /// What may come to a program at the node beside the first: what has come there on other ways, and an event for each watch.
-    fn beside(&self, node: &Node, known: &[Known], first: &EdgeKey) -> Vec<Obs> {
+    /// The observations that can be concurrent with `first`: the node's other edges, and one event per watch.
+    fn concurrent(&self, node: &Node, known: &[Known], first: &EdgeKey) -> Vec<Obs> {
         let others = |at: &u8| !first.obs.places().contains(at);
-        let known =
-            known.iter().filter(|second| comes(&node.key, &second.0.obs) && second.0.obs.places().iter().all(others));
+        let known = known
+            .iter()
+            .filter(|second| is_asynchronous(&node.key, &second.0.obs) && second.0.obs.places().iter().all(others));
         let known = known.map(|second| self.extended(&node.history, &second.0).observations.pop().expect("the second"));
         let events = (0u8..).zip(&node.key.ops).filter_map(|(at, op)| {
             let OpView::Watch(Some(table), ..) = op else { return None };
@@ -162,18 +165,18 @@ impl Table {
         known.chain(events).collect()
     }
 
-    /// Whether a program with that history goes on as in no order of the two when it sees the last observation together with an early one.
-    /// `turn`: what it sees instead when it looks at the first by itself; `later`: what may come after that.
+    /// Whether coalescing the last observation of `both` with `early` matches neither sequential order. `turn` is the
+    /// sequential delivery, and `later` holds the continuations to compare.
     fn differs(&self, node: &Node, both: &History, early: &Obs, turn: &[Obs], later: &[Vec<Obs>]) -> Option<bool> {
         let (first, before) = both.observations.split_last()?;
         let run = |last: &[Obs]| -> Option<RunReport> {
             let observations = [before, last].concat();
-            self.follow(node, &History { observations, ..both.clone() }, Again::AsItWas).ok()
+            self.follow(node, &History { observations, ..both.clone() }, Replay::Exact).ok()
         };
         let at_once = [Obs::Unpolled(first.clone().into()), early.clone()];
         let end = run(&at_once)?;
-        // Memories may differ in what nobody reads: what is read shows by what comes next.
-        let goes_on_alike = |in_turn: &[Obs]| {
+        // Snapshots may differ in dead data, so compare the continuations as well.
+        let is_equivalent = |in_turn: &[Obs]| {
             let after = |last: &[Obs], later: &[Obs]| run(&[last, later].concat()).map(|end| end.key.seen());
             run(in_turn).is_some_and(|other| {
                 other.key == end.key
@@ -181,10 +184,10 @@ impl Table {
                         && later.iter().all(|later| after(in_turn, later) == after(&at_once, later))
             })
         };
-        if goes_on_alike(turn) {
+        if is_equivalent(turn) {
             return Some(false);
         }
-        // The other way round, if that can be, and as far as it still waits for the first then.
+        // Try the opposite order if it can occur. The first observation is omitted if it is no longer awaited.
         let known = node.known.lock().expect("known edges").clone();
         let is_early = |obs: &Obs| discriminant(obs) == discriminant(early) && obs.places() == early.places();
         if !known.iter().any(|other| is_early(&other.0.obs)) {
@@ -193,12 +196,12 @@ impl Table {
         let places = run(std::slice::from_ref(early))?.places;
         let late = first.clone().moved(|at| *places.get(usize::from(at))?);
         let swapped: Vec<Obs> = [early.clone()].into_iter().chain(late).collect();
-        Some(!goes_on_alike(&swapped))
+        Some(!is_equivalent(&swapped))
     }
 }
 
-/// Whether it comes by itself, whatever the program does.
-fn comes(key: &NodeKey, obs: &Obs) -> bool {
+/// Whether the observation arrives asynchronously.
+fn is_asynchronous(key: &NodeKey, obs: &Obs) -> bool {
     match obs {
         Obs::Reply(_, Some(_)) | Obs::Answer(_, Some(_)) | Obs::Event(..) | Obs::Written(..) => true,
         Obs::Fire(at) => matches!(key.ops[usize::from(*at)], OpView::Timer(_) | OpView::Work(_)),

@@ -1,4 +1,4 @@
-//! When programs are run no more, whatever a search or the learning still asks for.
+//! Stops running clients after a deadline, an interrupt or an error.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -9,31 +9,31 @@ use crate::runner::ProgramError;
 use crate::runner::history::History;
 use crate::runner::state::NodeKey;
 
-/// The end of a check.
+/// When a check must stop.
 #[derive(Clone, Debug, Default)]
 pub struct End {
-    /// Its time is over.
+    /// The deadline.
     pub at: Option<Instant>,
-    /// Raised from outside.
+    /// A flag that another thread sets to cancel the check.
     pub stop: Arc<AtomicBool>,
 }
 
 impl End {
-    fn has_come(&self) -> bool {
+    fn is_reached(&self) -> bool {
         self.stop.load(Ordering::Relaxed) || self.at.is_some_and(|at| Instant::now() >= at)
     }
 }
 
 impl Table {
-    /// Whether a program may still be run.
-    pub(super) fn goes_on(&self) -> Result<(), ProgramError> {
-        if self.end.get().is_some_and(End::has_come) {
+    /// Fails if clients must not be run any more.
+    pub(super) fn ensure_running(&self) -> Result<(), ProgramError> {
+        if self.end.get().is_some_and(End::is_reached) {
             self.fail(ProgramError::Stopped);
         }
         self.error().map_or(Ok(()), |error| Err(error.clone()))
     }
 
-    /// A node that waits for nothing: what stands for a program that broke the rules.
+    /// A terminal node that stands in for a client that cannot be checked.
     pub(super) fn broken(&self, program: u16) -> NodeId {
         self.intern(NodeKey::exited(program), History::default())
     }

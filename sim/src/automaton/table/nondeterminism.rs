@@ -1,4 +1,6 @@
-//! Running programs once more: those that depend on more than what they observe are caught at it.
+//! Detects uncontrolled nondeterminism by differential replay.
+//!
+//! A history is replayed with renamed ids and a perturbed environment. The client's observable state must not change.
 
 use std::sync::atomic::Ordering;
 
@@ -7,7 +9,7 @@ use overtake_platform::refusal::{Cause, Refusal};
 use rustc_hash::FxHashSet;
 
 use super::substitution::equal_up_to_strings;
-use super::{Again, Edge, Node, NodeId, Table};
+use super::{Edge, Node, NodeId, Replay, Table};
 use crate::automaton::canonical::{Landing, landing, seen};
 use crate::runner::Cost;
 use crate::runner::ProgramError;
@@ -16,16 +18,17 @@ use crate::runner::history::History;
 use crate::runner::state::NodeKey;
 
 impl Table {
-    /// Whether a program had a timer running while it waited for an answer.
+    /// Whether a client had a timer running while it waited for a reply.
     pub fn has_hurried(&self) -> bool {
         self.programs.iter().any(|program| program.learnt.has_hurried())
     }
 
-    /// In how many ways a history that was just run is run with other names, numbers and times before a proof is announced. There are more where
-    /// the program has asked for something that may come out in many ways: two entries of a hash map have the same order in each second one, it is
-    /// half past in each sixtieth, and where there is `time` for it, an id is tried with all sixteen digits to begin with, and a number that was just
-    /// told with all ten to end with. Nobody knows what a machine does with any of this.
-    pub(super) fn ways(&self, program: u16, usage: Usage, time: bool) -> std::ops::Range<u16> {
+    /// The perturbation variants to replay before a proof is reported.
+    ///
+    /// The count depends on what the client used: two hash map entries keep their order in every second variant, and a
+    /// given minute occurs in one of sixty. If there is `time`, an id gets all sixteen leading digits and a new number
+    /// all ten final digits. Expensive runners get only a few variants.
+    pub(super) fn variants(&self, program: u16, usage: Usage, time: bool) -> std::ops::Range<u16> {
         let program = &self.programs[usize::from(program)];
         0..match program.profile().cost {
             // A client that draws random numbers may depend on them only now and then.
@@ -39,40 +42,43 @@ impl Table {
         }
     }
 
-    /// Runs the history once more with other names, and compares what can be seen.
+    /// Replays the history with renamed ids and a perturbation, and compares the observable states.
     pub(super) fn repeat(
         &self,
         node: &Node,
         history: &History,
         first: &RunReport,
-        way: u16,
+        variant: u16,
     ) -> Result<(), ProgramError> {
         let seen = |end: &RunReport, history: &History| {
             let numbers = (&history.seq[..], &history.zxid[..], &history.who[..]);
             landing(self.naming, end.seen(), (node.key.slot + history.own).into(), numbers)
         };
-        // The orders of lists are tried the first times: the last first, which most programs notice that notice any, and then all others.
-        let orders = if way == 0 { 2 } else { u8::MAX };
-        let any_order = way > 2 || self.orders_of_lists.load(Ordering::Relaxed) >= orders;
-        let renamed = history.renamed(self.naming, way);
-        let renamed = if any_order { renamed } else { renamed.reordered(way) };
+        // The first variants also reorder children: first in reverse, which exposes most dependencies, then in other
+        // orders.
+        let orders = if variant == 0 { 2 } else { u8::MAX };
+        let any_order = variant > 2 || self.orders_of_lists.load(Ordering::Relaxed) >= orders;
+        let renamed = history.renamed(self.naming, variant);
+        let renamed = if any_order { renamed } else { renamed.reordered(variant) };
         let learnt = &self.programs[usize::from(node.key.program)].learnt;
         let constants = learnt.constants();
-        let elsewhere = self.follow(node, &renamed, Again::Elsewhere(way))?;
-        let (clock, drew) = (elsewhere.usage.clock_reads > 0, elsewhere.usage.entropy);
+        let perturbed = self.follow(node, &renamed, Replay::Perturbed(variant))?;
+        let (clock, drew) = (perturbed.usage.clock_reads > 0, perturbed.usage.entropy);
         if constants != learnt.constants() {
             return Err(ProgramError::LearntMore { program: self.program_name(node.key.program).into() });
         }
-        let (one, mut two) = (seen(first, history), seen(&elsewhere, &renamed));
-        if way == 0 {
-            self.turn_maps(node.key.program, |again| Ok(seen(&self.follow(node, history, again)?, history) != one))?;
+        let (one, mut two) = (seen(first, history), seen(&perturbed, &renamed));
+        if variant == 0 {
+            self.perturb_hash_keys(node.key.program, |again| {
+                Ok(seen(&self.follow(node, history, again)?, history) != one)
+            })?;
         }
         if one == two {
             return Ok(());
         }
         let is_other = |again| Ok(seen(&self.follow(node, history, again)?, history) != one);
-        self.learn_more(node.key.program, drew, way, is_other)?;
-        if self.writes_such(node.key.program, drew)
+        self.learn_more(node.key.program, drew, variant, is_other)?;
+        if self.may_store_opaque_values(node.key.program, drew)
             && let (Ok(one), Ok(two)) = (&one, &two)
             && one.has_same_edge(two)
             && equal_up_to_strings(&one.key, &two.key)
@@ -80,13 +86,13 @@ impl Table {
             return Ok(());
         }
         for _ in 0..3 {
-            let again = self.follow(node, history, Again::AsItWas)?;
+            let again = self.follow(node, history, Replay::Exact)?;
             if seen(&again, history) != one {
                 return Err(self.not_deterministic(node.key.program, history.describe_last(), &first.key, &again.key));
             }
         }
-        // Was it the names, or the clock and the random numbers?
-        let second = self.follow(node, &renamed, Again::Disguised)?;
+        // Find the cause: the ids, or the clock and the random numbers.
+        let second = self.follow(node, &renamed, Replay::Masked)?;
         if seen(&second, &renamed) != two {
             two = seen(&second, &renamed);
             if one == two {
@@ -95,12 +101,12 @@ impl Table {
                     node.key.program,
                     history.describe_last(),
                     &first.key,
-                    &elsewhere.key,
+                    &perturbed.key,
                 ));
             }
         }
-        let renamed = history.renamed(self.naming, way);
-        if !any_order && seen(&self.follow(node, &renamed, Again::Disguised)?, &renamed) == one {
+        let renamed = history.renamed(self.naming, variant);
+        if !any_order && seen(&self.follow(node, &renamed, Replay::Masked)?, &renamed) == one {
             self.orders_of_lists.fetch_max(orders, Ordering::Relaxed);
             return Ok(());
         }
@@ -115,20 +121,20 @@ impl Table {
         })
     }
 
-    /// Lets a program on a machine find its hash maps in another order. Where that shows, each client is given an order of its own from then on.
-    pub(super) fn turn_maps(
+    /// Perturbs a hosted client's hash map order. If its behaviour changes, each client gets its own order from now on.
+    pub(super) fn perturb_hash_keys(
         &self,
         program: u16,
-        is_other: impl Fn(Again) -> Result<bool, ProgramError>,
+        is_other: impl Fn(Replay) -> Result<bool, ProgramError>,
     ) -> Result<(), ProgramError> {
         const ORDERS: u16 = 4;
         let program = &self.programs[usize::from(program)];
-        // The first runs that are repeated are enough: what comes in an order comes so again.
+        // The first replays suffice, because a dependence on the order recurs.
         if !program.profile().own_randomness || program.learnt.has_turned() || !program.learnt.turns_maps() {
             return Ok(());
         }
-        for way in 1..=ORDERS {
-            if is_other(Again::OtherKeys(way))? && !is_other(Again::AsItWas)? {
+        for variant in 1..=ORDERS {
+            if is_other(Replay::HashKeys(variant))? && !is_other(Replay::Exact)? {
                 program.learnt.learn_orders();
                 return Err(ProgramError::LearntMore { program: program.name().into() });
             }
@@ -136,25 +142,26 @@ impl Table {
         Ok(())
     }
 
-    /// Whether a program may write what it makes of random numbers, or on a machine of the time, and go on as it would with others.
-    pub(super) fn writes_such(&self, program: u16, drew: bool) -> bool {
+    /// Whether the client may store random values or timestamps, provided that it does not branch on them.
+    pub(super) fn may_store_opaque_values(&self, program: u16, drew: bool) -> bool {
         drew || self.profile(program).own_clock
     }
 
-    /// A program has gone on differently elsewhere. Where that teaches how to run it, the search has to begin again.
+    /// Handles a divergence under perturbation. If the runner can control its cause, records that and restarts the
+    /// search.
     pub(super) fn learn_more(
         &self,
         program: u16,
         drew: bool,
-        way: u16,
-        is_other: impl Fn(Again) -> Result<bool, ProgramError>,
+        variant: u16,
+        is_other: impl Fn(Replay) -> Result<bool, ProgramError>,
     ) -> Result<(), ProgramError> {
         let program = &self.programs[program as usize];
         let learnt = &program.learnt;
         let can_choose = program.profile().controls_select;
-        // One that changes by itself may be as it was by chance.
+        // Replay twice, because a nondeterministic client may match once by chance.
         let by_start =
-            || Ok(is_other(Again::OtherStart(way))? && !is_other(Again::AsItWas)? && !is_other(Again::AsItWas)?);
+            || Ok(is_other(Replay::SelectOrder(variant))? && !is_other(Replay::Exact)? && !is_other(Replay::Exact)?);
         if !learnt.starts() && can_choose && by_start()? {
             learnt.learn_starts();
         } else if drew && !learnt.draws() && program.profile().own_randomness {
@@ -165,7 +172,7 @@ impl Table {
         Err(ProgramError::LearntMore { program: program.name().into() })
     }
 
-    /// What a program logs on its way from node to node; from nowhere: at its start.
+    /// The lines that a hosted client logs between two nodes, or at its start if `from` is `None`.
     pub fn logged(&self, from: Option<NodeId>, to: NodeId) -> Vec<String> {
         let node = &self.nodes[from.unwrap_or(to) as usize];
         let history = match from {
@@ -175,28 +182,28 @@ impl Table {
                 known.iter().find(|known| known.1.to == to).map(|known| self.extended(&node.history, &known.0))
             }
         };
-        let end = history.map(|history| self.follow(node, &history, Again::AsItWas));
+        let end = history.map(|history| self.follow(node, &history, Replay::Exact));
         end.and_then(Result::ok).map_or_else(Vec::new, |end| end.logged)
     }
 
-    /// Runs all that a search went through once more, the last first. What clients share outside the world shows then, since by now each of
-    /// them has done all that it does.
+    /// Replays the explored edges, newest first. All clients have run by now, so state that they share outside the
+    /// world has had its effect.
     pub fn run_again(&self) {
-        // So many runs in more than the usual ways cost little.
+        // The budget of runs for additional variants.
         let mut spare = 500usize;
         for (_, node) in self.nodes.iter().collect::<Vec<_>>().into_iter().rev() {
             let known = node.known.lock().expect("known edges").clone();
             for (key, edge) in known.iter().rev().map(|known| &**known) {
-                if self.goes_on().is_err() || !edge.repeated.load(Ordering::Relaxed) {
+                if self.ensure_running().is_err() || !edge.repeated.load(Ordering::Relaxed) {
                     continue;
                 }
                 let history = self.extended(&node.history, key);
                 let was = &self.nodes[edge.to as usize].key;
-                let again = self.follow(node, &history, Again::AsItWas).and_then(|end| {
+                let again = self.follow(node, &history, Replay::Exact).and_then(|end| {
                     let is_told = history.met.numbers() > node.history.met.numbers();
-                    let ways = self.ways(node.key.program, end.usage, spare > 0 && (is_told || end.usage.ids));
-                    spare = spare.saturating_sub(ways.len().saturating_sub(4));
-                    ways.skip(1).try_for_each(|way| self.repeat(node, &history, &end, way))?;
+                    let variants = self.variants(node.key.program, end.usage, spare > 0 && (is_told || end.usage.ids));
+                    spare = spare.saturating_sub(variants.len().saturating_sub(4));
+                    variants.skip(1).try_for_each(|variant| self.repeat(node, &history, &end, variant))?;
                     self.land(node, &history, end)
                 });
                 match again {
@@ -209,17 +216,17 @@ impl Table {
             }
         }
         self.coalesce();
-        self.run_on();
-        self.run_outside();
+        self.pump_loops();
+        self.check_shared_state();
     }
 
-    /// Lets programs on machines that do the same again and again go on with it for long: a time limit, or a last attempt, may end a loop after
-    /// more rounds than a search has followed. Time that passes at once, in a pause, ends it in the first.
-    fn run_on(&self) {
+    /// Pumps the loops of hosted clients, to find a timeout or retry limit beyond the explored iterations. This is
+    /// skipped if pauses are allowed, because a pause triggers a timeout in the first iteration.
+    fn pump_loops(&self) {
         const ROUNDS: usize = 1_000;
-        const MOST: usize = 8;
+        const MAX_LOOPS: usize = 8;
         let mut tried = FxHashSet::default();
-        // Where searches have gone on, they have seen what comes.
+        // Only unexplored leaves need this.
         let is_left = |node: &Node| !node.key.ended && node.known.lock().expect("known edges").is_empty();
         for (_, node) in self.nodes.iter().filter(|(_, node)| is_left(node)) {
             let program = &self.programs[usize::from(node.key.program)];
@@ -227,7 +234,7 @@ impl Table {
             let again = (1..=len / 2).find(|round| met[len - round..] == met[len - 2 * round..len - round]);
             let Some(round) = again.filter(|_| program.profile().is_opaque()) else { continue };
             let round = &met[len - round..];
-            if tried.len() == MOST || self.faults.interrupted > 0 || self.goes_on().is_err() {
+            if tried.len() == MAX_LOOPS || self.faults.interrupted > 0 || self.ensure_running().is_err() {
                 return;
             }
             if !tried.insert((node.print, round.to_vec())) {
@@ -237,7 +244,7 @@ impl Table {
             short.observations.truncate(len - round.len());
             (0..ROUNDS).for_each(|_| long.observations.extend_from_slice(round));
             let [before, once, often] =
-                [&short, &node.history, &long].map(|history| self.follow(node, history, Again::AsItWas));
+                [&short, &node.history, &long].map(|history| self.follow(node, history, Replay::Exact));
             let (Ok(before), Ok(once)) = (before, once) else { continue };
             if before.seen().key != once.seen().key {
                 continue;
@@ -259,7 +266,7 @@ impl Table {
         }
     }
 
-    /// What can be seen where an edge leads.
+    /// The observable state of an edge's target.
     pub(super) fn seen(&self, edge: &Edge) -> NodeKey {
         seen(&self.nodes[edge.to as usize].key, self.naming, (&edge.seq, &edge.zxid, &edge.who))
     }
@@ -279,7 +286,7 @@ impl Table {
         }
     }
 
-    /// A program that goes on differently with another clock and other random numbers.
+    /// The error for a client that depends on the clock or on random numbers.
     pub(super) fn depends_on(
         &self,
         clock: bool,

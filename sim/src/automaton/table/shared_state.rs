@@ -1,5 +1,4 @@
-//! What a program keeps outside of its memory (a static, a thread's variable, a file) and what clients share outside of the world: runs that would
-//! show it.
+//! Detects state outside a client's snapshot, such as statics, thread-locals and files, by differential replay.
 
 use std::cmp::Reverse;
 use std::sync::atomic::Ordering;
@@ -9,23 +8,23 @@ use std::sync::{Mutex, PoisonError};
 use overtake_platform::refusal::{Cause, Refusal};
 use overtake_platform::sandbox::Sandbox;
 
-use super::{Again, Known, Node, Table, run};
+use super::{Known, Node, Replay, Table, run};
 use crate::runner::history::History;
 use crate::runner::{ProgramError, RunRequest};
 
 impl Table {
-    /// Runs what a search went through in such ways.
-    pub(super) fn run_outside(&self) {
+    /// Runs all checks of this module on the explored edges.
+    pub(super) fn check_shared_state(&self) {
         self.run_merged();
         self.run_on_new_threads();
-        self.run_beside();
-        self.run_afresh();
+        self.replay_while_suspended();
+        self.replay_with_reset_statics();
     }
 
-    /// A node stands for each history that leads to the same memory, and is followed from one of them. Some others are followed further, too: what a
-    /// program keeps elsewhere (a static, a thread's variable, a file) may tell them apart.
+    /// A node stands for all histories with the same snapshot, but only one is extended. This extends a sample of the
+    /// others, which hidden state could distinguish.
     fn run_merged(&self) {
-        const MOST: usize = 1_000;
+        const MAX_SAMPLES: usize = 1_000;
         const WALKS: usize = 100;
         const FURTHER: usize = 24;
         let merged: Vec<_> = self
@@ -41,15 +40,15 @@ impl Table {
             let known = node.known.lock().expect("known edges").clone();
             known.into_iter().filter(|known| known.1.repeated.load(Ordering::Relaxed)).collect::<Vec<_>>()
         };
-        let step = merged.len().div_ceil(MOST).max(1);
+        let step = merged.len().div_ceil(MAX_SAMPLES).max(1);
         let every = merged.len().div_ceil(step * WALKS).max(1);
         for (number, (to, history)) in merged.iter().step_by(step).enumerate() {
             for (at, next) in edges(to).into_iter().enumerate() {
-                self.goes_on_alike(to, self.extended(history, &next.0), &next);
+                self.verify_edge(to, self.extended(history, &next.0), &next);
                 if number % every != 0 {
                     continue;
                 }
-                // And a walk from there, each step with another edge.
+                // Continue with a longer walk that rotates through the edges.
                 let (mut node, mut next, mut history) = (*to, next, history.clone());
                 for step in at..at + FURTHER {
                     let (mut longer, to) = (self.extended(&history, &next.0), &self.nodes[next.1.to as usize]);
@@ -58,8 +57,8 @@ impl Table {
                     let Some(other) = after.get(step % after.len().max(1)) else { break };
                     (node, next, history) = (to, other.clone(), longer);
                 }
-                self.goes_on_alike(node, self.extended(&history, &next.0), &next);
-                if self.goes_on().is_err() {
+                self.verify_edge(node, self.extended(&history, &next.0), &next);
+                if self.ensure_running().is_err() {
                     return;
                 }
             }
@@ -74,12 +73,12 @@ impl Table {
         })
     }
 
-    /// Follows an edge from a node by a history of that node, and fails where the program does something else than it did.
-    fn goes_on_alike(&self, node: &Node, history: History, known: &Known) {
-        if self.goes_on().is_err() {
+    /// Replays an edge with the given history, and records an error if the observable result differs.
+    fn verify_edge(&self, node: &Node, history: History, known: &Known) {
+        if self.ensure_running().is_err() {
             return;
         }
-        let again = self.follow(node, &history, Again::AsItWas).and_then(|end| self.land(node, &history, end));
+        let again = self.follow(node, &history, Replay::Exact).and_then(|end| self.land(node, &history, end));
         match again {
             Ok(again) if again.seen(self.naming) == self.seen(&known.1) => {}
             Ok(again) => {
@@ -90,20 +89,20 @@ impl Table {
         }
     }
 
-    /// Runs some of the longest histories on threads of their own: a process begins with its thread's variables as they are at first.
+    /// Replays the longest histories on new threads, whose thread-locals are fresh as in a new process.
     fn run_on_new_threads(&self) {
-        const MOST: usize = 32;
+        const MAX_SAMPLES: usize = 32;
         let mut longest: Vec<_> = self.repeated().collect();
         longest.sort_by_key(|(node, known)| (Reverse(node.history.observations.len()), node.print, known.1.to));
-        for (node, known) in longest.iter().take(MOST) {
+        for (node, known) in longest.iter().take(MAX_SAMPLES) {
             let history = self.extended(&node.history, &known.0);
-            std::thread::scope(|scope| _ = scope.spawn(|| self.goes_on_alike(node, history, known)).join());
+            std::thread::scope(|scope| _ = scope.spawn(|| self.verify_edge(node, history, known)).join());
         }
     }
 
-    /// Runs all once more as processes of their own would, where programs have changed statics.
-    fn run_afresh(&self) {
-        if self.repeated().next().is_none() || self.goes_on().is_err() {
+    /// If statics have changed, replays every edge in a child process, and resets the statics before each run.
+    fn replay_with_reset_statics(&self) {
+        if self.repeated().next().is_none() || self.ensure_running().is_err() {
             return;
         }
         let edges = || {
@@ -112,10 +111,10 @@ impl Table {
                 (node, history, known)
             })
         };
-        let found = self.statics.recheck(|set_back| {
+        let found = self.statics.recheck(|reset| {
             edges().enumerate().find_map(|(at, (node, history, known))| {
-                set_back();
-                let again = self.follow(node, &history, Again::AsItWas).and_then(|end| self.land(node, &history, end));
+                reset();
+                let again = self.follow(node, &history, Replay::Exact).and_then(|end| self.land(node, &history, end));
                 match again {
                     Ok(again) if again.seen(self.naming) == self.seen(&known.1) => None,
                     Ok(again) => Some(format!("{at} {}", again.key.describe())),
@@ -143,38 +142,39 @@ impl Table {
         });
     }
 
-    /// Runs programs while another rests in the middle of what it does: what they share outside the world (a static that counts who is
-    /// inside) shows then.
-    fn run_beside(&self) {
-        // As many of each as cost little, the same in each search: those inside a section if there are any.
-        const MOST: usize = 8;
-        let some = |len: usize| (0..len).step_by(len.div_ceil(MOST).max(1));
+    /// Runs clients while another is suspended. This exposes shared state that is restored by the end of a run, such as
+    /// a static count of lock holders.
+    fn replay_while_suspended(&self) {
+        // Take a small deterministic sample, and prefer clients that hold a mark.
+        const MAX_SAMPLES: usize = 8;
+        let some = |len: usize| (0..len).step_by(len.div_ceil(MAX_SAMPLES).max(1));
         let order = |node: &Node| (node.key.marks.is_empty(), node.print);
-        let mut rests: Vec<&Node> = self.nodes.iter().map(|(_, node)| node).filter(|node| !node.key.ended).collect();
+        let mut quiescent: Vec<&Node> =
+            self.nodes.iter().map(|(_, node)| node).filter(|node| !node.key.ended).collect();
         let mut known: Vec<Known> = Vec::new();
-        for node in &rests {
+        for node in &quiescent {
             let edges = node.known.lock().expect("known edges");
             known.extend(edges.iter().filter(|edge| edge.1.repeated.load(Ordering::Relaxed)).cloned());
         }
-        rests.sort_by_key(|node| order(node));
+        quiescent.sort_by_key(|node| order(node));
         known.sort_by_key(|edge| (order(&self.nodes[edge.1.to as usize]), self.nodes[edge.0.node as usize].print));
         let inside = |marked: usize| if marked > 0 { marked } else { usize::MAX };
-        rests.truncate(inside(rests.iter().filter(|node| !node.key.marks.is_empty()).count()));
+        quiescent.truncate(inside(quiescent.iter().filter(|node| !node.key.marks.is_empty()).count()));
         let runs = some(known.len()).map(|at| {
             let node = &self.nodes[known[at].0.node as usize];
             let history = self.extended(&node.history, &known[at].0);
-            (node, self.follow(node, &history, Again::AsItWas), history)
+            (node, self.follow(node, &history, Replay::Exact), history)
         });
         let runs: Vec<_> = runs.collect();
-        for at in some(rests.len()) {
-            if self.goes_on().is_err() {
+        for at in some(quiescent.len()) {
+            if self.ensure_running().is_err() {
                 return;
             }
-            self.while_suspended(rests[at], || {
+            self.while_suspended(quiescent[at], || {
                 for (node, alone, history) in &runs {
-                    let beside = self.follow(node, history, Again::AsItWas);
+                    let beside = self.follow(node, history, Replay::Exact);
                     match (alone, beside) {
-                        _ if self.goes_on().is_err() => return,
+                        _ if self.ensure_running().is_err() => return,
                         (Ok(alone), Ok(beside)) if alone.seen() != beside.seen() => {
                             self.fail(self.not_deterministic(
                                 node.key.program,
@@ -206,7 +206,7 @@ impl Table {
                     _ = suspended.send(());
                     drop(gate.lock());
                 };
-                let request = self.request(self.spec_of(node, &node.history, Again::AsItWas), &node.history);
+                let request = self.request(self.spec_of(node, &node.history, Replay::Exact), &node.history);
                 _ = run(&RunRequest { sandbox: &sandbox, when_quiescent: &suspend, ..request });
             });
             // A run that fails, or a runner outside this process, never suspends.

@@ -6,7 +6,7 @@ use overtake_platform::sandbox::*;
 use super::*;
 use crate::names::{OwnerId, session_number};
 
-/// The image of what the code answers, as the memory of a run.
+/// Runs the code in a sandbox, and takes a snapshot of its result.
 fn image_of<T>(known: &Known, code: impl Fn() -> T) -> Option<Image> {
     let run = || {
         let kept = call(|| Box::new(code())).unwrap_or_else(|_| panic!("the code panics"));
@@ -21,17 +21,17 @@ fn plain<T>(code: impl Fn() -> T) -> Image {
 }
 
 #[test]
-fn equal_values_at_equal_places_have_equal_images() {
-    let list = |gone: u64, most: u64| {
+fn equal_heaps_have_equal_snapshots() {
+    let list = |gone: u64, end: u64| {
         drop(vec![gone; 3]);
-        (1..most).map(Box::new).collect::<Vec<_>>()
+        (1..end).map(Box::new).collect::<Vec<_>>()
     };
     assert_eq!(plain(|| list(7, 4)), plain(|| list(8, 4)));
     assert_ne!(plain(|| list(7, 4)), plain(|| list(7, 5)));
 }
 
 #[test]
-fn what_is_shared_is_told_from_what_is_equal() {
+fn aliasing_differs_from_equality() {
     let shared = plain(|| {
         let one = Rc::new(5u64);
         [one.clone(), one]
@@ -40,9 +40,9 @@ fn what_is_shared_is_told_from_what_is_equal() {
     assert_ne!(shared, equal);
 }
 
-/// A small value may have taken some bytes of an old pointer, and the rest still looks like one.
+/// A stale pointer still looks like a pointer after a small value overwrites part of it.
 #[test]
-fn what_stands_in_the_rest_of_a_pointer_counts() {
+fn partly_overwritten_pointers_count_in_full() {
     let gone: [fn() -> usize; 2] = [
         || std::ptr::from_ref(&*Box::new(0u64)) as usize,
         || simulator(|| std::ptr::from_ref(Box::leak(Box::new(0u64))) as usize),
@@ -54,10 +54,10 @@ fn what_stands_in_the_rest_of_a_pointer_counts() {
     }
 }
 
-/// It would stand in the padding of whatever the program makes there next, and tell equal states apart.
+/// Stale bytes would end up in the model's padding and make equal states differ.
 #[test]
 #[cfg(all(target_arch = "x86_64", unix, not(miri)))]
-fn what_the_simulator_has_used_of_the_stack_is_cleared() {
+fn simulator_stack_frames_are_cleared() {
     use std::hint::black_box;
     use std::mem::MaybeUninit;
     let image = |left: u64, is_cleared: bool| {
@@ -78,11 +78,11 @@ fn what_the_simulator_has_used_of_the_stack_is_cleared() {
 }
 
 #[test]
-fn rings_end() {
+fn tracing_terminates_on_cycles() {
     struct Ring(std::cell::RefCell<Option<Rc<Ring>>>);
     let image = plain(|| {
         let ring = Rc::new(Ring(std::cell::RefCell::default()));
-        // Let go below, so that nothing is left behind.
+        // The guard below breaks the cycle, so that nothing leaks.
         ring.0.replace(Some(ring.clone()));
         struct Opens(Rc<Ring>);
         impl Drop for Opens {
@@ -96,7 +96,7 @@ fn rings_end() {
 }
 
 #[test]
-fn names_are_kept_apart_from_what_they_stand_in() {
+fn ids_are_recorded_separately() {
     let known = |seq: i32| Known { seq: vec![(seq, true)], zxid: vec![], owners: vec![(3, true)] };
     let memory = |seq: i32, session: OwnerId| {
         let text = format!("/lock/n-{seq:010}");
@@ -110,22 +110,22 @@ fn names_are_kept_apart_from_what_they_stand_in() {
 }
 
 #[test]
-fn what_does_not_fit_is_not_taken_for_known() {
+fn arena_overflow_gives_no_snapshot() {
     assert_eq!(image_of(&Known::default(), || vec![1u8; 64 << 20]), None);
 }
 
 #[test]
-fn a_run_may_leave_something_behind() {
+fn allocations_can_outlive_their_run() {
     let kept = Sandbox::acquire().run(Perturbation::None, || call(|| vec![1u64, 2, 3]).expect("no panic"), drop).0;
     let other = Sandbox::acquire().run(Perturbation::None, || call(|| vec![4u64, 5, 6]).expect("no panic"), drop).0;
     assert_eq!((kept, other), (vec![1, 2, 3], vec![4, 5, 6]));
 }
 
-/// What the deep call leaves over would be found by the next one.
+/// Otherwise the next call would see the deep call's stale frames.
 #[test]
 #[cfg(all(target_arch = "x86_64", unix, not(miri)))]
-fn a_run_that_goes_deeper_than_others_runs_again() {
-    let (room, times) = (Sandbox::acquire(), std::cell::Cell::new(0));
+fn run_past_the_high_water_mark_is_repeated() {
+    let (sandbox, times) = (Sandbox::acquire(), std::cell::Cell::new(0));
     let goes_deep = || std::hint::black_box([7u8; 40 << 10]).iter().map(|&byte| u64::from(byte)).sum::<u64>();
     let run = |code: &dyn Fn() -> u64| {
         times.set(0);
@@ -133,7 +133,7 @@ fn a_run_that_goes_deeper_than_others_runs_again() {
             times.set(times.get() + 1);
             call(code).expect("no panic")
         };
-        room.run(Perturbation::None, counted, drop);
+        sandbox.run(Perturbation::None, counted, drop);
         times.get()
     };
     assert_eq!([run(&|| 1), run(&|| 1)].last(), Some(&1));
