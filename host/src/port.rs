@@ -3,11 +3,12 @@
 use std::cell::Cell;
 use std::io::{self, Write};
 use std::net::SocketAddr;
-use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::rc::Rc;
 
 use tokio::net::tcp::OwnedWriteHalf;
 use tokio::task::JoinHandle;
+
+use overtake_platform::panics::{self, Unwind};
 
 use crate::socket::Socket;
 #[cfg(feature = "mongodb")]
@@ -125,8 +126,11 @@ impl Line {
 
 /// Serves one request. A store panics at its limits, which ends a check; on a port the client gets the message.
 pub(crate) fn catch_limit<T>(serve: impl FnOnce() -> T) -> Result<T, String> {
-    catch_unwind(AssertUnwindSafe(serve)).map_err(|panic| match panic.downcast::<String>() {
-        Ok(message) => message.replace(['\r', '\n'], " "),
-        Err(_) => "the request exceeds a limit of the simulated server".into(),
+    panics::catch(serve).map_err(|unwind| {
+        let message = match unwind {
+            Unwind::Refused(refusal) => refusal.diagnostic.evidence,
+            Unwind::Panicked(panic) => format!("internal error: Overtake {panic}"),
+        };
+        message.replace(['\r', '\n'], " ")
     })
 }

@@ -1,8 +1,8 @@
 //! Why a command fails, and the error document that says so.
 
 use bson::{Document, doc};
+use overtake_platform::Refusal;
 use overtake_recipes::StoreError;
-use overtake_sim::names::LIMIT;
 use overtake_sim::stores::documents::language::Refused;
 use overtake_sim::stores::documents::limits::{MAX_DEPTH, MAX_SIZE};
 pub use overtake_sim::stores::documents::reply::Code;
@@ -78,7 +78,9 @@ impl Error {
 /// Reports an unsupported feature. In a search this ends the check, because the program could swallow an error reply.
 fn raise_unsupported(setup: Setup, what: &str, help: &str) -> Document {
     let message = format!("the simulated MongoDB does not know {what}");
-    assert!(!setup.is_search, "{LIMIT}{message}: {help}");
+    if setup.is_search {
+        Refusal::unsupported(message, help).raise();
+    }
     doc! { "errmsg": message }
 }
 

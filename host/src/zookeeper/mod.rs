@@ -12,8 +12,9 @@ use std::collections::VecDeque;
 use std::pin::{Pin, pin};
 use std::rc::Rc;
 
+use overtake_platform::Refusal;
 use overtake_recipes::{Environment, EventKind, SessionState, Watch, WatchedEvent, ZkError, ZooKeeper as _};
-use overtake_sim::names::{LIMIT, Text};
+use overtake_sim::names::Text;
 use overtake_sim::program::machine::{inside, outside};
 use overtake_sim::program::{Context, SimWatch, SimZooKeeper};
 use overtake_sim::stores::unsupported::Unsupported;
@@ -159,10 +160,13 @@ impl Client {
             };
         }
         if self.state != SessionState::Expired {
-            assert!(
-                self.session == 0,
-                "{LIMIT}a second session while the first is open: share the client library's handle, or let another client of the world have it"
-            );
+            if self.session != 0 {
+                Refusal::unsupported(
+                    "the client opens a second session while the first is open",
+                    "share the library's handle, or give the second session to another client",
+                )
+                .raise();
+            }
             // The one that the program finds at its start.
             return (self.state == SessionState::Connected).then(|| Ok(self.zk.session_id()));
         }

@@ -14,6 +14,7 @@
 use std::collections::BTreeMap;
 use std::convert::Infallible;
 
+use overtake_platform::Refusal;
 use overtake_recipes::StoreError;
 use overtake_recipes::client::stores::messages as wire;
 use overtake_recipes::client::stores::messages::Settle;
@@ -22,7 +23,7 @@ use super::value::inside;
 use super::{Served, Service, Value};
 use crate::base::access_log as looks;
 use crate::base::fault::Fault;
-use crate::names::{Id, LIMIT, OwnerId, Text, VisitIds};
+use crate::names::{Id, OwnerId, Text, VisitIds};
 
 /// A request.
 pub type Request = wire::Request<Text>;
@@ -245,7 +246,9 @@ impl Queue {
     /// Locks one of the available sessions. Service Bus promises no order among them.
     fn accept(&mut self, holder: OwnerId, choice: u8) -> Option<wire::Session<Text>> {
         let available = self.available_sessions();
-        assert!(available.len() <= 1 << u8::BITS, "{LIMIT}a queue has more than 256 available sessions");
+        if available.len() > 1 << u8::BITS {
+            Refusal::limit("a queue has more than 256 available sessions", "use fewer sessions").raise();
+        }
         let at = *available.get(usize::from(choice))?;
         let session = &mut self.sessions[at as usize];
         (session.locked, session.holder) = (true, Some(holder));

@@ -2,6 +2,7 @@
 
 use std::cmp::Ordering;
 
+use overtake_platform::Refusal;
 use overtake_recipes::client::stores::documents::{self as wire, Op};
 use overtake_recipes::client::stores::{Field, first_part, list_index};
 
@@ -9,7 +10,7 @@ use super::super::Value;
 use super::change::NOW;
 use super::expressions::{self, Number};
 use super::pattern;
-use crate::names::{Id, LIMIT, Text, VisitIds};
+use crate::names::{Id, Text, VisitIds};
 
 /// A filter with the names in its texts kept apart.
 pub type Filter = wire::Filter<Text>;
@@ -297,7 +298,10 @@ fn order_texts(a: Text, b: Text) -> Ordering {
     }
     for mut text in [a, b] {
         text.names(&mut |name| {
-            assert!(!matches!(name, Id::Owner(_)), "{LIMIT}documents are not ordered by unique ids or sessions");
+            if matches!(name, Id::Owner(_)) {
+                Refusal::unsupported("documents are not ordered by unique ids or sessions", "sort by another field")
+                    .raise();
+            }
         });
     }
     a.full().cmp(&b.full())
