@@ -156,7 +156,7 @@ impl History {
         if naming.literal_numbers {
             return;
         }
-        let Met { seq: seqs, zxid: zxids, .. } = std::mem::take(&mut self.met);
+        let (seqs, zxids) = (std::mem::take(&mut self.met.seq), std::mem::take(&mut self.met.zxid));
         let seq = |v: i64| number(seqs.range(..v).count() as i64)[0];
         let zxid = |v: i64| number(zxids.range(..v).count() as i64)[1];
         self.met.seq = seqs.iter().map(|v| seq(*v)).collect();
@@ -197,4 +197,15 @@ pub(crate) fn place_numbers(old: &[i64], places: &[u8], new: u8, first: i64, use
         low = number;
     }
     numbers.into_iter().collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn spreading_the_numbers_keeps_the_owners() {
+        let history = History { met: Met { who: [1, 2].into(), ..Met::default() }, ..History::default() };
+        assert_eq!(history.spread(Naming::default()).met.who, history.met.who);
+    }
 }
