@@ -2,10 +2,11 @@
 
 use std::collections::BTreeMap;
 
+use overtake_platform::Refusal;
 use overtake_recipes::StoreError;
 use overtake_recipes::client::stores::dht::{Request, Response, Updated};
 use overtake_recipes::client::stores::{Expiration, Item, Texts, Version};
-use overtake_sim::names::{LIMIT, Text};
+use overtake_sim::names::Text;
 use overtake_sim::stores::dht::memcached::payload;
 use overtake_sim::stores::{Answer, Call, RecordedCall, StoredValue as Value};
 use overtake_sim::world::View;
@@ -54,7 +55,11 @@ fn by_key(request: &Request<Text>, answer: Option<&Response<Text>>) -> Vec<KeyCa
         | Request::Replace(.., Expiration::AtOnce)
         | Request::Touch(.., Expiration::AtOnce)
         | Request::GetAndTouch(.., Expiration::AtOnce)
-        | Request::Update(.., Some(Expiration::AtOnce)) => panic!("{LIMIT}linearizable() does not support {request}"),
+        | Request::Update(.., Some(Expiration::AtOnce)) => Refusal::unsupported(
+            format!("linearizable() does not support {request}"),
+            "state the invariant with `.always(…)` instead",
+        )
+        .raise(),
         Request::Set(_, key, data, _) => one(key, vec!["write".into(), word(data)], answer.map(|_| words(["ok"]))),
         Request::Put(_, key, data, _) => one(key, vec!["put".into(), word(data)], was()),
         Request::Replace(_, key, data, _) => one(key, vec!["replace".into(), word(data)], was()),
@@ -170,7 +175,10 @@ fn first_violation<S: Spec>(spec: &S, histories: &BTreeMap<String, History<S>>) 
         match argument::check(spec, history, Some(key), MAX_CONFIGURATIONS).outcome {
             Outcome::Violated(argument) => Some(*argument),
             Outcome::Holds => None,
-            Outcome::Undecided => panic!("{LIMIT}the history of {key} is too large to check"),
+            Outcome::Undecided => {
+                Refusal::limit(format!("the history of {key} is too large to check"), "use fewer clients or calls")
+                    .raise()
+            }
         }
     })
 }

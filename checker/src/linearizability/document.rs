@@ -1,8 +1,9 @@
 //! The sequential specification of one document, independent of the simulated store's update logic.
 
+use overtake_platform::Refusal;
 use overtake_recipes::client::stores::documents::{self as wire, Op, Returning, UpdateResult};
 use overtake_recipes::client::stores::{Change, Texts};
-use overtake_sim::names::{LIMIT, Text};
+use overtake_sim::names::Text;
 use overtake_sim::stores::StoredValue as Value;
 use overtake_sim::stores::documents::{Filter, matches};
 
@@ -37,7 +38,10 @@ fn asked(filter: &Filter) -> Option<Value> {
 /// # Panics
 /// When it is a call that the model does not have.
 pub(super) fn id(request: &Request) -> Option<Value> {
-    let unknown = || -> ! { panic!("{LIMIT}linearizable() does not support {}", short(request.clone())) };
+    let unknown = || -> ! {
+        let evidence = format!("linearizable() does not support {}", short(request.clone()));
+        Refusal::unsupported(evidence, "state the invariant with `.always(…)` instead").raise()
+    };
     if request.transaction.is_some() {
         unknown();
     }

@@ -2,8 +2,9 @@
 
 use std::collections::BTreeSet;
 
+use overtake_platform::Refusal;
 use overtake_recipes::Value;
-use overtake_sim::names::{Data, LIMIT, Text};
+use overtake_sim::names::{Data, Text};
 use overtake_sim::stores::dht::memcached::payload;
 use overtake_sim::stores::{HashTable, outside, redis};
 use overtake_sim::world::View;
@@ -40,7 +41,9 @@ pub fn keys_of(view: &View<'_>, group: &str) -> Vec<String> {
         Some(redis::Value::Set(members)) => members.iter().map(text).collect(),
         Some(redis::Value::Sorted(members)) => members.iter().map(|(_, member)| text(member)).collect(),
         Some(redis::Value::Hash(fields)) => fields.keys().map(text).collect(),
-        Some(redis::Value::Stream(_)) => panic!("{LIMIT}the group {group} is a Redis stream: use a list or a set"),
+        Some(redis::Value::Stream(_)) => {
+            Refusal::unsupported(format!("the group {group} is a Redis stream"), "use a list or a set").raise()
+        }
         None => Vec::new(),
     }
 }
