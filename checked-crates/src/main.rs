@@ -1,6 +1,6 @@
 //! Crates that people use today, each by a program of a few lines as its README has it, under faults, with general properties only.
 //!
-//! `cargo run --manifest-path models/crates/Cargo.toml` checks them all; `check`, `replay` and the other commands work as in `overtake`.
+//! `cargo run --manifest-path checked-crates/Cargo.toml` checks them all; `check`, `replay` and the other commands work as in `overtake`.
 //! `table` prints what `REPORT.md` says of them.
 
 mod locks;

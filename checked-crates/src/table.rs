@@ -1,4 +1,4 @@
-//! The table of `REPORT.md`, kept in `src/report/crates.md`: `cargo run --manifest-path models/crates/Cargo.toml -- table` prints it.
+//! The table of `REPORT.md`, kept in `src/report/crates.md`: `cargo run --manifest-path checked-crates/Cargo.toml -- table` prints it.
 
 use std::fmt::Write;
 
@@ -67,7 +67,7 @@ mod tests {
 
     #[test]
     fn the_report_has_the_table_of_today() {
-        let kept = include_str!("../../../src/report/crates.md");
+        let kept = include_str!("../../src/report/crates.md");
         assert_eq!(
             super::table(&crate::scenarios()),
             kept,
