@@ -98,7 +98,7 @@ fn world_of(name: &str, about: &str, how: Closes, looks: bool) -> Scenario {
                     .documents(PAYMENTS)
                     .iter()
                     .filter(forced)
-                    .all(|p| p.at("completedOn") == Some(&Value::Date(NOW)))
+                    .all(|p| matches!(p.at("completedOn"), Some(Value::Date(NOW..))))
                 {
                     true => Ok(()),
                     false => Err("a payment was closed at a time that is not the server's".into()),

@@ -15,7 +15,8 @@ use crate::names::Text;
 /// A change with the names in its texts kept apart.
 pub type Change = wire::Change<Text>;
 
-/// The moment that `$currentDate` writes where the server's clock stands still.
+/// The first moment that `$currentDate` writes. A millisecond passes before a document that already holds the current
+/// time is stamped.
 pub const NOW: i64 = 1_000;
 
 /// The field that a change writes.
