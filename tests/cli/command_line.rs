@@ -171,7 +171,7 @@ fn bounds_that_no_world_has_are_refused() {
     run(&["check", "predecessor lock", "--clients", "13"]).is(5, "it takes 1 to 12");
     run(&["check", "predecessor lock", "--expiries", "16"]).is(5, "takes 0 to 15");
     run(&["check", "predecessor lock", "--pauses", "1"]).is(5, "use `--expiries` or `--key-expiries`");
-    run(&["check", "predecessor lock", "--evictions", "2"]).is(5, "there is no hash table: evictions can never strike");
+    run(&["check", "predecessor lock", "--evictions", "2"]).is(5, "allows evictions, but there is no hash table");
     run(&["check", "predecessor lock", "--crashes", "1000"]).is(5, "takes 0 to 15");
 }
 

@@ -6,10 +6,11 @@ use overtake_platform::panics::{self, Panic, Unwind};
 use overtake_platform::refusal::Cause;
 use overtake_platform::{Diagnostic, Refusal};
 
+use crate::scenario::ScenarioError;
+
 #[derive(Debug)]
 pub(crate) enum CheckError {
-    /// The scenario's own validation failed with this message.
-    InvalidScenario(String),
+    InvalidScenario(ScenarioError),
     Refused(Refusal),
     /// The closure of the named property panicked.
     PropertyPanicked(&'static str, Panic),
@@ -33,12 +34,13 @@ impl From<Unwind> for CheckError {
 impl fmt::Display for CheckError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::InvalidScenario(message) => f.write_str(message),
+            Self::InvalidScenario(error) => error.fmt(f),
             Self::Refused(refusal) => refusal.fmt(f),
             Self::PropertyPanicked(property, panic) => Diagnostic::new(
                 "property panicked",
                 format!("{property:?} {panic}"),
-                "return `Err` for a violation, and handle states in which the data does not exist yet",
+                "return `Err` for a violation, handle states in which the data does not exist yet, and add every store \
+                 and client that it reads to the scenario",
             )
             .fmt(f),
             Self::Internal(diagnostic) => diagnostic.fmt(f),

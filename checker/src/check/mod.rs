@@ -79,12 +79,8 @@ fn with_default_goal(scenario: &Scenario) -> Scenario {
 }
 
 fn validate(scenario: &Scenario) -> Result<(), CheckError> {
-    scenario.faults_can_strike().map_err(CheckError::InvalidScenario)?;
+    scenario.validate().map_err(CheckError::InvalidScenario)?;
     let (name, count) = (scenario.name(), scenario.all_properties().len());
-    if !scenario.is_judged() {
-        let help = "add one with `.property(…)`, `.always(…)` or `.at_rest(…)`";
-        return Err(CheckError::Refused(Refusal::invalid_scenario(format!("{name:?} has no property to check"), help)));
-    }
     if count > MOST_PROPERTIES {
         let evidence = format!("{name:?} has {count} properties, and a search checks {MOST_PROPERTIES} at most");
         return Err(CheckError::Refused(Refusal::limit(evidence, "check them in two scenarios")));
@@ -125,7 +121,7 @@ fn recheck_small_proof(scenario: &Scenario, checked: Checked, options: &Options)
 
 fn search(scenario: &Scenario, options: &Options, scope: Scope) -> Result<Checked, CheckError> {
     let start = Instant::now();
-    let world = scenario.world().map_err(CheckError::InvalidScenario)?;
+    let world = scenario.try_world().map_err(CheckError::InvalidScenario)?;
     world.automaton().ends(options.limits.end());
     if scope == Scope::Recheck {
         world.automaton().coalesce();

@@ -81,16 +81,26 @@ impl fmt::Display for Reason {
 }
 
 fn cut_off(limit: Stopped, evidence: String) -> Diagnostic {
-    let (headline, help) = match limit {
-        Stopped::Memory => ("search stopped: memory limit", "raise --memory (`Limits::memory`), or lower the bounds"),
-        Stopped::Time => ("search stopped: time limit", "raise --time (`Limits::time`), or lower the bounds"),
-        Stopped::States => ("search stopped: state limit", "raise `Limits::states`, or lower the bounds"),
-        Stopped::Interrupted => ("search stopped: interrupted", "run the check again"),
-        Stopped::Violation => ("search stopped: violation", "fix the violated property first"),
-        Stopped::Error => (
+    match limit {
+        Stopped::Memory => Diagnostic::new(
+            "search stopped: memory limit",
+            evidence,
+            "raise --memory (`Limits::memory`), or lower the bounds",
+        ),
+        Stopped::Time => Diagnostic::new(
+            "search stopped: time limit",
+            evidence,
+            "raise --time (`Limits::time`), or lower the bounds",
+        ),
+        Stopped::States => {
+            Diagnostic::new("search stopped: state limit", evidence, "raise `Limits::states`, or lower the bounds")
+        }
+        Stopped::Interrupted => Diagnostic::new("search stopped: interrupted", evidence, "run the check again"),
+        Stopped::Violation => Diagnostic::new("search stopped: violation", evidence, "fix the violated property first"),
+        Stopped::Error => Diagnostic::new(
             "search stopped: behaviour never repeats",
+            evidence,
             "bound each loop that increments a counter, backs off further or draws a new id in every iteration",
         ),
-    };
-    Diagnostic::new(headline, evidence, help)
+    }
 }

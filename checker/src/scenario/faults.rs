@@ -3,6 +3,17 @@
 use overtake_sim::world::{Budget, Fault};
 
 use super::Scenario;
+use super::error::{Lack, Mistake};
+
+/// The builder's calls about faults. [`Scenario::budget`] resolves them.
+#[derive(Clone, Debug, Default)]
+pub(super) struct FaultSettings {
+    budget: Budget,
+    /// The budgets that `connection_losses` stands for. Each applies only if the scenario has such a server.
+    connection_losses: Vec<(Fault, u8)>,
+    key_expiries_stated: bool,
+    pauses_stated: bool,
+}
 
 /// For each of these fields of [`Budget`], a method of the same name that sets it.
 macro_rules! budgets {
@@ -10,7 +21,7 @@ macro_rules! budgets {
         impl Scenario {$(
             $(#[$doc])*
             pub fn $kind(mut self, most: u8) -> Self {
-                self.budget.$kind = most;
+                self.faults.budget.$kind = most;
                 self
             }
         )*}
@@ -22,8 +33,6 @@ budgets! {
     resyncs,
     /// Sessions of living clients that may expire.
     expiries,
-    /// Connections that may break.
-    disconnects,
     /// Processes that may die.
     crashes,
     /// Dead processes that may start again.
@@ -36,8 +45,6 @@ budgets! {
     elections,
     /// Keys that may be evicted.
     evictions,
-    /// Calls to a store whose caller may get no answer: the call is lost, or arrives later, or its answer is lost.
-    timeouts,
     /// Calls to a store that may arrive twice.
     duplicates,
     /// Nodes of a store that may be lost; in Redis a replica takes over.
@@ -51,39 +58,77 @@ budgets! {
 }
 
 impl Scenario {
+    /// The faults allowed.
+    pub fn budget(&self) -> Budget {
+        let applies =
+            |fault| if fault == Fault::Disconnect { self.stores.has_zookeeper() } else { self.stores.resolve().any() };
+        let losses = self.faults.connection_losses.iter().filter(|(fault, _)| applies(*fault));
+        losses.fold(self.faults.budget, |budget, &(fault, count)| budget.with(fault, count))
+    }
+
+    /// Sets the number of faults of every kind.
+    pub fn with_budget(mut self, budget: Budget) -> Self {
+        self.faults.budget = budget;
+        self.faults.connection_losses.clear();
+        self
+    }
+
+    /// Connections to ZooKeeper that may break.
+    pub fn disconnects(self, most: u8) -> Self {
+        self.override_connection_losses(Fault::Disconnect, most)
+    }
+
+    /// Calls to a store whose caller may get no reply: the call is lost, or arrives later, or its reply is lost.
+    pub fn timeouts(self, most: u8) -> Self {
+        self.override_connection_losses(Fault::Timeout, most)
+    }
+
+    fn override_connection_losses(mut self, fault: Fault, count: u8) -> Self {
+        self.faults.budget = self.faults.budget.with(fault, count);
+        self.faults.connection_losses.retain(|(other, _)| *other != fault);
+        self
+    }
+
     /// Why faults of that kind can never strike, whatever the programs do; `None` when they may.
     pub fn cannot_strike(&self, fault: Fault) -> Option<&'static str> {
+        self.lack_for(fault).map(|lack| lack.evidence)
+    }
+
+    fn lack_for(&self, fault: Fault) -> Option<Lack> {
         use Fault::*;
-        let (stores, budget) = (&self.stores, self.budget);
-        let no = |missing: bool, why| missing.then_some(why);
-        match fault {
-            Expiry | Disconnect | Crash => no(!self.groups.iter().any(|g| g.setup.victim), "every client is spared"),
-            Restart => no(budget.crashes == 0, "no process dies (see crashes)"),
-            Resync => no(self.servers == 1, "there is no follower"),
-            KeyExpiry => no(stores.dht.is_none() && stores.redis.is_empty(), "there is no hash table and no Redis"),
-            Eviction | NodeRestart => no(stores.dht.is_none(), "there is no hash table"),
-            NodeLoss => no(
-                stores.dht.is_none() && stores.documents.is_none() && stores.redis.is_empty(),
+        const ADD_STORE: &str = "add the store that the clients use, as in `.hash_table(…)`";
+        let (stores, budget) = (self.stores.resolve(), self.budget());
+        let has_keys = stores.dht.is_some() || !stores.redis.is_empty();
+        let has_victim = self.groups.iter().any(|group| group.setup.victim);
+        let (is_possible, evidence, help) = match fault {
+            Expiry | Disconnect | Crash => (has_victim, "every client is spared", "remove `.spared()`"),
+            Restart => (budget.crashes > 0, "no client may crash", "add `.crashes(1)`"),
+            Resync => (self.servers != 1, "there is no follower", "add `.servers(3)`"),
+            KeyExpiry => (has_keys, "there is no hash table and no Redis", ADD_STORE),
+            Eviction | NodeRestart => (stores.dht.is_some(), "there is no hash table", "add `.hash_table(…)`"),
+            NodeLoss => (
+                has_keys || stores.documents.is_some(),
                 "there is no hash table, no document store and no Redis",
+                ADD_STORE,
             ),
-            NodeReturn => no(budget.node_losses == 0, "no node is lost (see node-losses)"),
-            Timeout | Duplicate => no(!stores.any(), "there is no store"),
-            Redelivery => no(stores.messages.is_none(), "there is no queue of messages"),
-            Interrupt | Sweep | Election => None,
-        }
+            NodeReturn => (budget.node_losses > 0, "no node may be lost", "add `.node_losses(1)`"),
+            Timeout | Duplicate => (stores.any(), "there is no store", ADD_STORE),
+            Redelivery => (stores.messages.is_some(), "there is no queue of messages", "add `.queues(…)`"),
+            Interrupt | Sweep | Election => return None,
+        };
+        (!is_possible).then_some(Lack { evidence, help })
     }
 
     /// One fault of the kind, and several, as the scenario's methods call them: what interrupts production code is a pause, and a call to its
     /// store has no answer when the connection is lost.
     pub fn fault_names(&self, fault: Fault) -> (&'static str, &'static str) {
+        let stores = self.stores.resolve();
         match fault {
             Fault::Interrupt if self.counts_pauses() => ("pause", "pauses"),
             Fault::Timeout if self.any_runner(|profile| profile.wire_protocols) => {
                 ("connection loss", "connection losses")
             }
-            Fault::NodeLoss if self.stores.dht.is_none() && self.stores.documents.is_none() => {
-                ("failover", "failovers")
-            }
+            Fault::NodeLoss if stores.dht.is_none() && stores.documents.is_none() => ("failover", "failovers"),
             _ => (fault.singular(), fault.name()),
         }
     }
@@ -100,48 +145,53 @@ impl Scenario {
     /// # Errors
     /// A sentence that says which cannot, and why.
     pub fn faults_can_strike(&self) -> Result<(), String> {
-        let idle = self.budget.iter().filter(|(_, n)| *n > 0);
-        match idle.into_iter().find_map(|(fault, _)| Some((fault, self.cannot_strike(fault)?))) {
-            Some((fault, why)) => Err(format!("in {:?} {why}: {} can never strike", self.name, fault.name())),
-            None => Ok(()),
-        }
+        self.reject(self.impossible_fault()).map_err(|error| error.to_string())
+    }
+
+    pub(super) fn impossible_fault(&self) -> Option<Mistake> {
+        let mut allowed = self.budget().iter().filter(|(_, count)| *count > 0);
+        let (fault, lack) = allowed.find_map(|(fault, _)| Some((fault, self.lack_for(fault)?)))?;
+        Some(Mistake::ImpossibleFault { faults: self.fault_names(fault).1, lack })
     }
 
     /// Keys with an expiration that may expire, at any moment. Where programs set such keys in Redis it has to be said, if only that there are none.
     pub fn key_expiries(mut self, most: u8) -> Self {
-        self.key_expiries_said = true;
-        self.budget.key_expiries = most;
+        self.faults.key_expiries_stated = true;
+        self.faults.budget.key_expiries = most;
         self
     }
 
     /// Connections of client libraries that may be lost, with what is on its way: a request may have been done, be done later, or never.
-    /// The servers are named first.
-    pub fn connection_losses(self, most: u8) -> Self {
-        let (stores, zookeeper) = (self.stores.any(), self.zookeeper_too || !self.stores.any());
-        let losing = if stores { self.timeouts(most) } else { self };
-        if zookeeper { losing.disconnects(most) } else { losing }
+    /// This sets [`timeouts`](Self::timeouts) if the scenario has a store, and [`disconnects`](Self::disconnects) if it
+    /// has ZooKeeper.
+    pub fn connection_losses(mut self, most: u8) -> Self {
+        self.faults.connection_losses = vec![(Fault::Timeout, most), (Fault::Disconnect, most)];
+        self
     }
 
     /// Pauses of a process: it stands still for two minutes at any moment, as in a Full GC, or waits so long for an answer, and finds its
     /// time-outs over. Where production code waits for answers with a timer running, it has to be said, if only that there are none.
     pub fn pauses(mut self, most: u8) -> Self {
-        self.pauses_said = true;
+        self.faults.pauses_stated = true;
         self.interrupts(most)
     }
 
     /// Whether processes may stand still, for all that was said.
     pub(crate) fn leaves_pauses_open(&self) -> bool {
-        !self.pauses_said && self.budget.interrupts == 0
+        !self.faults.pauses_stated && self.budget().interrupts == 0
     }
 
     /// Whether keys in Redis may expire, for all that was said.
     pub(crate) fn leaves_key_expiries_open(&self) -> bool {
-        self.counts_pauses() && !self.key_expiries_said && self.budget.key_expiries == 0
+        self.counts_pauses() && !self.faults.key_expiries_stated && self.budget().key_expiries == 0
     }
 
     /// Whether processes may stand still for longer than any key in Redis is allowed to take.
     pub(crate) fn pauses_without_expiries(&self) -> bool {
-        self.counts_pauses() && self.budget.interrupts > 0 && self.key_expiries_said && self.budget.key_expiries == 0
+        self.counts_pauses()
+            && self.budget().interrupts > 0
+            && self.faults.key_expiries_stated
+            && self.budget().key_expiries == 0
     }
 
     /// Whether [`pauses`](Self::pauses) are faults: where there are no machines, any client may stand still at any moment as it is.

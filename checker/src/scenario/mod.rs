@@ -1,9 +1,11 @@
 //! Scenarios: a named world with bounds, properties and the expected verdict.
 
+mod error;
 mod faults;
 mod requirements;
 mod runners;
 mod stores;
+mod validate;
 mod world;
 
 use std::fmt;
@@ -11,10 +13,13 @@ use std::fmt;
 use overtake_recipes::CreateMode;
 use overtake_sim::program::machine::Machine;
 use overtake_sim::program::{Context, Naming, Program, ProgramResult};
-use overtake_sim::stores::Stores;
-use overtake_sim::world::{Budget, ClientSetup, View};
+use overtake_sim::world::{ClientSetup, View};
 use overtake_sim::zookeeper::ensemble::Quirks;
 
+use self::error::Mistake;
+pub(crate) use self::error::ScenarioError;
+use self::faults::FaultSettings;
+use self::stores::StoreSettings;
 use crate::property::{Property, no_program_fails, no_program_panics};
 
 /// Starts a scenario. Without more, it has no clients, no faults and no properties.
@@ -66,7 +71,11 @@ struct Group {
     has_own_runner: bool,
 }
 
-/// A named world with bounds, properties and the expected verdict. Start one with [`scenario`]: the default has no server, and makes no world.
+/// A named world with bounds, properties and the expected verdict. Start one with [`scenario`]: the default has no
+/// server, and makes no world.
+///
+/// Builder calls may come in any order, and the last call for a setting wins. Only methods that change what was added
+/// before them, such as [`may_fail`](Self::may_fail), depend on their position. Mistakes are reported by the check.
 #[derive(Clone, Debug, Default)]
 pub struct Scenario {
     name: String,
@@ -74,22 +83,22 @@ pub struct Scenario {
     source: String,
     groups: Vec<Group>,
     tree: Vec<(String, CreateMode, Option<i32>)>,
-    budget: Budget,
+    faults: FaultSettings,
     naming: Naming,
     calls_are_steps: bool,
     zxids: bool,
     servers: usize,
     quirks: Quirks,
     resource: bool,
-    stores: Stores,
-    zookeeper_too: bool,
+    stores: StoreSettings,
     /// Runs the closures of a scenario for production code.
     host_runtime: Option<Machine>,
     may_grow: bool,
-    /// Whether it was said how many keys may expire.
-    key_expiries_said: bool,
-    pauses_said: bool,
     properties: Vec<Property>,
+    /// The index of the property added last.
+    last_property: Option<usize>,
+    /// The first builder call that had nothing to apply to.
+    misuse: Option<Mistake>,
     /// Something was asked for that must be kept.
     judged: bool,
     expected: Expected,
@@ -144,7 +153,10 @@ impl Scenario {
 
     /// The children of the node named last are numbered from there. Use with [`literal_numbers`](Self::literal_numbers).
     pub fn counting_from(mut self, counter: i32) -> Self {
-        self.tree.last_mut().expect("a node comes first").2 = Some(counter);
+        match self.tree.last_mut() {
+            Some(node) => node.2 = Some(counter),
+            None => self.record_misuse("counting_from", "node"),
+        }
         self
     }
 
@@ -155,7 +167,7 @@ impl Scenario {
         Fut: Future + 'static,
         Fut::Output: ProgramResult,
     {
-        self.client("client", program).last_group(|group| group.count = count)
+        self.client("client", program).last_group("clients", |group| group.count = count)
     }
 
     /// One client with a name of its own.
@@ -171,52 +183,55 @@ impl Scenario {
         self
     }
 
-    fn last_group(mut self, change: impl FnOnce(&mut Group)) -> Self {
-        change(self.groups.last_mut().expect("clients come first"));
+    fn last_group(mut self, method: &'static str, change: impl FnOnce(&mut Group)) -> Self {
+        match self.groups.last_mut() {
+            Some(group) => change(group),
+            None => self.record_misuse(method, "clients"),
+        }
         self
     }
 
     /// The programs of the clients added last may end with an error: what they are asked to do may be impossible under the faults.
     /// Elsewhere an error violates the property `no program fails`, since a program that is gone can do nothing wrong any more.
     pub fn may_fail(self) -> Self {
-        self.last_group(|group| group.setup.may_fail = true)
+        self.last_group("may_fail", |group| group.setup.may_fail = true)
     }
 
     /// Faults do not hit the clients added last.
     pub fn spared(self) -> Self {
-        self.last_group(|group| group.setup.victim = false)
+        self.last_group("spared", |group| group.setup.victim = false)
     }
 
     /// Faults (but for interrupts, which the program asks for itself) hit the clients added last only while they carry
     /// the mark: the holder, or a waiter.
     pub fn hit_while(self, mark: &'static str) -> Self {
-        self.last_group(|group| group.setup.hit_while = Some(mark))
+        self.last_group("hit_while", |group| group.setup.hit_while = Some(mark))
     }
 
     /// The clients added last start without a session.
     pub fn unconnected(self) -> Self {
-        self.last_group(|group| group.program = group.program.clone().unconnected())
+        self.last_group("unconnected", |group| group.program = group.program.clone().unconnected())
     }
 
     /// The library of the clients added last does not register its watches again on reconnecting.
     pub fn without_set_watches(self) -> Self {
-        self.last_group(|group| group.setup.resends_watches = false)
+        self.last_group("without_set_watches", |group| group.setup.resends_watches = false)
     }
 
     /// The clients added last are attached to that server at the start: 0 is the leader, followers are 1, 2 ….
     pub fn attached_to(self, server: u8) -> Self {
-        self.last_group(|group| group.setup.server = server)
+        self.last_group("attached_to", |group| group.setup.server = server)
     }
 
     /// The library of the clients added last comes back to the same server only.
     pub fn stays(self) -> Self {
-        self.last_group(|group| group.setup.roams = false)
+        self.last_group("stays", |group| group.setup.roams = false)
     }
 
     /// The library of the clients added last gives a session up by its own clock while it is disconnected, which may
     /// be before or after the server does.
     pub fn expires_locally(self) -> Self {
-        self.last_group(|group| group.setup.expires_locally = true)
+        self.last_group("expires_locally", |group| group.setup.expires_locally = true)
     }
 
     /// Number of servers: a leader, and followers that may lag behind it. One without this.
@@ -278,9 +293,11 @@ impl Scenario {
     pub fn property(mut self, property: Property) -> Self {
         self.judged |= !property.is_sometimes();
         // Those that every scenario has, it has once. Another one may have the same name.
-        let is_known = |known: &&mut Property| (known.name, known.source) == (property.name, property.source);
-        match self.properties.iter_mut().take(EVERYWHERE).find(is_known) {
-            Some(known) => *known = property,
+        let is_known = |known: &Property| (known.name, known.source) == (property.name, property.source);
+        let known = self.properties.iter().take(EVERYWHERE).position(is_known);
+        self.last_property = known.or(Some(self.properties.len()));
+        match known {
+            Some(index) => self.properties[index] = property,
             None => self.properties.push(property),
         }
         self
@@ -312,17 +329,19 @@ impl Scenario {
 
     /// Applies [`Property::seen_to_fail`] to the property added last.
     pub fn seen_to_fail(self) -> Self {
-        self.last_property(Property::seen_to_fail)
+        self.last_property("seen_to_fail", Property::seen_to_fail)
     }
 
     /// Applies [`Property::even_without`] to the property added last.
     pub fn even_without(self, names: &'static [&'static str]) -> Self {
-        self.last_property(|property| property.even_without(names))
+        self.last_property("even_without", |property| property.even_without(names))
     }
 
-    fn last_property(mut self, change: impl FnOnce(Property) -> Property) -> Self {
-        let last = self.properties.pop();
-        self.properties.extend(last.map(change));
+    fn last_property(mut self, method: &'static str, change: impl FnOnce(Property) -> Property) -> Self {
+        match self.last_property.and_then(|index| self.properties.get_mut(index)) {
+            Some(property) => *property = change(property.clone()),
+            None => self.record_misuse(method, "property"),
+        }
         self
     }
 
@@ -369,12 +388,6 @@ impl Scenario {
         self
     }
 
-    /// The same with other faults.
-    pub fn with_budget(mut self, budget: Budget) -> Self {
-        self.budget = budget;
-        self
-    }
-
     /// The name.
     pub fn name(&self) -> &str {
         &self.name
@@ -390,11 +403,6 @@ impl Scenario {
         &self.source
     }
 
-    /// The faults allowed.
-    pub fn budget(&self) -> Budget {
-        self.budget
-    }
-
     /// What must hold or be reached.
     pub fn all_properties(&self) -> &[Property] {
         &self.properties
@@ -405,7 +413,7 @@ impl Scenario {
     pub fn showing(&self, name: &str) -> Option<Self> {
         let wanted = self.properties.iter().find(|property| property.name == name).and_then(Property::never)?;
         let properties = self.properties[..EVERYWHERE].iter().cloned().chain([wanted]).collect();
-        Some(Self { properties, ..self.clone() })
+        Some(Self { properties, last_property: Some(EVERYWHERE), ..self.clone() })
     }
 
     /// The same scenario with no property but this one.

@@ -3,36 +3,34 @@
 use overtake_sim::stores::{HashTable, Stores};
 
 use super::Scenario;
-use crate::property::Requirement;
+use super::error::{Lack, Mistake};
+use crate::property::{Property, Requirement};
 
 impl Scenario {
     /// The initial stores, set up to track what the properties read.
-    ///
-    /// # Errors
-    /// If a property does not apply to this scenario.
-    pub(super) fn stores_for_properties(&self) -> Result<Stores, String> {
-        let mut stores = self.stores.clone();
-        for property in &self.properties {
-            let Some(requirement) = property.requirement() else { continue };
-            if !self.provides(requirement) {
-                let (needs, help) = explain(requirement);
-                return Err(format!(
-                    "property {:?} does not apply to scenario {:?}\n  note: the property needs {needs}\n  help: {help}",
-                    property.name, self.name
-                ));
-            }
+    pub(super) fn stores_for_properties(&self) -> Stores {
+        let mut stores = self.stores.resolve();
+        for requirement in self.properties.iter().filter_map(Property::requirement) {
             match requirement {
                 Requirement::ExpiringKeys => stores.dht = stores.dht.map(HashTable::tracking_holders),
                 Requirement::RecordedCalls => stores.record_calls(),
                 _ => {}
             }
         }
-        Ok(stores)
+        stores
+    }
+
+    pub(super) fn inapplicable_property(&self) -> Option<Mistake> {
+        self.properties.iter().find_map(|property| {
+            let unmet = property.requirement().filter(|requirement| !self.provides(*requirement))?;
+            let (evidence, help) = explain(unmet);
+            Some(Mistake::InapplicableProperty { property: property.name, lack: Lack { evidence, help } })
+        })
     }
 
     fn provides(&self, requirement: Requirement) -> bool {
-        let stores = &self.stores;
-        let has_zookeeper = self.zookeeper_too || !stores.any();
+        let stores = self.stores.resolve();
+        let has_zookeeper = self.stores.has_zookeeper();
         match requirement {
             Requirement::ZooKeeper | Requirement::MarkedNodes => has_zookeeper,
             Requirement::Ensemble => has_zookeeper && self.servers > 1,
@@ -49,24 +47,27 @@ impl Scenario {
 
 /// What is missing, and what the user can do about it.
 fn explain(requirement: Requirement) -> (&'static str, &'static str) {
-    const OWN_INVARIANT: &str = "state the invariant for your store with .always(…) or .at_rest(…)";
+    const OWN_INVARIANT: &str = "state the invariant for your store with `.always(…)` or `.at_rest(…)`";
     match requirement {
         Requirement::ZooKeeper => ("ZooKeeper", OWN_INVARIANT),
         Requirement::MarkedNodes => (
             "lock nodes in ZooKeeper",
-            "at_most_one_live_holder(), at_most_one_leader() and readers_and_writers_apart() work on every store",
+            "use `at_most_one_live_holder()`, `at_most_one_leader()` or `readers_and_writers_apart()` on any store",
         ),
-        Requirement::Ensemble => ("at least two ZooKeeper servers", "add .servers(3)"),
+        Requirement::Ensemble => (
+            "at least two ZooKeeper servers",
+            "add `.servers(3)`, and `.with_zookeeper()` if the scenario has another store",
+        ),
         Requirement::Keys => ("Redis, memcached or a hash table", OWN_INVARIANT),
         Requirement::ExpiringKeys => (
             "expiring keys in Redis, memcached or a hash table",
-            "use holder_owns_a_live_node() on ZooKeeper, or at_most_one_believer() on any store",
+            "use `holder_owns_a_live_node()` on ZooKeeper, or `at_most_one_believer()` on any store",
         ),
         Requirement::Documents => ("MongoDB or a document store", OWN_INVARIANT),
-        Requirement::CallCounts => ("a hash table that counts calls", "build the table with .counting_calls()"),
-        Requirement::RequestCounts => ("request counts", "add .count_requests()"),
+        Requirement::CallCounts => ("a hash table that counts calls", "build the table with `.counting_calls()`"),
+        Requirement::RequestCounts => ("request counts", "add `.count_requests()`"),
         Requirement::RecordedCalls => (
-            "memcached, a hash table or a document store, without Redis and without .calls_are_steps()",
+            "memcached, a hash table or a document store, without Redis and without `.calls_are_steps()`",
             "record a history and check it with `overtake linearizable`",
         ),
     }

@@ -1,8 +1,57 @@
 //! What there is beside ZooKeeper, and what it holds at the start.
 
+use overtake_sim::stores::dht::ring::MOST_NODES;
 use overtake_sim::stores::{Documents, HashTable, Queues, Redis, Search, Stores};
 
 use super::Scenario;
+use super::error::Mistake;
+
+/// The builder's calls about stores, kept apart until they are [resolved](Self::resolve).
+#[derive(Clone, Debug, Default)]
+pub(super) struct StoreSettings {
+    /// The stores that were set one by one. They take precedence.
+    single: Stores,
+    /// The argument of [`Scenario::stores`].
+    bulk: Stores,
+    memcached_nodes: Option<u8>,
+    mongodb: bool,
+    redis: bool,
+    redis_servers: Option<usize>,
+    zookeeper: bool,
+}
+
+impl StoreSettings {
+    /// The stores in the initial state.
+    pub fn resolve(&self) -> Stores {
+        let (single, bulk) = (self.single.clone(), self.bulk.clone());
+        let mut stores = Stores {
+            dht: single.dht.or(bulk.dht),
+            documents: single.documents.or(bulk.documents),
+            messages: single.messages.or(bulk.messages),
+            search: single.search.or(bulk.search),
+            redis: if single.redis.is_empty() { bulk.redis } else { single.redis },
+        };
+        if let Some(nodes) = self.memcached_nodes {
+            // Getters also work on a scenario that `invalid_count` rejects.
+            stores.dht = Some(stores.dht.unwrap_or_default().into_memcached(nodes.min(MOST_NODES)));
+        }
+        if self.mongodb {
+            stores.documents = Some(stores.documents.unwrap_or_default().for_machines());
+        }
+        let servers = self.redis_servers.unwrap_or(stores.redis.len().max(self.redis.into()));
+        stores.redis.resize_with(servers, Redis::default);
+        stores
+    }
+
+    pub fn has_zookeeper(&self) -> bool {
+        self.zookeeper || !self.resolve().any()
+    }
+
+    pub fn invalid_count(&self) -> Option<Mistake> {
+        let nodes = self.memcached_nodes.filter(|nodes| !(1..=MOST_NODES).contains(nodes))?;
+        Some(Mistake::ServerCount { method: "memcached", count: nodes.into(), max: MOST_NODES.into() })
+    }
+}
 
 /// Programs of a world with stores have no ZooKeeper, unless [`with_zookeeper`](Scenario::with_zookeeper) says otherwise.
 impl Scenario {
@@ -15,7 +64,7 @@ impl Scenario {
     /// scenario("three nodes").hash_table(HashTable::memcached(3).with("counter", 0));
     /// ```
     pub fn hash_table(mut self, table: impl Into<HashTable>) -> Self {
-        self.stores.dht = Some(table.into());
+        self.stores.single.dht = Some(table.into());
         self
     }
 
@@ -29,7 +78,7 @@ impl Scenario {
     /// scenario("coupons").documents(Documents::new().unique("coupons", &["code"]));
     /// ```
     pub fn documents(mut self, documents: impl Into<Documents>) -> Self {
-        self.stores.documents = Some(documents.into());
+        self.stores.single.documents = Some(documents.into());
         self
     }
 
@@ -39,12 +88,13 @@ impl Scenario {
     /// overtake_checker::scenario("a job").queues([("jobs", "clean up")]);
     /// ```
     pub fn queues(mut self, queues: impl Into<Queues>) -> Self {
-        self.stores.messages = Some(queues.into());
+        self.stores.single.messages = Some(queues.into());
         self
     }
 
     /// A Redis server, to which production code speaks through its own client library: programs run on a machine with a runtime and
     /// sockets, and find the server at [`redis_url`](overtake_sim::program::Context::redis_url).
+    /// If [`with_redis`](Self::with_redis) gives servers, those are used.
     ///
     /// ```
     /// overtake_checker::scenario("a stock").redis().clients(2, |host| async move {
@@ -53,12 +103,15 @@ impl Scenario {
     /// });
     /// ```
     #[cfg(feature = "host")]
-    pub fn redis(self) -> Self {
-        self.redis_servers(1)
+    pub fn redis(mut self) -> Self {
+        self.stores.redis = true;
+        self.stores.redis_servers = None;
+        self.on_machines(overtake_host::machine)
     }
 
     /// Nodes of memcached, to which production code speaks through its own client library: programs run on a machine with a runtime and
     /// sockets, and find them at [`memcached_addresses`](overtake_sim::program::Context::memcached_addresses).
+    /// [`hash_table`](Self::hash_table) gives the initial items; a table with more nodes keeps its number.
     ///
     /// ```
     /// overtake_checker::scenario("a counter").memcached(1).clients(2, |host| async move {
@@ -67,8 +120,9 @@ impl Scenario {
     /// });
     /// ```
     #[cfg(feature = "host")]
-    pub fn memcached(self, nodes: u8) -> Self {
-        self.hash_table(HashTable::memcached(nodes)).on_machines(overtake_host::machine)
+    pub fn memcached(mut self, nodes: u8) -> Self {
+        self.stores.memcached_nodes = Some(nodes);
+        self.on_machines(overtake_host::machine)
     }
 
     /// Documents, to which production code speaks through the crate `mongodb`: programs run on a machine with a runtime and sockets, and find
@@ -83,7 +137,7 @@ impl Scenario {
     /// ```
     #[cfg(feature = "mongodb")]
     pub fn mongodb(mut self) -> Self {
-        self.stores.documents = Some(self.stores.documents.unwrap_or_default().for_machines());
+        self.stores.mongodb = true;
         self.on_machines(overtake_host::machine)
     }
 
@@ -102,12 +156,11 @@ impl Scenario {
     }
 
     /// Several Redis servers that know nothing of each other, as Redlock wants them.
+    /// [`with_redis`](Self::with_redis) gives the initial contents of the first ones.
     #[cfg(feature = "host")]
-    pub fn redis_servers(self, servers: usize) -> Self {
-        // What `with_redis` has put there stays.
-        let known = self.stores.redis.clone().into_iter();
-        self.with_redis(known.chain(std::iter::repeat_with(Redis::default)).take(servers))
-            .on_machines(overtake_host::machine)
+    pub fn redis_servers(mut self, servers: usize) -> Self {
+        self.stores.redis_servers = Some(servers);
+        self.on_machines(overtake_host::machine)
     }
 
     /// Redis servers that hold something at the start.
@@ -118,25 +171,33 @@ impl Scenario {
     /// scenario("a stock").with_redis([Redis::default().with("stock", "3")]);
     /// ```
     pub fn with_redis(mut self, servers: impl IntoIterator<Item = Redis>) -> Self {
-        self.stores.redis = servers.into_iter().collect();
+        self.stores.single.redis = servers.into_iter().collect();
+        self.stores.bulk.redis.clear();
         self
     }
 
     /// A search endpoint.
     pub fn search(mut self) -> Self {
-        self.stores.search = Some(Search);
+        self.stores.single.search = Some(Search);
         self
     }
 
-    /// All stores at once.
+    /// Sets several stores at once, replacing an earlier call. A store that is left out keeps what its own method set.
     pub fn stores(mut self, stores: Stores) -> Self {
-        self.stores = stores;
+        let single = &mut self.stores.single;
+        single.dht.take_if(|_| stores.dht.is_some());
+        single.documents.take_if(|_| stores.documents.is_some());
+        single.messages.take_if(|_| stores.messages.is_some());
+        if !stores.redis.is_empty() {
+            single.redis.clear();
+        }
+        self.stores.bulk = stores;
         self
     }
 
     /// The programs of a world with stores have ZooKeeper, too, and find a session open when they start.
     pub fn with_zookeeper(mut self) -> Self {
-        self.zookeeper_too = true;
+        self.stores.zookeeper = true;
         self
     }
 }

@@ -6,7 +6,7 @@ use overtake_sim::stores::Redis;
 use overtake_sim::world::{ClientSetup, Setup, World};
 use overtake_sim::zookeeper::{Config, ZooKeeper};
 
-use super::{MOST_SERVERS, Scenario};
+use super::{Scenario, ScenarioError};
 
 impl Scenario {
     /// The bounds, as a line: `3 clients, 1 expiry`.
@@ -16,7 +16,7 @@ impl Scenario {
             n => format!("{n} {many}"),
         };
         let mut parts = vec![count(self.size(), "client", "clients")];
-        for (fault, n) in self.budget.iter().filter(|(_, n)| *n > 0) {
+        for (fault, n) in self.budget().iter().filter(|(_, n)| *n > 0) {
             let (one, many) = self.fault_names(fault);
             parts.push(count(n as usize, one, many));
         }
@@ -59,22 +59,19 @@ impl Scenario {
     /// Builds the world.
     ///
     /// # Errors
-    /// A sentence, when there are no clients, too many, or a fault budget above 15.
+    /// If a number of clients, servers or faults is out of range, an initial node is invalid, a property does not
+    /// apply, or a builder call had nothing to apply to.
     pub fn world(&self) -> Result<World, String> {
-        let most = overtake_sim::world::MOST_CLIENTS;
-        if !(1..=most).contains(&self.size()) {
-            return Err(format!("scenario {:?} has {} clients; a world takes 1 to {most}", self.name, self.size()));
-        }
-        if !(1..=MOST_SERVERS).contains(&self.servers) {
-            return Err(format!(
-                "scenario {:?} has {} servers; a world takes 1 to {MOST_SERVERS}",
-                self.name, self.servers
-            ));
-        }
-        let breaks = self.budget.disconnects + self.budget.elections > 0;
+        self.try_world().map_err(|error| error.to_string())
+    }
+
+    pub(crate) fn try_world(&self) -> Result<World, ScenarioError> {
+        self.validate_settings()?;
+        let budget = self.budget();
+        let breaks = budget.disconnects + budget.elections > 0;
         let zxids = self.zxids || breaks || self.servers > 1 || self.resource;
         // A machine never forgets a number that it was told, and each pair of them would be tried in either order.
-        let only_stores = self.stores.any() && !self.zookeeper_too;
+        let only_stores = !self.stores.has_zookeeper();
         let naming = Naming {
             hides_zxids: self.any_runner(|profile| profile.is_opaque()) && !self.zxids,
             // Without ZooKeeper a number in a text is nobody's name.
@@ -82,7 +79,9 @@ impl Scenario {
             ..self.naming
         };
         let mut zookeeper = ZooKeeper::new(Config { track_zxids: zxids });
-        for (path, mode, counter) in &self.tree {
+        let mut parents_first: Vec<_> = self.tree.iter().collect();
+        parents_first.sort_by_key(|(path, ..)| path.matches('/').count());
+        for (path, mode, counter) in parents_first {
             let path = Text::new(path);
             zookeeper.seed_node(path, None, *mode);
             if let Some(counter) = counter {
@@ -93,8 +92,8 @@ impl Scenario {
         if self.tree.is_empty() {
             zookeeper.set_counter(Text::new("/"), 0);
         }
-        let mut stores = self.stores_for_properties()?;
-        if self.budget.node_losses > 0 {
+        let mut stores = self.stores_for_properties();
+        if budget.node_losses > 0 {
             stores.redis = stores.redis.into_iter().map(Redis::with_replica).collect();
         }
         let (mut clients, mut programs) = (Vec::new(), Vec::new());
@@ -122,7 +121,7 @@ impl Scenario {
             stores,
             programs,
             clients,
-            budget: self.budget,
+            budget,
             naming,
             calls_are_steps: self.calls_are_steps,
             zxids,

@@ -146,10 +146,10 @@ fn struck(budget: Budget) -> Scenario {
 #[test]
 fn faults_that_can_strike_nobody_are_refused() {
     for (fault, why) in [
-        (Fault::Eviction, "there is no hash table: evictions can never strike"),
-        (Fault::Duplicate, "there is no store: duplicates can never strike"),
-        (Fault::Restart, "no process dies (see crashes): restarts can never strike"),
-        (Fault::Resync, "there is no follower: resyncs can never strike"),
+        (Fault::Eviction, "allows evictions, but there is no hash table"),
+        (Fault::Duplicate, "allows duplicates, but there is no store"),
+        (Fault::Restart, "allows restarts, but no client may crash"),
+        (Fault::Resync, "allows resyncs, but there is no follower"),
     ] {
         let refused = check(&struck(Budget::NONE.with(fault, 1)), &Options::default()).unwrap_err();
         assert!(refused.contains(why), "{refused}");

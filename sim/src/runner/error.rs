@@ -134,7 +134,7 @@ impl fmt::Display for ProgramError {
                     second,
                 ),
                 "use `ctx.choose(n)` and `ctx.unique_id()`, sort what comes out of a hash map, and write `biased;` in \
-                 tokio's `select!`; if the code parses its ids, add `.literal_owners()`",
+                 tokio's `select!`; if the code parses or orders its ids, add `.literal_owners()`",
             ),
             Self::LooksIntoNames { program, observation, first, second } => Diagnostic::new(
                 "client depends on concrete ids",

@@ -14,10 +14,11 @@ use crate::search::space::WorldSpace;
 
 /// Everything that keeps a complete search without a violation from being a proof.
 pub(super) fn find(scenario: &Scenario, world: &World, seen: &Seen, space: &WorldSpace<'_>) -> Vec<Vacuity> {
-    let mut found = properties::find(scenario.all_properties(), world, seen, space);
+    // These come first, because they often cause the others.
+    let mut found = Vec::from_iter(always_fails(world).or_else(|| spared_by_mistake(world)));
+    found.extend(properties::find(scenario.all_properties(), world, seen, space));
     found.extend(unused_faults(scenario, world, space));
     found.extend(unstated_bounds(scenario, world));
-    found.extend(always_fails(world).or_else(|| spared_by_mistake(world)));
     found
 }
 

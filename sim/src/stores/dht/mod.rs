@@ -106,6 +106,21 @@ impl HashTable {
         Self::new(nodes, Rules::MEMCACHED)
     }
 
+    /// The same items and options under memcached's rules, on at least `nodes` nodes.
+    #[doc(hidden)]
+    pub fn into_memcached(self, nodes: u8) -> Self {
+        let Rules { update_keeps, floor, .. } = Rules::MEMCACHED;
+        let mut table = self.ruled(|rules| *rules = Rules { update_keeps, floor, ..*rules });
+        if usize::from(nodes) > table.nodes.len() {
+            let old = std::mem::replace(&mut table.nodes, Self::memcached(nodes).nodes);
+            for item in old.iter().flat_map(NodeState::items) {
+                let node = table.owner(table.ring_version(), &item.key.to_string());
+                table.nodes[usize::from(node.0)].store(&table.rules, item.key, &item.data, item.until);
+            }
+        }
+        table
+    }
+
     fn new(nodes: u8, rules: Rules) -> Self {
         assert!((1..=ring::MOST_NODES).contains(&nodes), "a table has 1 to {} nodes", ring::MOST_NODES);
         Self {

@@ -1,0 +1,116 @@
+//! The mistakes that make a scenario invalid, and the message of each.
+
+use std::fmt;
+
+use overtake_platform::Diagnostic;
+use overtake_sim::world::{Budget, MOST_CLIENTS};
+
+use super::MOST_SERVERS;
+
+/// Why a scenario is refused before any client runs.
+#[derive(Clone, Debug)]
+pub(crate) struct ScenarioError {
+    pub(super) scenario: String,
+    pub(super) mistake: Mistake,
+}
+
+#[derive(Clone, Debug)]
+pub(super) enum Mistake {
+    /// The method `modifier` was called before the method `target`, whose result it changes.
+    NothingToModify {
+        modifier: &'static str,
+        target: &'static str,
+    },
+    ClientCount(usize),
+    /// The number of servers passed to `method` is not between 1 and `max`.
+    ServerCount {
+        method: &'static str,
+        count: usize,
+        max: usize,
+    },
+    AttachedToMissingServer(u8),
+    MalformedPath(String),
+    DuplicateNode(String),
+    MissingParent {
+        path: String,
+        parent: String,
+    },
+    TooManyFaults {
+        faults: &'static str,
+        count: u8,
+    },
+    ImpossibleFault {
+        faults: &'static str,
+        lack: Lack,
+    },
+    NoProperty,
+    InapplicableProperty {
+        property: &'static str,
+        lack: Lack,
+    },
+}
+
+/// Something that a fault or a property needs and the scenario does not have.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Lack {
+    pub evidence: &'static str,
+    pub help: &'static str,
+}
+
+impl fmt::Display for ScenarioError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let name = &self.scenario;
+        let invalid =
+            |evidence: &str, help: &str| Diagnostic::new("invalid scenario", format!("{name:?} {evidence}"), help);
+        let method = |faults: &str| faults.replace(['-', ' '], "_");
+        let diagnostic = match &self.mistake {
+            Mistake::NothingToModify { modifier, target } => invalid(
+                &format!("calls `.{modifier}` before it has anything to apply it to"),
+                &format!("move `.{modifier}` directly after the `.{target}(…)` that it is meant for"),
+            ),
+            Mistake::ClientCount(0) => invalid("has 0 clients", "add some with `.clients(2, …)`"),
+            Mistake::ClientCount(count) => invalid(
+                &format!("has {count} clients, and the maximum is {MOST_CLIENTS}"),
+                "use fewer clients, starting with 2 or 3",
+            ),
+            Mistake::ServerCount { method, count, max } => {
+                invalid(&format!("has {count} servers"), &format!("pass 1 to {max} to `.{method}(…)`"))
+            }
+            Mistake::AttachedToMissingServer(server) => invalid(
+                &format!("attaches a client to server {server}, which does not exist; servers are numbered from 0"),
+                &match usize::from(*server) + 1 {
+                    needed @ ..=MOST_SERVERS => format!("add `.servers({needed})`"),
+                    _ => "use `.attached_to(0)` for the leader, or the number of a follower".into(),
+                },
+            ),
+            Mistake::MalformedPath(path) => invalid(
+                &format!("declares the node {path:?}, which is not a valid path"),
+                "write a single `/` before each name and none at the end, as in \"/app/lock\"",
+            ),
+            Mistake::DuplicateNode(path) => {
+                invalid(&format!("declares the node {path:?}, which exists already"), "remove that declaration")
+            }
+            Mistake::MissingParent { path, parent } => {
+                invalid(&format!("declares the node {path:?} without its parent"), &format!("add `.node({parent:?})`"))
+            }
+            Mistake::TooManyFaults { faults, count } => invalid(
+                &format!("allows {count} {faults}, and the maximum is {}", Budget::MOST),
+                &format!("allow fewer, starting with `.{}(1)`", method(faults)),
+            ),
+            Mistake::NoProperty => {
+                invalid("has no property to check", "add one with `.property(…)`, `.always(…)` or `.at_rest(…)`")
+            }
+            Mistake::ImpossibleFault { faults, lack } => Diagnostic::new(
+                "fault cannot occur",
+                format!("{name:?} allows {faults}, but {}", lack.evidence),
+                format!("remove the fault from the bounds, or {}", lack.help),
+            ),
+            Mistake::InapplicableProperty { property, lack } => Diagnostic::new(
+                "property does not apply",
+                format!("{property:?} cannot be checked in {name:?}: the property needs {}", lack.evidence),
+                lack.help,
+            ),
+        };
+        diagnostic.fmt(f)
+    }
+}

@@ -1,0 +1,65 @@
+//! Finds the mistakes in a finished scenario. Builder methods never fail, so that their order does not matter.
+
+use overtake_sim::world::{Budget, MOST_CLIENTS};
+
+use super::error::{Mistake, ScenarioError};
+use super::{MOST_SERVERS, Scenario};
+
+impl Scenario {
+    /// Validates the settings, and that the scenario makes a claim which a search can test.
+    pub(crate) fn validate(&self) -> Result<(), ScenarioError> {
+        self.validate_settings()?;
+        self.reject(self.impossible_fault())?;
+        self.reject((!self.judged).then_some(Mistake::NoProperty))
+    }
+
+    /// Validates what building the world relies on.
+    pub(super) fn validate_settings(&self) -> Result<(), ScenarioError> {
+        self.reject(self.misuse.clone())?;
+        self.reject(self.invalid_count())?;
+        self.reject(self.stores.invalid_count())?;
+        self.reject(self.invalid_node())?;
+        self.reject(self.excessive_fault())?;
+        self.reject(self.inapplicable_property())
+    }
+
+    pub(super) fn reject(&self, mistake: Option<Mistake>) -> Result<(), ScenarioError> {
+        mistake.map_or(Ok(()), |mistake| Err(ScenarioError { scenario: self.name.clone(), mistake }))
+    }
+
+    /// Records that `modifier` was called before any call of `target`.
+    pub(super) fn record_misuse(&mut self, modifier: &'static str, target: &'static str) {
+        self.misuse.get_or_insert(Mistake::NothingToModify { modifier, target });
+    }
+
+    fn invalid_count(&self) -> Option<Mistake> {
+        if !(1..=MOST_CLIENTS).contains(&self.size()) {
+            return Some(Mistake::ClientCount(self.size()));
+        }
+        if !(1..=MOST_SERVERS).contains(&self.servers) {
+            return Some(Mistake::ServerCount { method: "servers", count: self.servers, max: MOST_SERVERS });
+        }
+        let highest = self.groups.iter().filter(|group| group.count > 0).map(|group| group.setup.server).max()?;
+        (usize::from(highest) >= self.servers).then_some(Mistake::AttachedToMissingServer(highest))
+    }
+
+    fn invalid_node(&self) -> Option<Mistake> {
+        let paths = || self.tree.iter().map(|(path, ..)| path);
+        paths().find_map(|path| {
+            if path == "/" || paths().filter(|other| *other == path).count() > 1 {
+                return Some(Mistake::DuplicateNode(path.clone()));
+            }
+            if path.strip_prefix('/').is_none_or(|names| names.split('/').any(str::is_empty)) {
+                return Some(Mistake::MalformedPath(path.clone()));
+            }
+            let (parent, _) = path.rsplit_once('/')?;
+            let has_parent = parent.is_empty() || paths().any(|other| other == parent);
+            (!has_parent).then(|| Mistake::MissingParent { path: path.clone(), parent: parent.into() })
+        })
+    }
+
+    fn excessive_fault(&self) -> Option<Mistake> {
+        let (fault, count) = self.budget().iter().find(|(_, count)| *count > Budget::MOST)?;
+        Some(Mistake::TooManyFaults { faults: self.fault_names(fault).1, count })
+    }
+}
