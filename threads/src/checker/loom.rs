@@ -8,22 +8,15 @@ use std::panic::{self, AssertUnwindSafe};
 use std::sync::{Arc, Mutex};
 
 use super::execution::{self, MAIN, Violation};
+use super::loom_panic::{self, LoomPanic};
 use super::quiet::{quietly, words};
+use super::reason::Reason;
 use super::scheduler::Tally;
-use super::search::{Engine, Limits, Outcome, Running, Verdict, outcome};
+use super::search::{Limits, Running};
 use super::{NO_HANG, NO_PANIC, Program};
 
 /// The limit is reached: no execution, and no finding.
 struct Enough;
-
-/// What loom says of itself when it cannot go on, and no program does.
-const NOT_CHECKABLE: [(&str, &str); 5] = [
-    ("threads.len() <", "loom runs five threads at most"),
-    ("[loom internal bug]", "loom is wrong"),
-    ("is the model fully deterministic", "the program is not deterministic"),
-    ("expected to be able to acquire lock", "a thread that waits for a mutex was unparked, which loom cannot do"),
-    ("invalid value for `loom", "a variable of the environment that loom reads has no value that it understands"),
-];
 
 /// Every field that the environment can set is set here.
 fn builder(limits: &Limits) -> ::loom::model::Builder {
@@ -41,7 +34,7 @@ fn builder(limits: &Limits) -> ::loom::model::Builder {
 }
 
 /// Lets loom search the program.
-pub(super) fn search(program: &Program, limits: &Limits) -> Outcome {
+pub(super) fn search(program: &Program, limits: &Limits) -> (Tally, Option<Reason>) {
     let tally = Arc::new(Mutex::new(Tally::default()));
     let (shared, body, bounds) = (tally.clone(), program.body.clone(), limits.clone());
     let running = Running::begin();
@@ -64,27 +57,26 @@ pub(super) fn search(program: &Program, limits: &Limits) -> Outcome {
     let mut tally = std::mem::take(&mut *tally.lock().expect("nobody panics while it is locked"));
     tally.finish();
     drop(running);
-    let Err(panic) = ended else { return outcome(program, Engine::Loom, tally, None) };
+    let Err(panic) = ended else { return (tally, None) };
     if panic.is::<Enough>() {
-        let why = limits.ended(tally.executions);
-        return outcome(program, Engine::Loom, tally, why);
+        let reason = limits.ended(tally.executions);
+        return (tally, reason);
     }
-    let said = words(panic.as_ref()).lines().next().unwrap_or_default().to_owned();
-    if said.contains("maximum number of branches") {
-        let cut = format!("an execution was cut off after {} steps", limits.steps);
-        return outcome(program, Engine::Loom, tally, Some(cut));
-    }
-    if let Some((_, why)) = NOT_CHECKABLE.iter().find(|(part, _)| said.to_lowercase().contains(part)) {
-        let Tally { executions, steps, longest, .. } = tally;
-        return Outcome { verdict: Verdict::NotCheckable(format!("{why} ({said})")), executions, steps, longest };
-    }
-    tally.violation.get_or_insert_with(|| match said.starts_with("deadlock; threads") {
-        true => {
+    let message = words(panic.as_ref()).lines().next().unwrap_or_default().to_owned();
+    let reason = match loom_panic::classify(&message) {
+        Some(LoomPanic::BranchLimit) => Some(Reason::StepLimit { executions: 1, steps: limits.steps }),
+        Some(LoomPanic::NotDeterministic) => Some(Reason::NotDeterministic(format!("loom reported: {message}"))),
+        Some(LoomPanic::Failure(failure)) => Some(Reason::Loom(failure, message)),
+        Some(LoomPanic::Deadlock) => {
             let left = if waiting.is_empty() { MAIN } else { &waiting };
             let because = format!("nothing more can happen, and {left} has not ended");
-            Violation { property: NO_HANG, because }
+            tally.violation.get_or_insert(Violation { property: NO_HANG, because });
+            None
         }
-        false => Violation { property: NO_PANIC, because: said },
-    });
-    outcome(program, Engine::Loom, tally, None)
+        None => {
+            tally.violation.get_or_insert(Violation { property: NO_PANIC, because: message });
+            None
+        }
+    };
+    (tally, reason)
 }

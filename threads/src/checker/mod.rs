@@ -29,10 +29,12 @@
 pub(crate) mod body;
 pub(crate) mod execution;
 mod loom;
+mod loom_panic;
 pub(crate) mod op;
 mod program;
 mod prove;
 mod quiet;
+mod reason;
 mod replay;
 mod scheduler;
 mod search;

@@ -20,6 +20,7 @@ use shuttle::{Config, FailurePersistence, MaxSteps, Runner};
 
 use super::execution::{self, Task, Violation};
 use super::quiet::{quietly, words};
+use super::reason::Reason;
 use super::replay::{Replayed, verbatim};
 use super::scheduler::{Decision, SearchScheduler, Strategy, Tally};
 use super::systematic::Systematic;
@@ -73,12 +74,12 @@ impl Default for Limits {
 
 impl Limits {
     /// Why a search has not come to its end.
-    pub(super) fn ended(&self, executions: u64) -> Option<String> {
+    pub(super) fn ended(&self, executions: u64) -> Option<Reason> {
         self.progress.store(executions, Ordering::Relaxed);
         if self.stop.load(Ordering::Relaxed) {
-            return Some("the search was interrupted".into());
+            return Some(Reason::Interrupted);
         }
-        (executions >= self.executions).then(|| format!("the limit of {} executions was reached", self.executions))
+        (executions >= self.executions).then_some(Reason::ExecutionLimit(self.executions))
     }
 }
 
@@ -151,6 +152,11 @@ impl fmt::Display for Outcome {
 
 /// Searches the schedules of the program, and says now and then how far it is.
 pub fn search(program: &Program, engine: Engine, limits: &Limits) -> Outcome {
+    search_with_reason(program, engine, limits).0
+}
+
+/// Also returns why the search did not cover every schedule.
+pub(super) fn search_with_reason(program: &Program, engine: Engine, limits: &Limits) -> (Outcome, Option<Reason>) {
     let (over, is_over) = channel();
     std::thread::scope(|scope| {
         scope.spawn(move || {
@@ -165,47 +171,50 @@ pub fn search(program: &Program, engine: Engine, limits: &Limits) -> Outcome {
                 let _ = std::io::stderr().write_all(line.as_bytes());
             });
         });
-        let outcome = by(program, engine, limits);
+        let (tally, reason) = by(program, engine, limits);
         drop(over);
-        outcome
+        (outcome(program, engine, tally, reason.as_ref()), reason)
     })
 }
 
-fn by(program: &Program, engine: Engine, limits: &Limits) -> Outcome {
+fn by(program: &Program, engine: Engine, limits: &Limits) -> (Tally, Option<Reason>) {
     match engine {
         Engine::Loom => loom::search(program, limits),
-        Engine::Systematic => systematic(program, engine, limits, None),
-        Engine::Preemptions(most) => systematic(program, engine, limits, Some(most)),
+        Engine::Systematic => systematic(program, limits, None),
+        Engine::Preemptions(most) => systematic(program, limits, Some(most)),
         Engine::Sample { seed } => {
             let most = usize::try_from(limits.executions).unwrap_or(usize::MAX).saturating_add(1);
             let (_, tally) = run(program, Sample::new(PctScheduler::new_from_seed(seed, 3, most)), limits);
-            let sampled = format!("{} schedules were tried, {engine}", tally.executions);
-            outcome(program, engine, tally, Some(sampled))
+            let sampled = Reason::Sampled { executions: tally.executions, seed };
+            (tally, Some(sampled))
         }
     }
 }
 
-fn systematic(program: &Program, engine: Engine, limits: &Limits, preemptions: Option<usize>) -> Outcome {
+fn systematic(program: &Program, limits: &Limits, preemptions: Option<usize>) -> (Tally, Option<Reason>) {
     let (strategy, tally) = run(program, Systematic::new(preemptions), limits);
     let strategy = strategy.borrow();
-    let cut = || (tally.cut > 0).then(|| format!("{} executions were cut off after {} steps", tally.cut, limits.steps));
-    let why = match strategy.exhausted {
-        true => cut().or_else(|| strategy.bounded.then(|| format!("every schedule with {engine} was tried"))),
-        false => limits.ended(tally.executions).or_else(cut),
+    let cut = (tally.cut > 0).then_some(Reason::StepLimit { executions: tally.cut, steps: limits.steps });
+    let reason = match strategy.exhausted {
+        true => cut.or(preemptions.filter(|_| strategy.bounded).map(Reason::PreemptionBound)),
+        false => limits.ended(tally.executions).or(cut),
     };
-    outcome(program, engine, tally, why)
+    (tally, reason)
 }
 
-/// Judges a search; `why_no_proof` says why it would prove nothing.
-pub(super) fn outcome(program: &Program, engine: Engine, tally: Tally, why_no_proof: Option<String>) -> Outcome {
+/// Judges a search; `incomplete` says why it did not cover every schedule.
+fn outcome(program: &Program, engine: Engine, tally: Tally, incomplete: Option<&Reason>) -> Outcome {
     let reached = execution::with(|execution| execution.reached.take());
-    let missing = program.must_happen().iter().find(|what| !reached.contains(what));
-    let never = missing.map(|what| format!("never happened: {what}"));
+    let unreached = program.must_happen().iter().copied().find(|goal| !reached.contains(goal)).map(Reason::Unreached);
     let Tally { executions, steps, longest, .. } = tally;
-    let verdict = match (tally.violation, why_no_proof, never) {
-        (Some(violation), ..) => found(program, engine, executions, &violation, tally.trace),
-        (None, None, None) => Verdict::Proved,
-        (None, why, never) => Verdict::Inconclusive(why.into_iter().chain(never).collect::<Vec<_>>().join("; ")),
+    let verdict = match (tally.violation, incomplete) {
+        (_, Some(reason)) if reason.is_refusal() => Verdict::NotCheckable(reason.to_string()),
+        (Some(violation), _) => found(program, engine, executions, &violation, tally.trace),
+        (None, None) if unreached.is_none() => Verdict::Proved,
+        (None, _) => {
+            let messages: Vec<_> = incomplete.into_iter().chain(&unreached).map(Reason::to_string).collect();
+            Verdict::Inconclusive(messages.join("\n"))
+        }
     };
     Outcome { verdict, executions, steps, longest }
 }
@@ -215,10 +224,11 @@ fn found(program: &Program, engine: Engine, number: u64, violation: &Violation, 
     let trace = trace(program, violation, steps, format!("{engine}, execution {number}"));
     match engine == Engine::Loom || matches!(verbatim(program, &trace, false).0, Replayed::Violates(_)) {
         true => Verdict::Falsified(trace),
-        false => Verdict::NotCheckable(format!(
-            "the program is not deterministic: a schedule that led to {:?} ({}) did not do so again",
-            violation.property, violation.because
-        )),
+        false => {
+            let Violation { property, because } = violation;
+            let evidence = format!("a schedule violated {property:?} ({because}), but not when it was repeated");
+            Verdict::NotCheckable(Reason::NotDeterministic(evidence).to_string())
+        }
     }
 }
 

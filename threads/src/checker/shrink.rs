@@ -5,8 +5,9 @@ use std::sync::atomic::Ordering;
 use overtake_checker::finding::shrink::reason_kind;
 use overtake_checker::finding::trace::Trace;
 
+use super::reason::Reason;
 use super::replay::Words;
-use super::search::{Engine, Limits, run, search, trace as told};
+use super::search::{Engine, Limits, run, search_with_reason, trace as told};
 use super::{Program, Verdict};
 
 /// A finding made small.
@@ -40,7 +41,8 @@ pub fn shrink(program: &Program, trace: &Trace, limits: &Limits) -> Shrunk {
     };
     let best = &mut shrunk.trace;
     for most in 0..4 {
-        match search(program, Engine::Preemptions(most), &limits).verdict {
+        let (outcome, reason) = search_with_reason(program, Engine::Preemptions(most), &limits);
+        match outcome.verdict {
             Verdict::Falsified(found) if same(&found.violates, &found.because) => {
                 if size(&found.steps) < size(&best.steps) {
                     *best = found;
@@ -48,7 +50,7 @@ pub fn shrink(program: &Program, trace: &Trace, limits: &Limits) -> Shrunk {
                 shrunk.fewest = Some(most);
                 break;
             }
-            Verdict::Inconclusive(why) if why.starts_with("every schedule with") => {}
+            Verdict::Inconclusive(_) if matches!(reason, Some(Reason::PreemptionBound(_))) => {}
             _ => break,
         }
     }

@@ -188,7 +188,7 @@ fn outcomes(engine: Engine, threads: &[Vec<Act>]) -> Option<(BTreeSet<String>, u
     let outcomes = std::mem::take(&mut *outcomes.lock().unwrap());
     match &outcome.verdict {
         Verdict::Proved => Some((outcomes, outcome.executions)),
-        Verdict::Inconclusive(why) if why.contains("limit") => None,
+        Verdict::Inconclusive(why) if why.contains("execution limit") => None,
         other => panic!("{other:?}"),
     }
 }
