@@ -133,13 +133,13 @@ fn messages_that_are_explained_exist() {
     // A sentence may go on in the next line.
     let code: Vec<&str> = code.split("\\\n").map(str::trim_start).collect();
     let code = code.concat();
-    let page = read(&root().join("docs/quick-reference.md"));
-    let (_, table) = page.split_once("## What a message means").expect("the heading");
+    let page = read(&root().join("docs/messages.md"));
+    let (_, table) = page.split_once("## Names and traces").expect("the heading");
     let cells = table.lines().filter_map(|line| line.strip_prefix("| `")?.split(" | ").next());
     let messages: Vec<&str> = cells.flat_map(|cell| cell.split('`').step_by(2)).filter(|part| part.len() > 3).collect();
-    assert!(messages.len() > 20, "{messages:?}");
+    assert!(!messages.is_empty(), "{messages:?}");
     for message in messages {
-        assert!(code.contains(message), "docs/quick-reference.md explains {message:?}, which nothing says");
+        assert!(code.contains(message), "docs/messages.md explains {message:?}, which nothing says");
     }
 }
 

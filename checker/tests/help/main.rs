@@ -1,0 +1,16 @@
+//! Provokes each message, applies its help, and reaches a verdict. `manual` lists the messages that are left out.
+
+mod builder_order;
+mod clients;
+mod limits;
+mod manual;
+#[cfg(all(feature = "host", target_os = "linux", target_env = "gnu"))]
+mod production;
+mod scenarios;
+mod support;
+mod threads;
+mod vacuity;
+
+#[cfg(feature = "own-allocator")]
+#[global_allocator]
+static ALLOCATOR: overtake_sim::heap::Heap<std::alloc::System> = overtake_sim::heap::Heap(std::alloc::System);
