@@ -6,6 +6,7 @@ pub mod learnt;
 pub mod observation;
 pub mod operations;
 pub mod real_servers;
+mod redis;
 pub mod stores;
 pub mod uuids;
 pub mod zookeeper;

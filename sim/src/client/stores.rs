@@ -16,7 +16,7 @@ use super::context::{Context, Give as _, OpFuture};
 use super::observation::Obs;
 use super::operations::Kind;
 use crate::names::Text;
-use crate::stores::{Answer, Call, Documents, Stores, inside, outside, redis};
+use crate::stores::{Answer, Call, Documents, Stores, inside, outside};
 
 /// A service that a world may provide.
 #[derive(Clone, Copy, Debug)]
@@ -143,42 +143,8 @@ impl Context {
         (11211..).take(self.hash_table_nodes()).map(|port: u16| format!("127.0.0.1:{port}")).collect()
     }
 
-    /// How many Redis servers the world has.
-    pub fn redis_servers(&self) -> usize {
-        self.inner.borrow().redis
-    }
-
-    /// Whether a Redis server can fail over to a replica, which closes all connections.
-    pub fn redis_fails_over(&self) -> bool {
-        self.inner.borrow().fails_over
-    }
-
-    /// The URL of the first Redis server, to pass to a client library.
-    pub fn redis_url(&self) -> String {
-        self.redis_url_of(0)
-    }
-
-    /// The URL of the Redis server with this index.
-    pub fn redis_url_of(&self, server: u16) -> String {
-        if let Some(real) = &self.inner.borrow().real {
-            return real.redis.get(usize::from(server)).expect("an address of a Redis server is given").clone();
-        }
-        self.needs(Service::Redis);
-        format!("redis://127.0.0.1:{}", 6379 + server)
-    }
-
-    /// Sends a request to a Redis server. The host runtime calls this on behalf of client libraries.
-    pub fn redis(&self, request: redis::Request) -> impl Future<Output = Result<redis::Response, StoreError>> + use<> {
-        self.needs(Service::Redis);
-        let call = self.call(|| Call::Redis(request));
-        call.give(|answer| match answer? {
-            Answer::Redis(replies) => Ok(replies),
-            other => unreachable!("Redis answered with {other}"),
-        })
-    }
-
     /// Sends the call on the first poll. Dropping the future afterwards discards the reply but not the call.
-    fn call(&self, call: impl FnOnce() -> Call) -> Map<OpFuture, ToAnswer> {
+    pub(super) fn call(&self, call: impl FnOnce() -> Call) -> Map<OpFuture, ToAnswer> {
         let op = sandbox::wiped(|| self.op(Kind::Call(call())));
         op.map(|obs| match obs {
             Obs::Answer(_, Some(result)) => result,

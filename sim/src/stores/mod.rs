@@ -10,6 +10,7 @@ pub mod dht;
 pub mod documents;
 pub mod messages;
 pub mod redis;
+mod seized;
 #[doc(hidden)]
 pub mod unsupported;
 mod value;

@@ -5,7 +5,7 @@ use overtake_recipes::client::stores::dht::{Expiration, Node, Updated};
 use super::node::{NodeState, order};
 use super::{HashTable, Request, Response};
 use crate::names::{Id, OwnerId, Text, VisitIds};
-use crate::stores::redis::Seized;
+use crate::stores::seized::Seized;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(super) struct Holders {

@@ -42,6 +42,7 @@ pub use self::stream::Stream;
 use self::transient::Transient;
 pub use self::value::{Item, Value};
 use super::Value as Stored;
+pub use super::seized::Seized;
 use crate::base::access_log as looks;
 use crate::heap::STILL;
 use crate::names::{Data, OwnerId, Text};
@@ -54,19 +55,6 @@ pub type ConnectionId = (OwnerId, u8);
 
 /// How many databases there are.
 const DATABASES: usize = 16;
-
-/// A key that expires, and that was deleted, overwritten or renewed by another process than the one that has set when.
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub struct Seized {
-    /// The key.
-    pub key: Data,
-    /// Whose it was.
-    pub from: OwnerId,
-    /// Who has done it.
-    pub by: OwnerId,
-    /// What was done to it.
-    pub how: &'static str,
-}
 
 /// A server.
 ///
