@@ -18,10 +18,10 @@ use super::current;
 use super::observation::Obs;
 use super::operations::Task;
 use super::operations::{Inner, Kind};
-use super::stores::Service;
 use super::zookeeper::SimZooKeeper;
 use crate::base::fenced_write::Effect;
 use crate::names::{Text, many_ids, who};
+use crate::stores::deployment::ServerKind;
 
 /// Gives a client access to servers, time, randomness, tasks and marks.
 #[derive(Clone)]
@@ -163,7 +163,7 @@ impl Environment for Context {
     type ZooKeeper = SimZooKeeper;
 
     fn zookeeper(&self) -> SimZooKeeper {
-        self.needs(Service::ZooKeeper);
+        self.needs(ServerKind::ZooKeeper);
         SimZooKeeper::new(self.clone())
     }
 

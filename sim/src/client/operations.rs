@@ -15,6 +15,7 @@ use super::real_servers::RealServers;
 use super::uuids;
 use crate::base::fenced_write::Effect;
 use crate::names::{OwnerId, Text};
+use crate::stores::deployment::Deployment;
 use crate::stores::{Call, HashTable};
 use crate::zookeeper::{Request, Response, WatchTable};
 
@@ -95,8 +96,6 @@ pub(crate) struct Inner {
     pub ring: u16,
     /// The configuration of the key-value store, for finding the owner of a key.
     pub table: Option<Arc<HashTable>>,
-    /// A bit set of the services that the world lacks.
-    pub absent: u8,
     /// Whether the search must choose the first branch of each `select!`.
     pub starts: bool,
     /// The facts known about a hosted client. `numbers` identifies its random stream.
@@ -104,13 +103,7 @@ pub(crate) struct Inner {
     pub numbers: u64,
     /// The random UUIDs that the client has generated.
     pub uuids: Vec<uuids::Known>,
-    /// How many Redis servers the world has.
-    pub redis: usize,
-    /// Whether a Redis server can fail over to a replica.
-    pub fails_over: bool,
-    /// The number of nodes in the key-value store.
-    pub nodes: usize,
-    pub deployment: super::stores::Deployment,
+    pub deployment: Deployment,
     /// A bit set of the transaction numbers in use.
     pub transactions: u64,
     pub drawn: usize,

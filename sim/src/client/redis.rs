@@ -3,18 +3,18 @@
 use overtake_recipes::StoreError;
 
 use super::context::{Context, Give as _};
-use super::stores::Service;
+use crate::stores::deployment::ServerKind;
 use crate::stores::{Answer, Call, redis};
 
 impl Context {
     /// How many Redis servers the world has.
     pub fn redis_servers(&self) -> usize {
-        self.inner.borrow().redis
+        self.inner.borrow().deployment.count(ServerKind::Redis)
     }
 
     /// Whether a Redis server can fail over to a replica, which closes all connections.
     pub fn redis_fails_over(&self) -> bool {
-        self.inner.borrow().fails_over
+        self.inner.borrow().deployment.redis_replica
     }
 
     /// The URL of the first Redis server, to pass to a client library.
@@ -27,13 +27,13 @@ impl Context {
         if let Some(real) = &self.inner.borrow().real {
             return real.redis.get(usize::from(server)).expect("an address of a Redis server is given").clone();
         }
-        self.needs(Service::Redis);
+        self.needs(ServerKind::Redis);
         format!("redis://127.0.0.1:{}", 6379 + server)
     }
 
     /// Sends a request to a Redis server. The host runtime calls this on behalf of client libraries.
     pub fn redis(&self, request: redis::Request) -> impl Future<Output = Result<redis::Response, StoreError>> + use<> {
-        self.needs(Service::Redis);
+        self.needs(ServerKind::Redis);
         let call = self.call(|| Call::Redis(request));
         call.give(|answer| match answer? {
             Answer::Redis(replies) => Ok(replies),

@@ -6,7 +6,6 @@ use std::future::Future;
 use futures_util::FutureExt;
 use futures_util::future::Map;
 use overtake_platform::Refusal;
-use overtake_platform::refusal::Cause;
 use overtake_platform::sandbox;
 use overtake_recipes::client::stores as store;
 use overtake_recipes::client::stores::{Node, dht, documents, messages};
@@ -16,55 +15,16 @@ use super::context::{Context, Give as _, OpFuture};
 use super::observation::Obs;
 use super::operations::Kind;
 use crate::names::Text;
-use crate::stores::{Answer, Call, Documents, Stores, inside, outside};
-
-/// A service that a world may provide.
-#[derive(Clone, Copy, Debug)]
-pub(crate) enum Service {
-    ZooKeeper,
-    HashTable,
-    Documents,
-    Queues,
-    Search,
-    Redis,
-}
-
-/// What protocol code needs to know about the stores and the network of its world.
-#[derive(Clone, Copy, Debug, Default)]
-pub(crate) struct Deployment {
-    repeats: bool,
-    duplicates: bool,
-    document_replica: bool,
-}
-
-impl Deployment {
-    pub fn new(stores: &Stores, repeats: bool, duplicates: bool) -> Self {
-        Self { repeats, duplicates, document_replica: stores.documents.as_ref().is_some_and(Documents::has_replica) }
-    }
-}
+use crate::stores::deployment::ServerKind;
+use crate::stores::{Answer, Call, inside, outside};
 
 type ToAnswer = fn(Obs) -> Result<Answer, StoreError>;
 
-impl Service {
-    fn missing(self) -> Refusal {
-        let (name, method) = match self {
-            Self::ZooKeeper => ("ZooKeeper", "`.with_zookeeper()`, or `.zookeeper()` for production code,"),
-            Self::HashTable => ("a hash table", "`.hash_table(…)`, or `.memcached(1)` for production code,"),
-            Self::Documents => ("a document store", "`.documents(…)`, or `.mongodb()` for production code,"),
-            Self::Queues => ("queues", "`.queues(…)`"),
-            Self::Search => ("a search endpoint", "`.search()`"),
-            Self::Redis => ("Redis", "`.redis()`"),
-        };
-        let evidence = format!("the client uses {name}, which the scenario does not have");
-        Refusal::new(Cause::MissingServer, "missing server", evidence, format!("add {method} to the scenario"))
-    }
-}
-
 impl Context {
-    /// Ends the check if the world does not have the service.
-    pub(crate) fn needs(&self, service: Service) {
-        if self.inner.borrow().absent & 1 << service as u8 != 0 {
-            service.missing().raise();
+    /// Ends the check if the world does not have this kind of server.
+    pub(crate) fn needs(&self, kind: ServerKind) {
+        if !self.inner.borrow().deployment.has(kind) {
+            kind.missing().raise();
         }
     }
 
@@ -86,7 +46,7 @@ impl Context {
 
     /// Whether the world has ZooKeeper.
     pub fn has_zookeeper(&self) -> bool {
-        self.inner.borrow().absent & 1 << Service::ZooKeeper as u8 == 0
+        self.inner.borrow().deployment.has(ServerKind::ZooKeeper)
     }
 
     /// The ZooKeeper address to pass to a client library.
@@ -94,13 +54,13 @@ impl Context {
         if let Some(real) = &self.inner.borrow().real {
             return real.zookeeper.clone().expect("the address of a ZooKeeper is given");
         }
-        self.needs(Service::ZooKeeper);
+        self.needs(ServerKind::ZooKeeper);
         "127.0.0.1:2181".into()
     }
 
     /// Whether the world has a document store.
     pub fn has_documents(&self) -> bool {
-        self.inner.borrow().absent & 1 << Service::Documents as u8 == 0
+        self.inner.borrow().deployment.has(ServerKind::Documents)
     }
 
     /// Whether a call to a store may be sent again, since its answer was lost.
@@ -125,13 +85,13 @@ impl Context {
         if let Some(real) = &self.inner.borrow().real {
             return real.mongodb.clone().expect("the address of a MongoDB server is given");
         }
-        self.needs(Service::Documents);
+        self.needs(ServerKind::Documents);
         "mongodb://127.0.0.1:27017/?directConnection=true".into()
     }
 
     /// The number of nodes in the key-value store.
     pub fn hash_table_nodes(&self) -> usize {
-        self.inner.borrow().nodes
+        self.inner.borrow().deployment.count(ServerKind::HashTable)
     }
 
     /// The addresses of the key-value store's nodes, to pass to a memcached client library.
@@ -139,7 +99,7 @@ impl Context {
         if let Some(real) = &self.inner.borrow().real {
             return real.memcached.clone();
         }
-        self.needs(Service::HashTable);
+        self.needs(ServerKind::HashTable);
         (11211..).take(self.hash_table_nodes()).map(|port: u16| format!("127.0.0.1:{port}")).collect()
     }
 
@@ -160,22 +120,22 @@ impl DataEnvironment for Context {
     type Search = SimSearch;
 
     fn hash_table(&self) -> SimHashTable {
-        self.needs(Service::HashTable);
+        self.needs(ServerKind::HashTable);
         SimHashTable { ctx: self.clone() }
     }
 
     fn documents(&self) -> SimDocuments {
-        self.needs(Service::Documents);
+        self.needs(ServerKind::Documents);
         SimDocuments { ctx: self.clone() }
     }
 
     fn queues(&self) -> SimQueues {
-        self.needs(Service::Queues);
+        self.needs(ServerKind::Queues);
         SimQueues { ctx: self.clone() }
     }
 
     fn search(&self) -> SimSearch {
-        self.needs(Service::Search);
+        self.needs(ServerKind::Search);
         SimSearch { ctx: self.clone() }
     }
 }
@@ -225,7 +185,7 @@ impl store::HashTableClient for SimHashTable {
     fn owner(&self, key: &str) -> Node {
         sandbox::wiped(|| {
             let inner = self.ctx.inner.borrow();
-            let table = inner.table.as_ref().unwrap_or_else(|| Service::HashTable.missing().raise());
+            let table = inner.table.as_ref().unwrap_or_else(|| ServerKind::HashTable.missing().raise());
             table.owner(inner.ring, key)
         })
     }

@@ -10,8 +10,8 @@ use super::model::ModelRunner;
 use super::{Profile, Runner};
 use crate::client::context::Context;
 use crate::client::learnt::Learnt;
-use crate::client::stores::{Deployment, Service};
-use crate::stores::{Redis, Stores};
+use crate::stores::Stores;
+use crate::stores::deployment::{Deployment, ServerKind};
 
 /// The return type of a program: `()`, or a `Result` whose error is reported as a failure.
 pub trait ProgramResult {
@@ -39,10 +39,6 @@ pub struct Program {
     /// The code, if it is a closure, so that [`on`](Self::on) can give it to another runner.
     closure: Option<Closure>,
     connected: bool,
-    pub(crate) absent: u8,
-    pub(crate) redis: usize,
-    pub(crate) fails_over: bool,
-    pub(crate) nodes: usize,
     pub(crate) deployment: Deployment,
     /// The facts that earlier runs have revealed.
     pub(crate) learnt: Arc<Learnt>,
@@ -68,10 +64,6 @@ impl Program {
             runner,
             closure: None,
             connected: true,
-            absent: 0,
-            redis: 0,
-            fails_over: false,
-            nodes: 0,
             deployment: Deployment::default(),
             learnt: Arc::default(),
         }
@@ -79,28 +71,16 @@ impl Program {
 
     /// Declares that the world has no ZooKeeper.
     pub fn without_zookeeper(self) -> Self {
-        self.without(Service::ZooKeeper, true).unconnected()
+        Self { deployment: self.deployment.without(ServerKind::ZooKeeper), ..self }.unconnected()
     }
 
     pub(crate) fn has_zookeeper(&self) -> bool {
-        self.absent & 1 << Service::ZooKeeper as u8 == 0
+        self.deployment.has(ServerKind::ZooKeeper)
     }
 
     /// Knows which stores there are, and whether calls to them may be sent again.
     pub(crate) fn with_stores(mut self, stores: &Stores, repeats: bool, duplicates: bool) -> Self {
-        self.redis = stores.redis.len();
-        self.fails_over = stores.redis.iter().any(Redis::has_replica);
-        self.nodes = stores.dht.as_ref().map_or(0, |table| table.nodes().len());
-        self.deployment = Deployment::new(stores, repeats, duplicates);
-        self.without(Service::HashTable, stores.dht.is_none())
-            .without(Service::Documents, stores.documents.is_none())
-            .without(Service::Queues, stores.messages.is_none())
-            .without(Service::Search, stores.search.is_none())
-            .without(Service::Redis, stores.redis.is_empty())
-    }
-
-    fn without(mut self, service: Service, absent: bool) -> Self {
-        self.absent |= u8::from(absent) << service as u8;
+        self.deployment = self.deployment.with_stores(stores, repeats, duplicates);
         self
     }
 

@@ -1,9 +1,38 @@
-//! What is in the stores, in words.
+//! What is in the stores, and when it expires.
 
 use super::Stores;
 use super::value::short;
+use crate::names::Data;
+
+/// Identifies a key with a deadline across states.
+pub(crate) struct ExpiringKey {
+    server: usize,
+    database: usize,
+    name: Data,
+}
 
 impl Stores {
+    /// The keys that have a deadline on their server's clock.
+    pub(crate) fn expiring_keys(&self) -> Vec<ExpiringKey> {
+        let keys = self.redis.iter().enumerate().flat_map(|(server, redis)| {
+            let expiring = redis.items().filter(|(_, _, item)| item.deadline.is_some());
+            expiring.map(move |(database, name, _)| ExpiringKey { server, database, name: name.clone() })
+        });
+        keys.collect()
+    }
+
+    /// When the key expires; `None` if it is gone or has become persistent.
+    pub(crate) fn deadline(&self, key: &ExpiringKey) -> Option<i64> {
+        let mut items = self.redis[key.server].items();
+        let (_, _, item) = items.find(|(database, name, _)| *database == key.database && **name == key.name)?;
+        item.deadline
+    }
+
+    /// Advances the clocks that those deadlines refer to.
+    pub(crate) fn advance_clocks(&mut self, millis: i64) {
+        self.redis.iter_mut().for_each(|redis| redis.advance_to(redis.now() + millis));
+    }
+
     /// What is in the stores: a name that is the same as long as the thing is the same one, and what is there, in an order that is
     /// the same for the same value.
     pub fn contents(&self) -> Vec<(String, String)> {

@@ -6,6 +6,7 @@
 
 mod call_log;
 mod contents;
+pub(crate) mod deployment;
 pub mod dht;
 pub mod documents;
 pub mod messages;
@@ -16,8 +17,10 @@ pub mod unsupported;
 mod value;
 
 use std::fmt;
+use std::hash::{Hash, Hasher};
 
 use overtake_recipes::StoreError;
+use overtake_recipes::client::stores::Texts;
 
 use self::call_log::CallLog;
 pub use self::call_log::RecordedCall;
@@ -53,7 +56,7 @@ pub enum Served<R, P> {
 }
 
 /// A store.
-pub trait Service: Clone + fmt::Debug + PartialEq + Eq + std::hash::Hash + VisitIds {
+pub trait Service: Clone + fmt::Debug + PartialEq + Eq + Hash + VisitIds {
     /// What is asked.
     type Request;
     /// What is answered.
@@ -172,6 +175,11 @@ impl Stores {
         self.redis.iter_mut().for_each(|redis| redis.died(client));
     }
 
+    /// The client's process has exited normally, which closes its connections.
+    pub(crate) fn ended(&mut self, client: OwnerId) {
+        self.redis.iter_mut().for_each(|redis| redis.ended(client));
+    }
+
     /// Whether there is any.
     pub fn any(&self) -> bool {
         self.dht.is_some()
@@ -241,6 +249,40 @@ impl Stores {
         }
     }
 
+    /// Tells the store that is about to serve `call` which earlier calls of the caller are still in flight.
+    pub(crate) fn expect_late_calls<'a>(&mut self, caller: OwnerId, call: &Call, late: impl Iterator<Item = &'a Call>) {
+        if let Call::Redis(request) = call
+            && let Some(redis) = self.redis.get_mut(usize::from(request.server))
+        {
+            redis.expect_late_calls(caller, request, late);
+        }
+    }
+
+    /// Selects how the next call resolves what a real server leaves unspecified. Way 0 is the default. In another, a
+    /// new document gets a lower id, an unordered reply is reversed, or a queue offers another session.
+    pub(crate) fn select_way(&mut self, way: u8) {
+        self.documents.iter_mut().for_each(|documents| documents.draw_low_ids(way > 0));
+        self.messages.iter_mut().for_each(|queues| queues.offer_session(way));
+    }
+
+    /// Applies `way` to the reply and restores the default. Returns how many ways the call has besides the default.
+    pub(crate) fn finish_way(&mut self, way: u8, before: &Self, call: &Call, reply: Option<&mut Answer>) -> u8 {
+        self.select_way(0);
+        if let (Call::Queues(request), Some(queues)) = (call, &before.messages) {
+            return queues.session_choices(request).saturating_sub(1) as u8;
+        }
+        let mut varies = self.documents.iter().zip(&before.documents).any(|(now, before)| now.drew_id_since(before));
+        if let (Call::Redis(request), Some(Answer::Redis(replies))) = (call, reply) {
+            request.each_unordered(replies, &mut |list| {
+                varies |= list.len() > 1;
+                if way > 0 {
+                    list.reverse();
+                }
+            });
+        }
+        varies.into()
+    }
+
     /// What may happen inside now.
     pub fn inner(&self) -> Vec<Inner> {
         let dht = self.dht.iter().flat_map(Service::inner).map(Inner::HashTable);
@@ -285,6 +327,28 @@ impl Stores {
 }
 
 impl Call {
+    /// Moves the call's strings to `sink`, one `write` each, and leaves its structure. Any structure that has to be
+    /// removed with them is written as numbers.
+    pub(crate) fn take_strings(&mut self, sink: &mut impl Hasher) {
+        let mut take = |text: &mut Text| sink.write(std::mem::replace(text, Text::new("")).short().as_bytes());
+        match self {
+            Self::HashTable(request) => request.texts(&mut take),
+            Self::Queues(request) => request.texts(&mut take),
+            Self::Search(text) => take(text),
+            Self::Redis(request) => {
+                let redis::Ask::Commands(commands) = &mut request.ask else { return };
+                // The name of a command is structure.
+                let arguments = commands.iter_mut().flat_map(|command| command.iter_mut().skip(1));
+                arguments.for_each(|argument| sink.write(std::mem::take(argument).short().as_bytes()));
+            }
+            // The names of fields and collections may hold a date too, and `texts` does not visit them.
+            Self::Documents(request) => {
+                request.clone().map(&mut |text| text.short()).hash(sink);
+                *self = Self::Search(Text::new(""));
+            }
+        }
+    }
+
     /// The call as properties see it, without the options of a wire protocol.
     pub(crate) fn without_options(self) -> Self {
         match self {
@@ -310,6 +374,13 @@ impl Call {
     }
 }
 
+impl Progress {
+    /// Whether other steps may interleave here even if calls are otherwise atomic.
+    pub(crate) fn yields(&self) -> bool {
+        matches!(self, Self::Documents(progress) if progress.yields())
+    }
+}
+
 impl Inner {
     /// The fault that it is; `None` for one that happens some time in any case.
     pub fn fault(&self) -> Option<Fault> {
@@ -324,7 +395,6 @@ impl Inner {
 
 impl VisitIds for Call {
     fn names(&mut self, visit: &mut dyn FnMut(Id<'_>)) {
-        use overtake_recipes::client::stores::Texts;
         match self {
             Self::HashTable(request) => request.texts(&mut |text| text.names(visit)),
             Self::Documents(request) => request.texts(&mut |text| text.names(visit)),
@@ -337,7 +407,6 @@ impl VisitIds for Call {
 
 impl VisitIds for Answer {
     fn names(&mut self, visit: &mut dyn FnMut(Id<'_>)) {
-        use overtake_recipes::client::stores::Texts;
         match self {
             Self::HashTable(response) => response.texts(&mut |text| text.names(visit)),
             Self::Documents(response) => response.texts(&mut |text| text.names(visit)),

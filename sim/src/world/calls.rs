@@ -65,8 +65,7 @@ impl World {
         self.call_in_way(services, client, slot, at, 0)
     }
 
-    /// The same, or another `way` where a real server promises no order: a new document gets an id below earlier ones, and Redis lists
-    /// members and keys in reverse. A queue has one way for each session that it can offer.
+    /// The same, in one of the [ways](crate::stores::Stores::select_way) that a real server could choose.
     pub(super) fn call_in_way(
         &self,
         before: &Services,
@@ -75,21 +74,15 @@ impl World {
         at: u8,
         way: u8,
     ) -> Option<Called> {
-        let other = way > 0;
         let (call, mut progress) = self.call_at(client, slot, at);
         let mut services = before.clone();
-        services.stores.documents.iter_mut().for_each(|documents| documents.draw_low_ids(other));
-        services.stores.messages.iter_mut().for_each(|queues| queues.offer_session(way));
+        services.stores.select_way(way);
         let life = match at.checked_sub(LATE) {
             Some(late) => client.late_calls[usize::from(late)].life,
             None => client.lives,
         };
-        if let Call::Redis(request) = &call
-            && let Some(redis) = services.stores.redis.get_mut(usize::from(request.server))
-        {
-            let late = client.late_calls.iter().filter(|late| late.life == life);
-            redis.expect_late_calls(caller(slot, life), request, late.map(|late| &late.call));
-        }
+        let late = client.late_calls.iter().filter(|late| late.life == life);
+        services.stores.expect_late_calls(caller(slot, life), &call, late.map(|late| &late.call));
         let mut begun = false;
         let mut answer = loop {
             match self.within_limits(slot, || services.stores.serve(caller(slot, life), &call, progress.as_ref())) {
@@ -99,28 +92,12 @@ impl World {
                 Served::Done(result) => break Some(result),
             }
             begun = true;
-            if !self.setup.calls_are_steps || matches!(&progress, Some(Progress::Documents(at)) if at.yields()) {
+            if !self.setup.calls_are_steps || progress.as_ref().is_some_and(Progress::yields) {
                 break None;
             }
         };
-        let mut varies = false;
-        if let (Some(now), Some(before)) = (&mut services.stores.documents, &before.stores.documents) {
-            now.draw_low_ids(false);
-            varies = now.drew_id_since(before);
-        }
-        if let (Call::Redis(request), Some(Ok(Answer::Redis(replies)))) = (&call, &mut answer) {
-            request.each_unordered(replies, &mut |list| {
-                varies |= list.len() > 1;
-                if other {
-                    list.reverse();
-                }
-            });
-        }
-        services.stores.messages.iter_mut().for_each(|queues| queues.offer_session(0));
-        let other_ways = match (&call, &before.stores.messages) {
-            (Call::Queues(request), Some(queues)) => queues.session_choices(request).saturating_sub(1) as u8,
-            _ => varies.into(),
-        };
+        let reply = answer.as_mut().and_then(|result| result.as_mut().ok());
+        let other_ways = services.stores.finish_way(way, &before.stores, &call, reply);
         let mut client = client.clone();
         let (mut own, mut going) = (answer.clone(), progress);
         if let Some(Ok(answer)) = &mut own {

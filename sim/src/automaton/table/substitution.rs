@@ -5,13 +5,11 @@
 
 use std::hash::{Hash, Hasher};
 
-use overtake_recipes::client::stores::Texts;
 use rustc_hash::FxHashMap;
 
 use crate::client::observation::OpView;
 use crate::names::Text;
 use crate::runner::state::{NodeKey, Outcome};
-use crate::stores::{Call, redis};
 use crate::zookeeper::{Request, Write};
 
 /// Whether replacing each string of `second` with one string of `first` makes the states equal.
@@ -57,7 +55,7 @@ impl Parts {
             OpView::Request(request, _) => self.take_from_request(request),
             OpView::Watch(_, path, _) => self.take(path),
             OpView::Effect(effect) => self.take(&mut effect.path),
-            OpView::Call(call, _) => self.take_from_call(call),
+            OpView::Call(call, _) => call.take_strings(self),
             OpView::Ready(_) | OpView::Timer(_) | OpView::Work(_) | OpView::Choice(_) | OpView::Interrupt => {}
         }
     }
@@ -81,25 +79,6 @@ impl Parts {
                     data.iter_mut().for_each(|data| self.take(data));
                 }
                 Write::Delete { path, .. } | Write::Check { path, .. } => self.take(path),
-            }
-        }
-    }
-
-    fn take_from_call(&mut self, call: &mut Call) {
-        match call {
-            Call::HashTable(request) => request.texts(&mut |text| self.take(text)),
-            Call::Queues(request) => request.texts(&mut |text| self.take(text)),
-            Call::Search(text) => self.take(text),
-            Call::Redis(request) => {
-                let redis::Ask::Commands(commands) = &mut request.ask else { return };
-                // The name of a command is structure.
-                let arguments = commands.iter_mut().flat_map(|command| command.iter_mut().skip(1));
-                self.strings.extend(arguments.map(|argument| std::mem::take(argument).short()));
-            }
-            // The names of fields and collections may hold a date too, and `texts` does not visit them.
-            Call::Documents(request) => {
-                request.clone().map(&mut |text| text.short()).hash(self);
-                *call = Call::Search(Text::new(""));
             }
         }
     }

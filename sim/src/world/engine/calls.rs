@@ -277,7 +277,7 @@ impl Engine<'_> {
         notified
     }
 
-    /// Redis notices that a machine has come to its end, which was not so `before`.
+    /// Tells the stores if a hosted client has exited since `before`.
     #[inline]
     fn notice_end(&mut self, next: &mut Words, slot: usize, before: u32) {
         let client = next[2 + slot];
@@ -287,7 +287,7 @@ impl Engine<'_> {
         };
         if client != before && has_ended(self, client) && !has_ended(self, before) {
             let caller = caller(slot, self.world.clients.get(client).lives);
-            self.change(next, |services| services.stores.redis.iter_mut().for_each(|redis| redis.ended(caller)));
+            self.change(next, |services| services.stores.ended(caller));
         }
     }
 
