@@ -8,19 +8,16 @@
 //!
 //! What stays real is said in `docs/production.md`.
 
-mod logs;
-mod machine;
-pub mod memcached;
-#[cfg(feature = "mongodb")]
-pub mod mongodb;
-mod port;
 #[cfg(test)]
 mod proptests;
-mod redis;
+mod protocol;
+mod runtime;
 mod serve;
-mod socket;
-mod zookeeper;
+mod transport;
 
-pub use machine::machine;
-pub use redis::resp;
+pub use protocol::memcached;
+#[cfg(feature = "mongodb")]
+pub use protocol::mongodb;
+pub use protocol::redis::resp;
+pub use runtime::machine;
 pub use serve::Ports;

@@ -19,13 +19,13 @@ use tokio::sync::mpsc::{self, UnboundedSender};
 use tokio::time::MissedTickBehavior;
 
 #[cfg(feature = "mongodb")]
-use crate::mongodb;
-pub(crate) use crate::port::{Line, Server};
-use crate::port::{Lost, Writer};
+use crate::protocol::mongodb;
+use crate::protocol::{memcached, redis, zookeeper};
+pub(crate) use crate::transport::port::{Line, Server};
+use crate::transport::port::{Lost, Writer};
 #[cfg(feature = "mongodb")]
-pub(crate) use crate::port::{Pending, in_turn};
-use crate::socket::Socket;
-use crate::{memcached, redis, zookeeper};
+pub(crate) use crate::transport::port::{Pending, in_turn};
+use crate::transport::socket::Socket;
 
 /// A server that can stand on a port, as [`serve`](Ports::serve) finds it by its name.
 type Start = fn(Ports, u64) -> io::Result<Infallible>;

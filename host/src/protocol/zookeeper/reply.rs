@@ -5,7 +5,7 @@ use overtake_recipes::{EventKind, Stat, ZkError};
 use overtake_sim::names::Text;
 use overtake_sim::zookeeper::{MultiResult, Request, Response};
 
-use super::{Acl, Ask, Connect, Frame, Kept, op};
+use super::wire::{Acl, Ask, Connect, Frame, Kept, op};
 
 /// The length, xid, zxid and error code in front of a reply's body.
 const HEADER: usize = 20;

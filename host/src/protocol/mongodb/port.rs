@@ -17,7 +17,7 @@ use super::client::Client;
 use super::commands;
 use super::connection::Connection;
 use super::store::{self, Setup, Store, intern};
-use crate::machine::look;
+use crate::runtime::look;
 use crate::serve::{self, Line, Pending, in_turn};
 
 /// Documents without a world: each call is served at once.

@@ -11,9 +11,9 @@ mod connection;
 mod error;
 mod fields;
 mod operation;
+mod port;
 mod query;
 mod reads;
-mod server;
 mod sessions;
 mod store;
 mod updates;
@@ -25,11 +25,11 @@ use std::cell::RefCell;
 use std::rc::Rc;
 
 pub(crate) use client::Client;
-pub use server::Server;
+pub use port::Server;
 pub use wire::{Asked, message, next};
 
 use self::connection::Connection;
-use crate::socket::{InTurn, Peer, Socket};
+use crate::transport::socket::{InTurn, Peer, Socket};
 
 /// Where the server listens.
 pub(crate) const PORT: u16 = 27017;

@@ -15,8 +15,8 @@ use overtake_sim::stores::{HashTable, Served, Service, inside, outside};
 use super::backend::{Ask, Backend, Failure};
 use super::execute;
 use super::request::{Block, Command, ERROR, Parser};
-use crate::machine::look;
-use crate::port::{self, Line, catch_limit};
+use crate::runtime::look;
+use crate::transport::port::{self, Line, catch_limit};
 
 /// One node, with a clock: in a world an item may expire at any moment.
 struct Table {

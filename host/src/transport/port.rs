@@ -10,9 +10,9 @@ use tokio::task::JoinHandle;
 
 use overtake_platform::panics::{self, Unwind};
 
-use crate::socket::Socket;
+use crate::transport::socket::Socket;
 #[cfg(feature = "mongodb")]
-use crate::{machine::look, socket::Reply};
+use crate::{runtime::look, transport::socket::Reply};
 
 /// What speaks a protocol.
 pub(crate) trait Server {

@@ -1,6 +1,5 @@
 //! ZooKeeper's records: numbers are big-endian, buffers and lists have their length before them, and so has each frame.
 
-mod reply;
 #[cfg(test)]
 mod tests;
 
@@ -12,7 +11,6 @@ pub use overtake_sim::zookeeper::Stat as Kept;
 use overtake_sim::zookeeper::{Request, WatchTable, WatcherType, Write};
 
 use self::Invalid::Malformed;
-pub use self::reply::{AUTH_FAILED, code, event, unimplemented};
 
 /// Numbers of operations.
 pub mod op {
@@ -184,11 +182,11 @@ pub struct Frame {
     pub xid: i32,
     pub ask: Ask,
     /// The operations of a multi.
-    members: Vec<i32>,
+    pub members: Vec<i32>,
     /// Who may do what with the nodes that are created.
     pub acls: Vec<Vec<Acl>>,
     /// The path of a `sync`, which comes back with its answer.
-    synced: Option<Text>,
+    pub synced: Option<Text>,
 }
 
 fn create(r: &mut &[u8], acls: &mut Vec<Vec<Acl>>) -> Read<Write> {

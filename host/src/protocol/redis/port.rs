@@ -4,9 +4,9 @@ use overtake_sim::names::OwnerId;
 use overtake_sim::stores::Redis;
 use overtake_sim::stores::redis::{About, ConnectionId, Reply};
 
-use super::request::Parser;
-use super::{name, resp};
-use crate::port::{self, Line};
+use super::request::{Parser, name};
+use super::resp;
+use crate::transport::port::{self, Line};
 
 pub struct Server {
     redis: Redis,

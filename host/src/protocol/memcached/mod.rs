@@ -19,7 +19,7 @@ pub use self::backend::Ask;
 use self::backend::{Backend, Failure, Outcome, unsupported};
 use self::request::{Block, ERROR, Parser};
 pub use self::request::{Command, next};
-use crate::socket::{InTurn, Peer, Socket};
+use crate::transport::socket::{InTurn, Peer, Socket};
 
 /// Where the first node listens; the others follow.
 pub const PORT: u16 = 11211;

@@ -4,10 +4,6 @@
 //! it. The rest goes to the server of the world, with all that was sent at once in one request. A connection that has
 //! subscribed to something keeps a second request open, for what the server sends by itself.
 
-pub mod port;
-mod request;
-pub mod resp;
-
 use std::cell::RefCell;
 use std::collections::VecDeque;
 use std::pin::Pin;
@@ -21,9 +17,10 @@ use overtake_sim::stores::Redis;
 use overtake_sim::stores::redis::{Ask, Command, ConnectionId, Reply, Request, Response};
 use overtake_sim::stores::unsupported::Unsupported;
 
-use self::request::Parser;
-use crate::machine::look;
-use crate::socket::{Peer, Socket};
+use super::request::{Parser, name};
+use super::resp;
+use crate::runtime::look;
+use crate::transport::socket::{Peer, Socket};
 
 /// Where the first server listens; the others follow.
 pub const PORT: u16 = 6379;
@@ -117,10 +114,6 @@ pub fn connect(ctx: &Context, port: u16, numbers: &Numbers, socket: Socket) -> B
         owed: (0, 0),
         listens: false,
     })
-}
-
-fn name(command: &[Data]) -> String {
-    command.first().map(|name| name.text().to_uppercase()).unwrap_or_default()
 }
 
 impl Connection {

@@ -4,7 +4,7 @@ use std::io::{ErrorKind, Read, Write};
 use std::net::TcpStream;
 use std::pin::Pin;
 
-use crate::machine::look;
+use crate::runtime::look;
 
 /// A client that leaves more than this many bytes unread is disconnected.
 const MAX_BACKLOG: usize = 256 << 20;

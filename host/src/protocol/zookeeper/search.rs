@@ -3,10 +3,6 @@
 //! The world has one connection and one session for a program. A library has sockets, and opens a new one when the last has broken: each of them
 //! ends here. Only requests, their answers and events of watches are the world's business; pings, transaction ids and the numbers of requests are not.
 
-mod access;
-pub mod port;
-mod wire;
-
 use std::cell::RefCell;
 use std::collections::VecDeque;
 use std::pin::{Pin, pin};
@@ -20,9 +16,10 @@ use overtake_sim::program::{Context, SimWatch, SimZooKeeper};
 use overtake_sim::stores::unsupported::Unsupported;
 use overtake_sim::zookeeper::{Request, Response, WatchTable, WatcherType, Write};
 
-use crate::machine::look;
-use crate::socket::{Peer, Socket};
-use wire::{Ask, Connect, Frame, Invalid, unsupported};
+use super::wire::{self, Ask, Connect, Frame, Invalid, unsupported};
+use super::{access, reply};
+use crate::runtime::look;
+use crate::transport::socket::{Peer, Socket};
 
 /// Where the server listens.
 pub const PORT: u16 = 2181;
@@ -347,7 +344,7 @@ impl Peer for Connection {
             }
             let mut client = self.client.borrow_mut();
             for (kind, path) in client.events() {
-                let mut bytes = wire::event(kind, &path);
+                let mut bytes = reply::event(kind, &path);
                 outside(&mut bytes);
                 self.socket.send(&bytes);
                 moved = true;

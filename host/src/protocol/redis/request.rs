@@ -11,6 +11,11 @@ const MAX_LINE: usize = 64 << 10;
 const MAX_ARGUMENTS: i64 = 1 << 20;
 const MAX_COMMAND_BYTES: usize = 64 << 20;
 
+/// The name of a command, in upper case.
+pub fn name(command: &[Data]) -> String {
+    command.first().map(|name| name.text().to_uppercase()).unwrap_or_default()
+}
+
 /// Input after which the next request cannot be found, so the connection has to be closed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ProtocolError {
@@ -167,7 +172,7 @@ mod tests {
         fn arrays_round_trip(commands in vec(command(), 0..4), size in 1..30usize) {
             let mut bytes = Vec::new();
             for command in &commands {
-                crate::resp::write(&Reply::Array(command.iter().map(Reply::from).collect()), 2, &mut bytes);
+                super::super::resp::write(&Reply::Array(command.iter().map(Reply::from).collect()), 2, &mut bytes);
             }
             prop_assert_eq!(parse(&bytes, size), (commands, None));
         }

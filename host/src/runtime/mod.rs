@@ -1,5 +1,7 @@
 //! Runs a program with its runtime until nothing moves.
 
+mod logs;
+
 use std::cell::RefCell;
 use std::future::poll_fn;
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
@@ -17,11 +19,11 @@ use overtake_sim::program::machine::{Code, Ends, other_start, pass, take_panic};
 use tokio::runtime::{Builder, Runtime};
 use tracing_core::Dispatch;
 
-use crate::logs::Events;
+use self::logs::Events;
 #[cfg(feature = "mongodb")]
-use crate::mongodb;
-use crate::socket::{Peer, Socket};
-use crate::{logs, memcached, redis, zookeeper};
+use crate::protocol::mongodb;
+use crate::protocol::{memcached, redis::search as redis, zookeeper::search as zookeeper};
+use crate::transport::socket::{Peer, Socket};
 
 /// Looks once whether the future is ready. The machine looks again after each observation.
 pub(crate) fn look<T>(future: Pin<&mut (impl Future<Output = T> + ?Sized)>) -> Option<T> {

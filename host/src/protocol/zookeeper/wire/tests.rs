@@ -4,6 +4,7 @@ use proptest::sample::Index;
 
 use super::*;
 use crate::proptests::{feed, seeded, token_soup};
+use crate::protocol::zookeeper::reply::unimplemented;
 
 const TOKENS: &[&[u8]] = &[
     b"\0",

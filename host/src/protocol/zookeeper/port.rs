@@ -8,8 +8,9 @@ use overtake_sim::time::Rng;
 use overtake_sim::zookeeper::{Config, Failure, MultiResult, Notification, Request, Response, ZooKeeper, permissions};
 
 use super::access::{Access, Identity, identify, resolve};
+use super::reply;
 use super::wire::{self, Ask, Connect, Frame, Invalid};
-use crate::port::{self, Line, catch_limit};
+use crate::transport::port::{self, Line, catch_limit};
 
 /// The shortest and the longest time-out of a session in milliseconds, as a server has them whose ticks are 2 s.
 const TIMEOUTS: (i32, i32) = (4_000, 40_000);
@@ -133,20 +134,20 @@ impl Server {
     /// What is about who may do what.
     fn control_access(&mut self, frame: &Frame, who: &mut Vec<Identity>) -> Result<Vec<u8>, i32> {
         let zxid = self.zk.last_zxid().into();
-        let node = |path: &Text| self.zk.node(*path).ok_or(wire::code(ZkError::NoNode));
+        let node = |path: &Text| self.zk.node(*path).ok_or(reply::code(ZkError::NoNode));
         let (stat, list, version) = match &frame.ask {
             Ask::Auth(scheme, said) => {
-                who.push(identify(scheme, said).ok_or(wire::AUTH_FAILED)?);
+                who.push(identify(scheme, said).ok_or(reply::AUTH_FAILED)?);
                 return Ok(frame.error(zxid, 0));
             }
             Ask::GetAcl(path) => {
                 let stat = node(path)?;
                 let (list, version) =
-                    self.access.get(*path, who, permissions::READ | permissions::ADMIN).map_err(wire::code)?;
+                    self.access.get(*path, who, permissions::READ | permissions::ADMIN).map_err(reply::code)?;
                 (stat, Some(list), version)
             }
             Ask::SetAcl(path, list, version) => {
-                (node(path)?, None, self.access.set(*path, list, who, *version).map_err(wire::code)?)
+                (node(path)?, None, self.access.set(*path, list, who, *version).map_err(reply::code)?)
             }
             other => unreachable!("{other:?} is served elsewhere"),
         };
@@ -198,7 +199,7 @@ impl Server {
         };
         // The protocol has no room for a message.
         eprintln!("{why}");
-        line.socket.send(&wire::unimplemented(bytes, self.zk.last_zxid().into()));
+        line.socket.send(&reply::unimplemented(bytes, self.zk.last_zxid().into()));
         Ok(())
     }
 
@@ -224,7 +225,7 @@ impl Server {
                     Ask::Ping => Ok(frame.error(zxid, 0)),
                     _ => self.control_access(frame, who),
                 };
-                line.socket.is_closed |= answer == Err(wire::AUTH_FAILED);
+                line.socket.is_closed |= answer == Err(reply::AUTH_FAILED);
                 return line.socket.send(&answer.unwrap_or_else(|error| frame.error(zxid, error)));
             }
         };
@@ -234,7 +235,7 @@ impl Server {
         let acls: Result<Vec<_>, _> = frame.acls.iter().map(|acls| resolve(acls, who)).collect();
         let acls = match acls {
             Ok(acls) => acls,
-            Err(error) => return line.reply(&frame.error(self.zk.last_zxid().into(), wire::code(error))),
+            Err(error) => return line.reply(&frame.error(self.zk.last_zxid().into(), reply::code(error))),
         };
         self.access.enter(&mut self.zk, who);
         let reply = self.zk.apply(session, request, &mut events);
@@ -261,7 +262,7 @@ impl Server {
         let Some(session) = self.sessions.get_mut(&session) else { return false };
         let events = std::mem::take(&mut session.events);
         for event in &events {
-            line.socket.send(&wire::event(event.kind, &event.path.full()));
+            line.socket.send(&reply::event(event.kind, &event.path.full()));
         }
         !events.is_empty()
     }

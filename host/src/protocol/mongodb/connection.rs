@@ -5,7 +5,7 @@ use std::rc::Rc;
 
 use super::client::Client;
 use super::{commands, wire};
-use crate::socket::Reply;
+use crate::transport::socket::Reply;
 
 #[derive(Default)]
 pub struct Connection {

@@ -1,0 +1,7 @@
+//! The wire protocols.
+
+pub mod memcached;
+#[cfg(feature = "mongodb")]
+pub mod mongodb;
+pub mod redis;
+pub mod zookeeper;
