@@ -1,12 +1,10 @@
-//! The machine on which production code believes to run.
+//! Runs production code against Overtake's simulated servers.
 //!
-//! A program of a world is a function of what it has observed, run from its start as often as needed. Production code brings a runtime, client
-//! libraries with their sockets and tasks, a clock and random numbers. Here these are real (tokio's runtime, the library as it is on
-//! crates.io) and yet under control: `overtake-platform` answers where they ask the operating system, and a socket ends at a simulated server, which
-//! speaks the library's protocol. What a handshake, a heartbeat or a segment of TCP carries is never observed by the search; requests
-//! and replies are.
+//! The tokio runtime and the client libraries are the real ones. `overtake-platform` intercepts their system calls, so
+//! that each socket ends at a simulated server that speaks the library's protocol. The search observes requests and
+//! replies, but not handshakes, heartbeats or TCP segments. [`Ports`] puts the same servers on real ports.
 //!
-//! What stays real is said in `docs/production.md`.
+//! `docs/production.md` lists what is not simulated.
 
 #[cfg(test)]
 mod proptests;

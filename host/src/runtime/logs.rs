@@ -1,4 +1,4 @@
-//! What production code logs stands in a counterexample, between the steps where it happened.
+//! Captures a client's `log` and `tracing` output, which a counterexample shows between its steps.
 
 use std::fmt::{Debug, Write};
 

@@ -1,18 +1,21 @@
-//! Runs a program with its runtime until nothing moves.
+//! Runs a client on its own tokio runtime: run to quiescence, in virtual time.
+//!
+//! After each observation the driver alternates between the client's tasks and its connections until neither makes
+//! progress. The runtime's next timer then becomes an operation of the world, and the clock jumps when it fires.
 
 mod logs;
+mod network;
 
-use std::cell::RefCell;
 use std::future::poll_fn;
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::pin::Pin;
-use std::rc::Rc;
-use std::task::{Context as TaskContext, Poll, Waker};
+use std::task::{Context as TaskContext, Poll};
 use std::time::Duration;
 
+use futures_util::FutureExt;
+use overtake_platform::Refusal;
 use overtake_platform::io::{self, Idle};
 use overtake_platform::seeds::tokio_select;
-use overtake_platform::{Refusal, panics};
 use overtake_recipes::Environment;
 use overtake_sim::program::Context;
 use overtake_sim::program::machine::{Code, Ends, other_start, pass, take_panic};
@@ -20,96 +23,67 @@ use tokio::runtime::{Builder, Runtime};
 use tracing_core::Dispatch;
 
 use self::logs::Events;
-#[cfg(feature = "mongodb")]
-use crate::protocol::mongodb;
-use crate::protocol::{memcached, redis::search as redis, zookeeper::search as zookeeper};
-use crate::transport::socket::{Peer, Socket};
+use self::network::Network;
 
-/// Looks once whether the future is ready. The machine looks again after each observation.
-pub(crate) fn look<T>(future: Pin<&mut (impl Future<Output = T> + ?Sized)>) -> Option<T> {
-    match future.poll(&mut TaskContext::from_waker(Waker::noop())) {
-        Poll::Ready(output) => Some(output),
-        Poll::Pending => None,
-    }
-}
+/// How many timers may fire in a row before the client is refused for never becoming quiescent.
+const MAX_TIMERS: usize = 64;
 
-/// Timers that run out one after another before the program counts as one that never rests.
-const MOST_TIMERS: usize = 64;
-
-/// tokio's clock counts in these.
+/// The resolution of tokio's timers.
 const TICK: Duration = Duration::from_millis(1);
 
-/// How long a pause lasts: longer than time-outs and leases do.
+/// The length of an injected pause, chosen to exceed usual timeouts and leases.
 const PAUSE: Duration = Duration::from_secs(120);
 
-type Waits<T> = Pin<Box<dyn Future<Output = T>>>;
+type Operation<T> = Pin<Box<dyn Future<Output = T>>>;
 
-struct Machine {
+/// The driver is polled after each observation, so it polls its operations without a waker.
+struct Driver {
     ctx: Context,
-    /// Taken apart when the program is over.
+    /// `None` after shutdown.
     runtime: Option<Runtime>,
     main: Ends,
     logs: Dispatch,
-    peers: Vec<Box<dyn Peer>>,
-    zookeeper: Option<Rc<RefCell<zookeeper::Client>>>,
-    #[cfg(feature = "mongodb")]
-    mongodb: Option<Rc<RefCell<mongodb::Client>>>,
-    /// Of the connections to Redis.
-    numbers: redis::Numbers,
-    /// What the runtime waits for beside its sockets, once it is a step of the world.
-    timer: Option<Waits<()>>,
-    /// No task has run when tasks were last run, but for the main one, which is always asked.
-    has_rested: bool,
-    /// The process may be stopped for long at any moment, as by a garbage collector: a fault.
-    pause: Waits<()>,
-    /// With which branch `select!` begins, where the search has to choose.
-    start: Option<Waits<u8>>,
+    network: Network,
+    /// The runtime's next timer, once it is an operation of the world.
+    timer: Option<Operation<()>>,
+    /// The last wake-up ran no task, apart from the one poll that the main task always gets.
+    woke_spuriously: bool,
+    /// Completes when the search pauses the process, as a garbage collector might.
+    pause: Operation<()>,
+    /// The search's pending choice of the branch that `select!` polls first.
+    select_order: Option<Operation<u8>>,
 }
 
-/// Runs the code on a machine of its own: `main` begins when this is first polled, and all is over when it returns.
+/// Runs the code on its own tokio runtime, connected to the simulated servers. The runtime shuts down when the code
+/// returns.
+#[doc(alias = "runtime")]
 pub fn machine(ctx: Context, code: Code) -> Ends {
-    let zookeeper = zookeeper::Client::new(&ctx);
-    let mut ports = redis::ports(&ctx);
-    ports.extend(memcached::ports(&ctx));
-    ports.extend(zookeeper.as_ref().map(|_| zookeeper::PORT));
-    #[cfg(feature = "mongodb")]
-    let mongodb = ctx.has_documents().then(|| Rc::new(RefCell::new(mongodb::Client::new(ctx.clone()))));
-    #[cfg(feature = "mongodb")]
-    ports.extend(mongodb.as_ref().map(|_| mongodb::PORT));
-    io::listen(ports);
+    let network = Network::new(&ctx);
+    io::listen(network.ports());
     logs::take_logs();
-    // It looks for news after each task, which tells whether a task has run: see `Machine::has_rested`.
+    // Polling for I/O after each task reveals whether a task has run: see `Driver::woke_spuriously`.
     let runtime =
         Builder::new_current_thread().enable_all().event_interval(1).build().expect("a runtime without threads");
     let main = {
         let _inside = runtime.enter();
         code(ctx.clone())
     };
-    let pause = interrupted(&ctx);
-    let (runtime, peers) = (Some(runtime), Vec::new());
-    Box::pin(Machine {
+    let pause = Box::pin(ctx.interrupted());
+    Box::pin(Driver {
         ctx,
-        runtime,
+        runtime: Some(runtime),
         main,
         logs: Dispatch::new(Events),
-        peers,
-        zookeeper,
-        #[cfg(feature = "mongodb")]
-        mongodb,
-        numbers: redis::Numbers::default(),
+        network,
         timer: None,
-        has_rested: false,
+        woke_spuriously: false,
         pause,
-        start: None,
+        select_order: None,
     })
 }
 
-fn interrupted(ctx: &Context) -> Waits<()> {
-    Box::pin(ctx.interrupted())
-}
-
-impl Machine {
-    /// Runs the program's tasks until all of them wait. An answer is the end of the program.
+impl Driver {
+    /// Runs the client's tasks until all are blocked. `Err` holds the result of a client that has returned.
     fn run_tasks(&mut self, last: bool) -> Result<Idle, Result<(), String>> {
         let Self { runtime, main, logs, .. } = self;
         let runtime = runtime.as_ref().expect("it runs");
@@ -131,8 +105,8 @@ impl Machine {
         // A library may panic because of what it was refused.
         let end = catch_unwind(AssertUnwindSafe(|| runtime.block_on(tasks)));
         drop(logs);
-        // The runtime glances once at the timers that have run out, and once more after each task.
-        self.has_rested = polls == 1 && io::take_nonblocking_polls() == 1;
+        // The runtime polls for I/O once for the expired timers, and once more after each task.
+        self.woke_spuriously = polls == 1 && io::take_nonblocking_polls() == 1;
         if let Some(refusal) = Refusal::take_recorded() {
             refusal.raise();
         }
@@ -142,32 +116,17 @@ impl Machine {
         end.unwrap_or_else(|panic| resume_unwind(panic))
     }
 
-    /// Carries over what is on the wires; answers whether there was anything.
-    fn carry(&mut self) -> bool {
-        let mut moved = false;
-        for (port, end) in io::accept() {
-            let socket = Socket::new(end);
-            #[cfg(feature = "mongodb")]
-            if let Some(client) = self.mongodb.as_ref().filter(|_| port == mongodb::PORT) {
-                self.peers.push(mongodb::connect(client, socket));
-                moved = true;
-                continue;
-            }
-            self.peers.push(match &self.zookeeper {
-                Some(client) if port == zookeeper::PORT => zookeeper::connect(client, socket),
-                _ if port >= memcached::PORT => memcached::connect(&self.ctx, port, socket),
-                _ => redis::connect(&self.ctx, port, &self.numbers, socket),
-            });
-            moved = true;
+    /// Accepts new connections and serves all of them. Returns whether that made progress.
+    fn serve_io(&mut self) -> bool {
+        let incoming = io::accept();
+        let accepted = !incoming.is_empty();
+        for (port, stream) in incoming {
+            self.network.accept(port, stream);
         }
-        for peer in &mut self.peers {
-            moved |= panics::in_checker(|| peer.work());
-        }
-        self.peers.retain(|peer| !peer.is_over());
-        moved
+        self.network.work() || accepted
     }
 
-    /// Takes the program apart, in its runtime: some libraries spawn tasks as their values are dropped.
+    /// Drops the client inside its runtime, because some libraries spawn tasks in destructors.
     fn stop(&mut self) {
         if let Some(runtime) = self.runtime.take() {
             let inside = runtime.enter();
@@ -177,10 +136,10 @@ impl Machine {
         }
     }
 
-    /// Whether a timer of the program has run out.
-    fn is_time_over(&mut self, after: Duration) -> bool {
-        if self.peers.iter().any(|peer| peer.owes()) {
-            // A server answers in time, but for pauses.
+    /// Offers the next timer to the world. If it has fired, advances the clock and returns `true`.
+    fn poll_timer(&mut self, after: Duration) -> bool {
+        if self.network.owes_reply() {
+            // A reply arrives before any timeout, unless a pause is injected.
             self.ctx.hurries();
             self.timer = None;
             return false;
@@ -190,7 +149,7 @@ impl Machine {
             let ctx = ctx.clone();
             Box::pin(async move { ctx.sleep(after).await })
         });
-        if look(timer.as_mut()).is_none() {
+        if timer.as_mut().now_or_never().is_none() {
             return false;
         }
         self.timer = None;
@@ -198,55 +157,55 @@ impl Machine {
         true
     }
 
-    /// With which branch `select!` begins now; `None` until the search has chosen.
-    fn start(&mut self) -> Option<bool> {
+    /// Whether `select!` polls its last branch first; `None` until the search has chosen.
+    fn selects_last(&mut self) -> Option<bool> {
         if !self.ctx.chooses_starts() {
             return Some(other_start());
         }
         let ctx = &self.ctx;
-        let start = self.start.get_or_insert_with(|| Box::pin(ctx.choose(2)));
-        let chosen = look(start.as_mut())?;
-        self.start = None;
+        let start = self.select_order.get_or_insert_with(|| Box::pin(ctx.choose(2)));
+        let chosen = start.as_mut().now_or_never()?;
+        self.select_order = None;
         Some(chosen == 1)
     }
 }
 
-impl Drop for Machine {
+impl Drop for Driver {
     fn drop(&mut self) {
         self.stop();
     }
 }
 
-impl Future for Machine {
+impl Future for Driver {
     type Output = Result<(), String>;
 
     fn poll(mut self: Pin<&mut Self>, _: &mut TaskContext<'_>) -> Poll<Self::Output> {
-        let Some(last) = self.start() else { return Poll::Pending };
-        if look(self.pause.as_mut()).is_some() {
-            self.pause = interrupted(&self.ctx);
+        let Some(last) = self.selects_last() else { return Poll::Pending };
+        if self.pause.as_mut().now_or_never().is_some() {
+            self.pause = Box::pin(self.ctx.interrupted());
             pass(PAUSE);
         }
-        let mut rang = false;
-        for _ in 0..MOST_TIMERS {
+        let mut fired = false;
+        for _ in 0..MAX_TIMERS {
             let idle = loop {
                 match self.run_tasks(last) {
-                    Ok(idle) if !self.carry() => break idle,
-                    Ok(_) => rang = false,
+                    Ok(idle) if !self.serve_io() => break idle,
+                    Ok(_) => fired = false,
                     Err(end) => {
-                        // What was written is sent.
-                        self.carry();
+                        // Deliver the client's last writes.
+                        self.serve_io();
                         self.stop();
-                        // The servers hear that the connections are closed.
-                        self.carry();
+                        // Tell the servers that the connections are closed.
+                        self.serve_io();
                         return Poll::Ready(end);
                     }
                 }
             };
             match idle {
-                // tokio looks at a timer once or several times before it runs out, depending on where the clock stands. That is one step of the
-                // world; otherwise a loop whose pauses grow would hardly ever do the same twice.
-                Idle::For(after) if rang && self.has_rested && !self.ctx.has_clock() => pass(after + TICK),
-                Idle::For(after) if self.is_time_over(after) => rang = true,
+                // tokio's timer wheel wakes up early a varying number of times for one timer. These wake-ups count as
+                // one step, or a loop with backoff would hardly ever revisit a state.
+                Idle::For(after) if fired && self.woke_spuriously && !self.ctx.has_clock() => pass(after + TICK),
+                Idle::For(after) if self.poll_timer(after) => fired = true,
                 Idle::For(_) => return Poll::Pending,
                 Idle::Forever => {
                     self.timer = None;

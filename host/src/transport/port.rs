@@ -5,62 +5,33 @@ use std::io::{self, Write};
 use std::net::SocketAddr;
 use std::rc::Rc;
 
+use overtake_platform::panics::{self, Unwind};
 use tokio::net::tcp::OwnedWriteHalf;
 use tokio::task::JoinHandle;
 
-use overtake_platform::panics::{self, Unwind};
+use super::socket::Socket;
 
-use crate::transport::socket::Socket;
-#[cfg(feature = "mongodb")]
-use crate::{runtime::look, transport::socket::Reply};
-
-/// What speaks a protocol.
+/// A standalone server: a protocol with its own store and clock.
 pub(crate) trait Server {
-    /// What it keeps of a connection.
+    /// The state of one connection.
     type Connection: Default;
 
-    /// Somebody has connected.
+    /// Accepts a connection.
     fn open(&mut self, _: &Line) -> Self::Connection {
         Self::Connection::default()
     }
-    /// Takes what has come, and sends what there is for the client; answers whether there was anything.
+    /// Handles the input and sends what is ready. Returns whether it made progress.
     fn work(&mut self, line: &mut Line, connection: &mut Self::Connection) -> bool;
-    /// The connection is gone.
+    /// Cleans up after a closed connection.
     fn close(&mut self, _: &Line, _: &Self::Connection) {}
-    /// Sets its clock, in milliseconds since 1970.
-    fn pass(&mut self, _now: i64) {}
-    /// Faults of its own, as a person asks for them.
+    /// Sets the clock, in milliseconds since 1970.
+    fn set_time(&mut self, _now: i64) {}
+    /// The commands that this server adds to the control port.
     const FAULTS: &[&str] = &[];
-    /// Lets one of them strike whose words are these; answers what it has done, or nothing where it is none of them.
-    fn strike(&mut self, _fault: &[&str]) -> Option<String> {
+    /// Injects one of those faults and describes its effect. Returns `None` for an unknown command.
+    fn inject(&mut self, _fault: &[&str]) -> Option<String> {
         None
     }
-}
-
-/// The reply to a request that is being served, and whether that is only a greeting or a heartbeat.
-#[cfg(feature = "mongodb")]
-pub(crate) type Pending = Option<(Reply, bool)>;
-
-/// Answers one request of a connection after the other. `next` takes one off the bytes, once all of it is there.
-#[cfg(feature = "mongodb")]
-pub(crate) fn in_turn(line: &mut Line, open: &mut Pending, mut next: impl FnMut(&mut Vec<u8>) -> Pending) -> bool {
-    let mut moved = false;
-    while !line.socket.is_closed {
-        let Some((reply, is_aside)) = open else {
-            let next = next(&mut line.socket.input);
-            let Some(next) = next.filter(|(_, is_aside)| *is_aside || line.brings_request()) else { break };
-            *open = Some(next);
-            continue;
-        };
-        let (Some(reply), is_aside) = (look(reply.as_mut()), *is_aside) else { break };
-        (*open, moved) = (None, true);
-        match reply {
-            Some(reply) if is_aside => line.socket.send(&reply),
-            Some(reply) => line.reply(&reply),
-            None => line.socket.is_closed = true,
-        }
-    }
-    moved
 }
 
 /// What is to be lost next.

@@ -2,70 +2,9 @@
 
 use std::io::{ErrorKind, Read, Write};
 use std::net::TcpStream;
-use std::pin::Pin;
-
-use crate::runtime::look;
 
 /// A client that leaves more than this many bytes unread is disconnected.
 const MAX_BACKLOG: usize = 256 << 20;
-
-/// What a server does for one connection.
-pub(crate) trait Peer {
-    /// Carries over all that can be, in both directions; answers whether there was anything.
-    fn work(&mut self) -> bool;
-    /// Whether the client waits for an answer.
-    fn owes(&self) -> bool;
-    /// Whether the connection is over.
-    fn is_over(&self) -> bool;
-}
-
-/// The bytes that answer a request; `None` breaks the connection: the answer is lost, late, or never comes.
-pub(crate) type Reply = Pin<Box<dyn Future<Output = Option<Vec<u8>>>>>;
-
-/// Answers one request after the other.
-pub(crate) struct InTurn<F> {
-    socket: Socket,
-    /// Takes the next request off the bytes; `None` until all of it is there.
-    next: F,
-    open: Option<Reply>,
-}
-
-impl<F: FnMut(&mut Vec<u8>) -> Option<Reply>> InTurn<F> {
-    pub fn new(socket: Socket, next: F) -> Self {
-        Self { socket, next, open: None }
-    }
-}
-
-impl<F: FnMut(&mut Vec<u8>) -> Option<Reply>> Peer for InTurn<F> {
-    fn work(&mut self) -> bool {
-        let mut moved = self.socket.receive();
-        while !self.socket.is_closed {
-            let Some(reply) = &mut self.open else {
-                self.open = (self.next)(&mut self.socket.input);
-                if self.open.is_none() {
-                    break;
-                }
-                continue;
-            };
-            let Some(reply) = look(reply.as_mut()) else { break };
-            self.open = None;
-            moved = true;
-            match reply {
-                Some(reply) => self.socket.send(&reply),
-                None => self.socket.is_closed = true,
-            }
-        }
-        moved
-    }
-
-    fn owes(&self) -> bool {
-        self.open.is_some()
-    }
-
-    fn is_over(&self) -> bool {
-        self.socket.is_closed
-    }
-}
 
 /// A connection over something that never blocks.
 #[derive(Debug)]

@@ -1,5 +1,6 @@
 //! Client libraries from crates.io, as they are, inside worlds.
 
+mod addresses;
 mod bad_input;
 mod machine;
 mod memcached_reference;

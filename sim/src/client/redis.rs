@@ -3,7 +3,7 @@
 use overtake_recipes::StoreError;
 
 use super::context::{Context, Give as _};
-use crate::stores::deployment::ServerKind;
+use crate::stores::deployment::{Endpoint, ServerKind};
 use crate::stores::{Answer, Call, redis};
 
 impl Context {
@@ -28,7 +28,7 @@ impl Context {
             return real.redis.get(usize::from(server)).expect("an address of a Redis server is given").clone();
         }
         self.needs(ServerKind::Redis);
-        format!("redis://127.0.0.1:{}", 6379 + server)
+        format!("redis://{}", Endpoint::REDIS.address(server.into()))
     }
 
     /// Sends a request to a Redis server. The host runtime calls this on behalf of client libraries.

@@ -15,7 +15,7 @@ use super::context::{Context, Give as _, OpFuture};
 use super::observation::Obs;
 use super::operations::Kind;
 use crate::names::Text;
-use crate::stores::deployment::ServerKind;
+use crate::stores::deployment::{Endpoint, ServerKind};
 use crate::stores::{Answer, Call, inside, outside};
 
 type ToAnswer = fn(Obs) -> Result<Answer, StoreError>;
@@ -44,6 +44,12 @@ impl Context {
         self.inner.borrow().timed
     }
 
+    /// The number of servers that the world has at this endpoint.
+    #[doc(hidden)]
+    pub fn servers_at(&self, endpoint: &Endpoint) -> usize {
+        self.inner.borrow().deployment.count(endpoint.kind)
+    }
+
     /// Whether the world has ZooKeeper.
     pub fn has_zookeeper(&self) -> bool {
         self.inner.borrow().deployment.has(ServerKind::ZooKeeper)
@@ -55,7 +61,7 @@ impl Context {
             return real.zookeeper.clone().expect("the address of a ZooKeeper is given");
         }
         self.needs(ServerKind::ZooKeeper);
-        "127.0.0.1:2181".into()
+        Endpoint::ZOOKEEPER.address(0)
     }
 
     /// Whether the world has a document store.
@@ -86,7 +92,7 @@ impl Context {
             return real.mongodb.clone().expect("the address of a MongoDB server is given");
         }
         self.needs(ServerKind::Documents);
-        "mongodb://127.0.0.1:27017/?directConnection=true".into()
+        format!("mongodb://{}/?directConnection=true", Endpoint::MONGODB.address(0))
     }
 
     /// The number of nodes in the key-value store.
@@ -100,7 +106,7 @@ impl Context {
             return real.memcached.clone();
         }
         self.needs(ServerKind::HashTable);
-        (11211..).take(self.hash_table_nodes()).map(|port: u16| format!("127.0.0.1:{port}")).collect()
+        (0..self.hash_table_nodes()).map(|node| Endpoint::MEMCACHED.address(node)).collect()
     }
 
     /// Sends the call on the first poll. Dropping the future afterwards discards the reply but not the call.

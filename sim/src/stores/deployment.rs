@@ -1,5 +1,7 @@
 //! What a client may know about the servers of its world. None of it changes during a run.
 
+use std::ops::RangeInclusive;
+
 use overtake_platform::Refusal;
 use overtake_platform::refusal::Cause;
 
@@ -29,6 +31,39 @@ impl ServerKind {
         };
         let evidence = format!("the client uses {name}, which the scenario does not have");
         Refusal::new(Cause::MissingServer, "missing server", evidence, format!("add {method} to the scenario"))
+    }
+}
+
+/// The loopback ports at which clients reach the servers of one kind.
+#[derive(Clone, Debug)]
+pub struct Endpoint {
+    pub(crate) kind: ServerKind,
+    /// The ports that a `Context` hands out, one for each server. They are privileged and not assigned by IANA, so an
+    /// address that leaks out of the sandbox does not lead to a developer's real server.
+    advertised: RangeInclusive<u16>,
+    /// The real server's default port. Inside the sandbox it reaches the first server, and the others follow.
+    pub default_port: u16,
+}
+
+impl Endpoint {
+    pub const MONGODB: Self = Self { kind: ServerKind::Documents, advertised: 834..=834, default_port: 27017 };
+    pub const ZOOKEEPER: Self = Self { kind: ServerKind::ZooKeeper, advertised: 835..=835, default_port: 2181 };
+    pub const MEMCACHED: Self = Self { kind: ServerKind::HashTable, advertised: 916..=952, default_port: 11211 };
+    pub const REDIS: Self = Self { kind: ServerKind::Redis, advertised: 954..=988, default_port: 6379 };
+
+    /// The ports that reach the server with this index inside the sandbox.
+    pub fn ports(&self, server: u8) -> impl Iterator<Item = u16> {
+        self.advertised.clone().nth(server.into()).into_iter().chain([self.default_port + u16::from(server)])
+    }
+
+    /// The `host:port` to hand out for the server with this index.
+    pub(crate) fn address(&self, server: usize) -> String {
+        let Some(port) = self.advertised.clone().nth(server) else {
+            let max = self.advertised.len();
+            let evidence = format!("the client asks for the address of server {server}, but only {max} have one");
+            Refusal::limit(evidence, "use fewer servers").raise()
+        };
+        format!("127.0.0.1:{port}")
     }
 }
 

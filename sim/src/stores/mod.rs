@@ -6,7 +6,8 @@
 
 mod call_log;
 mod contents;
-pub(crate) mod deployment;
+#[doc(hidden)]
+pub mod deployment;
 pub mod dht;
 pub mod documents;
 pub mod messages;

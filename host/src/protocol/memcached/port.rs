@@ -1,22 +1,22 @@
-//! The server on a port of this machine.
+//! A standalone memcached server, for a real port.
 
 use std::cell::RefCell;
 use std::collections::{BTreeSet, HashMap};
 use std::future::ready;
-use std::pin::pin;
 use std::rc::Rc;
 
+use futures_util::FutureExt;
 use overtake_recipes::StoreError;
 use overtake_recipes::client::stores::dht::{Expiration, Node, Request, Response, Updated};
-use overtake_sim::names::{Text, decode_bytes};
+use overtake_sim::names::Text;
 use overtake_sim::stores::dht::Inner;
 use overtake_sim::stores::{HashTable, Served, Service, inside, outside};
 
 use super::backend::{Ask, Backend, Failure};
-use super::execute;
-use super::request::{Block, Command, ERROR, Parser};
-use crate::runtime::look;
+use super::connection::{exchange, execute};
+use super::request::{Command, ERROR, Parser};
 use crate::transport::port::{self, Line, catch_limit};
+use crate::transport::sequential::{self, Exchange};
 
 /// One node, with a clock: in a world an item may expire at any moment.
 struct Table {
@@ -90,7 +90,7 @@ impl Table {
 }
 
 /// A simulated memcached.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub struct Server(Rc<RefCell<Table>>);
 
 impl Server {
@@ -98,7 +98,7 @@ impl Server {
         let (table, counters) = (self.0.clone(), self.0.borrow().counters());
         let ask: Ask = Box::new(move |request| Box::pin(ready(table.borrow_mut().request(&request))));
         let backend = Backend { ask: &ask, node: Node(0), counters: &counters };
-        let outcome = look(pin!(execute(&backend, command))).expect("the table answers at once");
+        let outcome = execute(&backend, command).now_or_never().expect("the table answers at once");
         outcome.unwrap_or_else(|failure| match failure {
             Failure::Rejected(line) => command.rejection(line),
             Failure::UnknownCommand(_) => format!("{ERROR}\r\n"),
@@ -109,25 +109,18 @@ impl Server {
 }
 
 impl port::Server for Server {
-    type Connection = Parser;
+    type Connection = (Parser, Option<Exchange>);
 
-    fn work(&mut self, line: &mut Line, parser: &mut Parser) -> bool {
-        let mut moved = false;
-        while !line.socket.is_closed
-            && let Some(command) = parser.next(&mut line.socket.input)
-        {
-            moved = true;
-            if !command.is_quit() && line.brings_request() {
-                let reply =
-                    catch_limit(|| self.reply(&command)).unwrap_or_else(|why| format!("SERVER_ERROR {why}\r\n"));
-                line.reply(&decode_bytes(&reply));
-            }
-            line.socket.is_closed |= command.is_quit() || matches!(command.block, Block::Unreadable(_));
-        }
-        moved
+    fn work(&mut self, line: &mut Line, (parser, pending): &mut Self::Connection) -> bool {
+        sequential::drive(line, pending, |input| {
+            let server = self.clone();
+            Some(exchange(parser.next(input)?, async move |command| {
+                Some(catch_limit(|| server.reply(&command)).unwrap_or_else(|why| format!("SERVER_ERROR {why}\r\n")))
+            }))
+        })
     }
 
-    fn pass(&mut self, now: i64) {
+    fn set_time(&mut self, now: i64) {
         let node = &mut *self.0.borrow_mut();
         node.now = now;
         while let Some((_, key)) = node.queue.first().filter(|(deadline, _)| *deadline <= now).cloned() {
@@ -138,7 +131,7 @@ impl port::Server for Server {
 
     const FAULTS: &[&str] = &["restart"];
 
-    fn strike(&mut self, fault: &[&str]) -> Option<String> {
+    fn inject(&mut self, fault: &[&str]) -> Option<String> {
         let ["restart"] = fault else { return None };
         self.0.replace_with(|old| Table { now: old.now, ..Table::default() });
         Some("it is empty".into())

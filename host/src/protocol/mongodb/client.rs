@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use bson::Bson;
 use overtake_recipes::client::stores::Value;
 use overtake_recipes::client::stores::documents::Filter;
+use overtake_sim::stores::deployment::Endpoint;
 
-use super::PORT;
 use super::concerns::Concerns;
 use super::sessions::Session;
 use super::store::Store;
@@ -39,7 +39,13 @@ pub struct Client {
 
 impl Client {
     pub fn new(store: impl Store + 'static) -> Self {
-        Self { store: Box::new(store), port: PORT, ids: Ids::default(), sessions: Vec::new(), cursors: BTreeMap::new() }
+        Self {
+            store: Box::new(store),
+            port: Endpoint::MONGODB.default_port,
+            ids: Ids::default(),
+            sessions: Vec::new(),
+            cursors: BTreeMap::new(),
+        }
     }
 
     /// The index of the session with this `lsid`.

@@ -5,28 +5,18 @@ use std::rc::Rc;
 
 use super::client::Client;
 use super::{commands, wire};
-use crate::transport::socket::Reply;
+use crate::transport::sequential::Exchange;
 
-#[derive(Default)]
-pub struct Connection {
-    /// The framing is lost. The connection closes after the error reply.
-    is_broken: bool,
-}
-
-impl Connection {
-    /// The reply to the next complete message, and whether that message is only a handshake or a heartbeat.
-    pub(crate) fn next_reply(&mut self, client: &Rc<RefCell<Client>>, input: &mut Vec<u8>) -> Option<(Reply, bool)> {
-        if self.is_broken {
-            return Some((Box::pin(async { None }), true));
-        }
-        let frame = wire::take_frame(input)?;
-        self.is_broken = frame.is_fatal;
-        let is_aside = frame.command.as_ref().is_ok_and(commands::is_aside);
-        let client = client.clone();
-        let reply = async move {
-            let reply = commands::answer(&client, frame.command).await?;
-            Some(if frame.expects_reply { wire::message(frame.asked, &reply) } else { Vec::new() })
-        };
-        Some((Box::pin(reply), is_aside))
-    }
+/// Takes the next complete message off the input of a connection to `port`.
+pub fn next_exchange(client: &Rc<RefCell<Client>>, port: u16, input: &mut Vec<u8>) -> Option<Exchange> {
+    let frame = wire::take_frame(input)?;
+    let (is_housekeeping, is_last) = (frame.command.as_ref().is_ok_and(commands::is_aside), frame.is_fatal);
+    let client = client.clone();
+    let reply = async move {
+        // A driver discards a replica set member that announces another address than the one it connected to.
+        client.borrow_mut().port = port;
+        let reply = commands::answer(&client, frame.command).await?;
+        Some(if frame.expects_reply { wire::message(frame.asked, &reply) } else { Vec::new() })
+    };
+    Some(Exchange { reply: Box::pin(reply), is_housekeeping, is_last })
 }

@@ -11,9 +11,10 @@ mod connection;
 mod error;
 mod fields;
 mod operation;
-mod port;
+pub(super) mod port;
 mod query;
 mod reads;
+pub(super) mod search;
 mod sessions;
 mod store;
 mod updates;
@@ -21,20 +22,5 @@ mod values;
 mod wire;
 mod writes;
 
-use std::cell::RefCell;
-use std::rc::Rc;
-
-pub(crate) use client::Client;
 pub use port::Server;
 pub use wire::{Asked, message, next};
-
-use self::connection::Connection;
-use crate::transport::socket::{InTurn, Peer, Socket};
-
-/// Where the server listens.
-pub(crate) const PORT: u16 = 27017;
-
-pub(crate) fn connect(client: &Rc<RefCell<Client>>, socket: Socket) -> Box<dyn Peer> {
-    let (client, mut connection) = (client.clone(), Connection::default());
-    Box::new(InTurn::new(socket, move |input| connection.next_reply(&client, input).map(|(reply, _)| reply)))
-}

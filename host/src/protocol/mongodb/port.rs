@@ -2,11 +2,11 @@
 
 use std::cell::{Cell, RefCell};
 use std::future::poll_fn;
-use std::pin::pin;
 use std::rc::Rc;
 use std::task::Poll;
 
 use bson::Document;
+use futures_util::FutureExt;
 use overtake_recipes::StoreError;
 use overtake_recipes::client::stores::documents::{Request, Response};
 use overtake_sim::stores::documents::Inner;
@@ -15,10 +15,10 @@ use overtake_sim::stores::{Documents, Served, Service, inside, outside};
 
 use super::client::Client;
 use super::commands;
-use super::connection::Connection;
+use super::connection::next_exchange;
 use super::store::{self, Setup, Store, intern};
-use crate::runtime::look;
-use crate::serve::{self, Line, Pending, in_turn};
+use crate::transport::port::{self, Line};
+use crate::transport::sequential::{self, Exchange};
 
 /// Documents without a world: each call is served at once.
 #[derive(Default)]
@@ -99,7 +99,7 @@ impl Server {
 
     /// Its answer to a command; `None` where it waits for another transaction.
     pub fn answer(&self, command: Document) -> Option<Document> {
-        look(pin!(commands::answer(&self.client, Ok(command)))).flatten()
+        commands::answer(&self.client, Ok(command)).now_or_never().flatten()
     }
 }
 
@@ -109,15 +109,15 @@ impl Default for Server {
     }
 }
 
-impl serve::Server for Server {
-    type Connection = (Connection, Pending);
+impl port::Server for Server {
+    type Connection = Option<Exchange>;
 
-    fn work(&mut self, line: &mut Line, (connection, open): &mut Self::Connection) -> bool {
-        self.client.borrow_mut().port = line.to.port();
-        in_turn(line, open, |input| connection.next_reply(&self.client, input))
+    fn work(&mut self, line: &mut Line, pending: &mut Self::Connection) -> bool {
+        let port = line.to.port();
+        sequential::drive(line, pending, |input| next_exchange(&self.client, port, input))
     }
 
-    fn pass(&mut self, now: i64) {
+    fn set_time(&mut self, now: i64) {
         self.store.now.set(now);
         self.store.documents.borrow_mut().set_time(now);
     }

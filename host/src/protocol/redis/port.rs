@@ -1,4 +1,4 @@
-//! The server on a port of this machine.
+//! A standalone Redis server, for a real port.
 
 use overtake_sim::names::OwnerId;
 use overtake_sim::stores::Redis;
@@ -39,8 +39,7 @@ impl port::Server for Server {
         let (of, mut moved) = (id(line), false);
         loop {
             let send = |line: &mut Line, version: u8, reply: &Reply, is_aside: bool| {
-                let mut bytes = Vec::new();
-                resp::write(reply, version, &mut bytes);
+                let bytes = resp::encode(reply, version);
                 if is_aside { line.socket.send(&bytes) } else { line.reply(&bytes) }
             };
             let version = self.redis.protocol(of);
@@ -86,14 +85,14 @@ impl port::Server for Server {
         self.redis.close(id(line));
     }
 
-    fn pass(&mut self, now: i64) {
+    fn set_time(&mut self, now: i64) {
         self.now = now;
         self.redis.advance_to(now);
     }
 
     const FAULTS: &[&str] = &["expire keys"];
 
-    fn strike(&mut self, fault: &[&str]) -> Option<String> {
+    fn inject(&mut self, fault: &[&str]) -> Option<String> {
         let ["expire", "keys"] = fault else { return None };
         let inner = overtake_sim::stores::Service::inner(&self.redis);
         inner.iter().for_each(|inner| overtake_sim::stores::Service::take(&mut self.redis, inner));

@@ -44,6 +44,12 @@ pub fn write(reply: &Reply, version: u8, out: &mut Vec<u8>) {
     }
 }
 
+pub(super) fn encode(reply: &Reply, version: u8) -> Vec<u8> {
+    let mut bytes = Vec::new();
+    write(reply, version, &mut bytes);
+    bytes
+}
+
 fn head(out: &mut Vec<u8>, kind: char, len: usize) {
     out.extend(format!("{kind}{len}\r\n").bytes());
 }

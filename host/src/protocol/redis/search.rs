@@ -1,14 +1,14 @@
-//! A client's connection to a Redis server of its world.
+//! A client's connection to a Redis server in a search.
 //!
-//! What a connection is about itself (its greeting, its name, a ping) it answers here, as a real server would: the search never hears of
-//! it. The rest goes to the server of the world, with all that was sent at once in one request. A connection that has
-//! subscribed to something keeps a second request open, for what the server sends by itself.
+//! Commands about the connection itself, such as `HELLO` and `PING`, are answered here and add no steps. The others go
+//! to the world, one request for each pipeline. A subscriber keeps a second request open for pushed messages.
 
 use std::cell::RefCell;
 use std::collections::VecDeque;
 use std::pin::Pin;
 use std::rc::Rc;
 
+use futures_util::FutureExt;
 use overtake_platform::Refusal;
 use overtake_recipes::StoreError;
 use overtake_sim::names::Data;
@@ -19,16 +19,8 @@ use overtake_sim::stores::unsupported::Unsupported;
 
 use super::request::{Parser, name};
 use super::resp;
-use crate::runtime::look;
-use crate::transport::socket::{Peer, Socket};
-
-/// Where the first server listens; the others follow.
-pub const PORT: u16 = 6379;
-
-/// The ports at which the world has servers.
-pub fn ports(ctx: &Context) -> Vec<u16> {
-    (PORT..).take(ctx.redis_servers()).collect()
-}
+use crate::transport::peer::{Acceptor, Incoming, Peer};
+use crate::transport::socket::Socket;
 
 type Answer = Pin<Box<dyn Future<Output = Result<Response, StoreError>>>>;
 
@@ -41,7 +33,7 @@ const ME: ConnectionId = (0, 0);
 /// The numbers that a client's connections have: those that are over leave theirs to the next, so that who connects again and again
 /// comes back to where it was.
 #[derive(Clone, Default)]
-pub struct Numbers(Rc<RefCell<Vec<bool>>>);
+struct Numbers(Rc<RefCell<Vec<bool>>>);
 
 impl Numbers {
     fn take(&self) -> u8 {
@@ -95,10 +87,15 @@ struct Open {
     may_wait: bool,
 }
 
-pub fn connect(ctx: &Context, port: u16, numbers: &Numbers, socket: Socket) -> Box<dyn Peer> {
+pub fn acceptor(ctx: &Context) -> Acceptor {
+    let (ctx, numbers) = (ctx.clone(), Numbers::default());
+    Box::new(move |incoming| connect(&ctx, &numbers, incoming))
+}
+
+fn connect(ctx: &Context, numbers: &Numbers, Incoming { socket, server, .. }: Incoming) -> Box<dyn Peer> {
     Box::new(Connection {
         ctx: ctx.clone(),
-        server: (port - PORT) as u8,
+        server,
         number: None,
         numbers: numbers.clone(),
         is_late: false,
@@ -118,9 +115,7 @@ pub fn connect(ctx: &Context, port: u16, numbers: &Numbers, socket: Socket) -> B
 
 impl Connection {
     fn tell(&mut self, reply: &Reply) {
-        let mut bytes = Vec::new();
-        resp::write(reply, self.aside.protocol(ME), &mut bytes);
-        self.socket.send(&bytes);
+        self.socket.send(&resp::encode(reply, self.aside.protocol(ME)));
     }
 
     /// Answers what is the connection's own business; whether it was.
@@ -205,7 +200,7 @@ impl Connection {
     /// Takes what the server has said; whether there was anything.
     fn hear(&mut self) -> Result<bool, StoreError> {
         if let Some(open) = &mut self.open
-            && let Some(answer) = look(open.answer.as_mut())
+            && let Some(answer) = open.answer.as_mut().now_or_never()
         {
             let replies = open.replies;
             self.open = None;
@@ -227,7 +222,9 @@ impl Connection {
         if self.message.is_none() && (self.listens || self.owed != (0, 0)) {
             self.message = Some(self.request(Ask::Message));
         }
-        let Some(answer) = self.message.as_mut().and_then(|message| look(message.as_mut())) else { return Ok(false) };
+        let Some(answer) = self.message.as_mut().and_then(|message| message.as_mut().now_or_never()) else {
+            return Ok(false);
+        };
         self.message = None;
         for reply in answer? {
             match (reply, &mut self.owed) {
@@ -297,7 +294,7 @@ impl Peer for Connection {
         }
     }
 
-    fn owes(&self) -> bool {
+    fn owes_reply(&self) -> bool {
         self.open.as_ref().is_some_and(|open| !open.may_wait)
     }
 

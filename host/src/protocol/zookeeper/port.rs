@@ -1,4 +1,4 @@
-//! The server on a port of this machine.
+//! A standalone ZooKeeper server, for a real port.
 
 use std::collections::BTreeMap;
 
@@ -338,7 +338,7 @@ impl port::Server for Server {
         }
     }
 
-    fn pass(&mut self, now: i64) {
+    fn set_time(&mut self, now: i64) {
         self.now = now;
         let is_over = |session: &Session| now - session.heard > session.timeout.into();
         let over: Vec<OwnerId> = self.sessions.iter().filter(|(_, it)| is_over(it)).map(|(id, _)| *id).collect();
@@ -355,7 +355,7 @@ impl port::Server for Server {
 
     const FAULTS: &[&str] = &["expire session", "expire session ID"];
 
-    fn strike(&mut self, fault: &[&str]) -> Option<String> {
+    fn inject(&mut self, fault: &[&str]) -> Option<String> {
         let wanted = match fault {
             ["expire", "session"] => None,
             ["expire", "session", id] => Some(match id.strip_prefix("0x") {

@@ -1,13 +1,14 @@
-//! ZooKeeper, as a client library on a machine reaches it.
+//! A client's connections to ZooKeeper in a search.
 //!
-//! The world has one connection and one session for a program. A library has sockets, and opens a new one when the last has broken: each of them
-//! ends here. Only requests, their answers and events of watches are the world's business; pings, transaction ids and the numbers of requests are not.
+//! The world gives a client one connection and one session, onto which all of its library's sockets are mapped. Only
+//! requests, replies and watch events reach the world. Pings and request ids are handled here.
 
 use std::cell::RefCell;
 use std::collections::VecDeque;
-use std::pin::{Pin, pin};
+use std::pin::Pin;
 use std::rc::Rc;
 
+use futures_util::FutureExt;
 use overtake_platform::Refusal;
 use overtake_recipes::{Environment, EventKind, SessionState, Watch, WatchedEvent, ZkError, ZooKeeper as _};
 use overtake_sim::names::Text;
@@ -18,18 +19,15 @@ use overtake_sim::zookeeper::{Request, Response, WatchTable, WatcherType, Write}
 
 use super::wire::{self, Ask, Connect, Frame, Invalid, unsupported};
 use super::{access, reply};
-use crate::runtime::look;
-use crate::transport::socket::{Peer, Socket};
-
-/// Where the server listens.
-pub const PORT: u16 = 2181;
+use crate::transport::peer::{Acceptor, Incoming, Peer};
+use crate::transport::socket::Socket;
 
 /// The time-out of each session, in milliseconds. Libraries send heartbeats after a fraction of it, and give a server up after another: so long
 /// that neither comes before the other timers of a program. That a session expires is for the search to decide.
 const TIMEOUT: i32 = i32::MAX;
 
 /// What the connections of a program have in common.
-pub struct Client {
+struct Client {
     zk: SimZooKeeper,
     /// Tells of the connection in the world.
     changes: SimWatch,
@@ -77,19 +75,15 @@ fn uses_system_nodes(request: &Request) -> bool {
 
 /// The next thing that a watch was told.
 fn next(watch: &mut SimWatch) -> Option<WatchedEvent> {
-    look(pin!(watch.next()))
+    watch.next().now_or_never()
 }
 
 impl Client {
-    /// `None` where the world has no ZooKeeper.
-    pub fn new(ctx: &Context) -> Option<Rc<RefCell<Self>>> {
-        if !ctx.has_zookeeper() {
-            return None;
-        }
+    fn new(ctx: &Context) -> Self {
         let zk = ctx.zookeeper();
         let state = if zk.session_id() == 0 { SessionState::Expired } else { SessionState::Connected };
         let changes = zk.session_events();
-        Some(Rc::new(RefCell::new(Self { zk, changes, state, broken: 0, session: 0, watches: Vec::new() })))
+        Self { zk, changes, state, broken: 0, session: 0, watches: Vec::new() }
     }
 
     /// Looks what has become of the connection in the world.
@@ -168,7 +162,7 @@ impl Client {
             return (self.state == SessionState::Connected).then(|| Ok(self.zk.session_id()));
         }
         let opens = opens.get_or_insert_with(|| Box::pin(self.zk.request(Request::OpenSession)));
-        let opened = look(opens.as_mut())?;
+        let opened = opens.as_mut().now_or_never()?;
         Some(opened.map(|_| {
             self.state = SessionState::Connected;
             self.zk.session_id()
@@ -195,8 +189,11 @@ struct Connection {
     calls: VecDeque<(Frame, Option<Answer>)>,
 }
 
-pub fn connect(client: &Rc<RefCell<Client>>, socket: Socket) -> Box<dyn Peer> {
-    Box::new(Connection { client: client.clone(), socket, stage: Stage::New, calls: VecDeque::new() })
+pub fn acceptor(ctx: &Context) -> Acceptor {
+    let client = Rc::new(RefCell::new(Client::new(ctx)));
+    Box::new(move |Incoming { socket, .. }| {
+        Box::new(Connection { client: client.clone(), socket, stage: Stage::New, calls: VecDeque::new() })
+    })
 }
 
 impl Connection {
@@ -292,7 +289,7 @@ impl Connection {
         let Some((_, answer)) = self.calls.front_mut() else { return false };
         let answer = match answer {
             None => Ok((Response::Done, None)),
-            Some(answer) => match look(answer.as_mut()) {
+            Some(answer) => match answer.as_mut().now_or_never() {
                 Some(answer) => answer,
                 None => return false,
             },
@@ -365,7 +362,7 @@ impl Peer for Connection {
         moved
     }
 
-    fn owes(&self) -> bool {
+    fn owes_reply(&self) -> bool {
         !self.calls.is_empty() || matches!(self.stage, Stage::Greeting(..))
     }
 

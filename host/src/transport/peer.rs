@@ -1,0 +1,26 @@
+//! The interface between a protocol and the runtime of a client in a search.
+
+use super::socket::Socket;
+
+/// The server's side of one connection. It turns bytes into calls to the world, and their results into bytes.
+pub trait Peer {
+    /// Handles the input and sends what is ready. Returns whether it made progress.
+    fn work(&mut self) -> bool;
+    /// Whether the client is waiting for a reply that a real server would send promptly.
+    fn owes_reply(&self) -> bool;
+    /// Whether the connection is closed and can be dropped.
+    fn is_over(&self) -> bool;
+}
+
+/// A new connection from a client.
+pub struct Incoming {
+    pub socket: Socket,
+    /// The index of the server among those of its kind.
+    pub server: u8,
+    /// The port that the client connected to.
+    #[cfg_attr(not(feature = "mongodb"), expect(dead_code))]
+    pub port: u16,
+}
+
+/// Accepts one client's connections to one kind of server, and owns the state that they share.
+pub type Acceptor = Box<dyn Fn(Incoming) -> Box<dyn Peer>>;
