@@ -5,7 +5,7 @@ branding: { icon: git-merge, color: orange }
 inputs:
   task: { description: "replay, check, hunt or report", default: replay }
   command: { description: "The command line with scenarios of your own, such as `cargo run -q --release --`; without it Overtake is installed", default: "" }
-  traces: { description: "For replay: the trace files, as patterns", default: "tests/corpus/*.trace" }
+  traces: { description: "For replay: patterns of trace files; each must match", default: "tests/corpus/*.trace" }
   scenarios: { description: "For check and hunt: names of scenarios, one a line; check without any checks all", default: "" }
   options: { description: "Further options, such as `--clients 5 --expiries 3`", default: "" }
   runs: { description: "For hunt: runs of each scenario in each part of a night", default: "1000000" }

@@ -18,10 +18,11 @@ pub(super) fn protect(path: &Path) -> Outcome<()> {
     if !output::is_trace_or_hunt(path) {
         return Ok(());
     }
-    let sentence = format!(
-        "refusing to overwrite {}, which holds a trace or a hunt\n  help: give the output a file name of its own",
-        path.display()
-    );
+    let cause = match path.exists() {
+        true => format!("refusing to overwrite {}, which holds a trace or a hunt", path.display()),
+        false => format!("refusing to write {}, which is named like a trace or a hunt", path.display()),
+    };
+    let sentence = format!("{cause}\n  help: give the output a file name of its own");
     Err(Failure::new(Exit::CannotWrite, sentence))
 }
 

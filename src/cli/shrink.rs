@@ -5,7 +5,7 @@ use std::sync::atomic::Ordering;
 
 use overtake_checker::check::guarded;
 use overtake_checker::finding::shrink::shrink as shrink_now;
-use overtake_checker::output::files::{has_generated_title, is_comment};
+use overtake_checker::output::files::has_generated_title;
 use overtake_checker::search::Limits;
 use overtake_models::Trace;
 use overtake_sim::world::Fault;
@@ -106,8 +106,8 @@ fn annotated(shrunk: &Trace, original: &Trace, path: &Path) -> String {
     let keeps_title = !original.title.is_empty() && !has_generated_title(original);
     let title = if keeps_title { &original.title } else { &shrunk.title };
     let text = Trace { title: title.clone(), ..shrunk.clone() }.to_string();
-    let stored = std::fs::read_to_string(path).unwrap_or_default();
-    let comments = stored.lines().filter(|line| is_comment(line)).map(str::trim);
+    let stored = Trace::comments_in(&std::fs::read(path).unwrap_or_default()).unwrap_or_default();
+    let comments = stored.iter().map(String::as_str);
     let lines: Vec<&str> = text.lines().take(1).chain(comments).chain(text.lines().skip(1)).collect();
     lines.join("\n") + "\n"
 }

@@ -131,3 +131,31 @@ fn output_cannot_close_the_code_block_of_the_summary() {
     act(&folder, &[("command", "sh prints"), ("task", "check")]);
     assert_eq!(folder.read("summary.md"), "\n``````text\n```\n<b>\n``````\n");
 }
+
+#[test]
+fn every_pattern_must_match_and_may_be_recursive() {
+    let folder = Folder::new();
+    std::fs::create_dir_all(folder.path().join("a/b/c")).unwrap();
+    folder.write("a/b/c/deep.trace", "");
+    folder.write("top.trace", "");
+    let replay = |traces| act(&folder, &[("command", "echo"), ("traces", traces)]);
+    assert!(replay("a/**/*.trace\r\n*.trace\r\n").out.contains("-- a/b/c/deep.trace top.trace\n"));
+    let missing = replay("*.trace typo/*.trace");
+    assert!(missing.code == 2 && missing.out.contains("no trace is at typo/*.trace"), "{missing:?}");
+}
+
+#[test]
+fn a_hunt_or_a_report_without_results_fails() {
+    let folder = Folder::new();
+    let fails = |command, task, cause: &str| {
+        let ended = act(&folder, &[("command", command), ("task", task), ("scenarios", "any"), ("part", "0")]);
+        assert!(ended.code == 2 && ended.out.contains(cause), "{ended:?}");
+    };
+    fails("false", "hunt", "no progress.json");
+    fails("true", "hunt", "no progress.json");
+    std::fs::create_dir_all(folder.path().join("hunts/0/any")).unwrap();
+    folder.write("hunts/0/any/progress.json", "damaged");
+    folder.write("issues", "");
+    fails("false", "hunt", "no trace");
+    fails(OVERTAKE.1, "report", "none of the hunts can be read");
+}

@@ -116,6 +116,8 @@ fn a_trace_that_has_lost_its_faults_still_fails() {
     let one = scenario("a crash").clients(1, |ctx: Context| async move { ctx.work("work").await }).crashes(1);
     let one = one.always("alive", |view| if view.client(0).is_crashed() { Err("it died".into()) } else { Ok(()) });
     let trace = Trace { faults: Vec::new(), ..one.falsify("alive").trace };
+    let stale = Trace { steps: vec!["the moon falls".into()], ..trace.clone() };
+    assert!(guard(std::slice::from_ref(&one), &stale).unwrap_err().contains("still breaks \"alive\""));
     assert!(guard(&[one], &trace).unwrap_err().contains("still breaks \"alive\""));
 }
 
@@ -157,5 +159,12 @@ fn a_trace_of_threads_fails_while_the_bug_is_there() {
     assert!(threads::guard(&lost_update(1), &trace).unwrap_err().contains("instead: it still breaks"));
     for trace in damaged(&trace) {
         assert!(threads::guard(&lost_update(0), &trace).unwrap_err().contains("instead: it still breaks"));
+    }
+}
+
+#[test]
+fn the_search_adds_the_faults_that_the_steps_need() {
+    for faults in [Vec::new(), vec![("key-expiries".to_owned(), 0)]] {
+        run(&Trace { faults, ..regression() }, &["--guard"]).is(1, "the steps need more faults than `faults:` allows");
     }
 }

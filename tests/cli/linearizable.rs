@@ -75,3 +75,11 @@ fn the_model_must_be_one() {
     }
     assert!(run(LOST, &["--model", "queue"]).err.contains("register, cas, counter, set, kv"));
 }
+
+#[test]
+fn the_nemesis_is_skipped() {
+    let nemesis = r#"{"process": "nemesis", "type": "info", "f": "start", "value": {"n1": ["n2"]}}"#;
+    let ended = run(&format!("{nemesis}\n{LOST}"), &["--model", "counter", "--json"]);
+    assert_eq!(ended.code, 1, "{ended:?}");
+    assert_eq!(ended.json()["argument"]["line"], 7);
+}

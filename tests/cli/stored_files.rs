@@ -103,3 +103,25 @@ fn a_killed_run_leaves_an_error_in_place_of_the_last_report() {
     check.wait().unwrap();
     assert!(folder.read("report.xml").contains("the command did not finish"));
 }
+
+#[test]
+fn a_report_named_like_a_trace_is_refused_before_it_is_written() {
+    let folder = Folder::new();
+    folder.write("a.trace", TRACE);
+    folder.run(&["replay", "--junit", "new.trace", "a.trace"]).is(8, "named like a trace");
+    assert!(!folder.path().join("new.trace").exists());
+}
+
+#[test]
+fn shrinking_keeps_the_comments_of_quoted_and_utf16_traces() {
+    let text = format!("# above\n{TRACE}# below\n");
+    let quoted: String = text.lines().flat_map(|line| ["> ", line, "\n"]).collect();
+    let utf16: Vec<u8> = text.encode_utf16().flat_map(u16::to_le_bytes).collect();
+    for bytes in [quoted.into_bytes(), utf16] {
+        let folder = Folder::new();
+        std::fs::write(folder.path().join("bug.trace"), bytes).unwrap();
+        assert_eq!(folder.run(&["shrink", "bug.trace"]).code, 0);
+        let shrunk = folder.read("findings/bug.trace");
+        assert!(shrunk.contains("\n# above\n") && shrunk.contains("\n# below\n"), "{shrunk}");
+    }
+}

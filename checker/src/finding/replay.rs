@@ -132,12 +132,26 @@ impl fmt::Display for Stale {
 
 /// Enables the kinds of steps that a search tries only where they matter, if the trace has any.
 pub(super) fn allow_rare_steps(world: &World, steps: &[String]) {
-    if steps.iter().any(|step| step.contains(NODE_FIRST)) {
+    if steps.iter().any(|step| has_unusual_order(step)) {
         world.automaton().list_in_any_order();
     }
-    if steps.iter().any(|step| step.contains(UNPOLLED)) {
+    if steps.iter().any(|step| without_number(step).ends_with(UNPOLLED)) {
         world.automaton().coalesce();
     }
+}
+
+/// A step's text without the number that tells equal texts apart.
+fn without_number(step: &str) -> &str {
+    match step.strip_suffix(')').and_then(|rest| rest.rsplit_once(" (")) {
+        Some((text, number)) if number.parse::<usize>().is_ok() => text,
+        _ => step,
+    }
+}
+
+/// Whether a step ends with a clause such as `; the last node first`.
+fn has_unusual_order(step: &str) -> bool {
+    let rest = without_number(step).trim_end_matches(UNPOLLED).strip_suffix(NODE_FIRST);
+    matches!(rest.and_then(|rest| rest.rsplit_once("; the ")), Some((_, "last " | "second " | "third ")))
 }
 
 /// Takes the steps with exactly these texts, in the world without reductions.
@@ -236,4 +250,18 @@ fn is_fair(engine: &mut Engine<'_>, round: &[&[u32]], taken: &[Taken]) -> bool {
     let is_renewed =
         |key: usize| round.iter().zip(taken).any(|(state, t)| world.renews(round[0], key, state, t.step, &t.state));
     open.unwrap_or_default().iter().all(is_taken) && (0..world.expirations(round[0])).all(is_renewed)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_the_final_clause_marks_an_unusual_order() {
+        for end in ["", " (2)", UNPOLLED] {
+            assert!(has_unusual_order(&format!("client 1 → list /a; the last node first{end}")));
+            assert!(!has_unusual_order(&format!("client 1: drain the last node first{end}")));
+            assert!(!has_unusual_order(&format!("client 1 → SET a; the last node first: OK{end}")));
+        }
+    }
 }

@@ -53,7 +53,7 @@ pub(super) fn read(text: &str, keyed: bool) -> Result<Vec<Event>, Malformed> {
         let number = number + 1;
         let line = line.trim();
         let line = if line.starts_with('{') { line } else { line.split('#').next().unwrap_or_default().trim() };
-        if line.is_empty() {
+        if line.is_empty() || json::is_nemesis(line) {
             continue;
         }
         let (what, mut words) = read_line(line, keyed).map_err(|what| Malformed { line: Some(number), what })?;

@@ -5,6 +5,14 @@ use serde_json::{Map, Value};
 use super::history::What;
 use super::spec::Word;
 
+/// Whether the line is an event of Jepsen's fault injector, which makes no calls on the object.
+pub(super) fn is_nemesis(line: &str) -> bool {
+    line.contains("nemesis")
+        && serde_json::from_str::<Value>(line).is_ok_and(|event| {
+            event.get("type").is_some() && matches!(event["process"].as_str(), Some("nemesis" | ":nemesis"))
+        })
+}
+
 /// Reads one line; with `keyed` the value of an event in Jepsen's format is `[key, value]`.
 pub(super) fn read(line: &str, keyed: bool) -> Result<(What, Vec<Word>), String> {
     let event: Value = serde_json::from_str(line).map_err(|error| format!("invalid JSON: {error}"))?;

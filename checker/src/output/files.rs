@@ -69,11 +69,15 @@ pub fn read_generated(path: &Path) -> Option<Trace> {
     text.parse().ok().filter(has_generated_title)
 }
 
-/// Whether the file is a trace, even a damaged one, or the state of a hunt.
-pub fn is_trace_or_hunt(path: &Path) -> bool {
-    let Some(path) = fs::canonicalize(path).ok().filter(|path| path.is_file()) else { return false };
+fn has_reserved_name(path: &Path) -> bool {
     let name = path.file_name().unwrap_or_default().to_string_lossy();
-    if name.ends_with(".trace") || name == "progress.json" || name == "progress.jsonl" {
+    name.ends_with(".trace") || name == "progress.json" || name == "progress.jsonl"
+}
+
+/// Whether the file is a trace, even a damaged one, or the state of a hunt. The name decides if it does not exist.
+pub fn is_trace_or_hunt(path: &Path) -> bool {
+    let Some(path) = fs::canonicalize(path).ok().filter(|path| path.is_file()) else { return has_reserved_name(path) };
+    if has_reserved_name(&path) {
         return true;
     }
     let mut bytes = Vec::new();

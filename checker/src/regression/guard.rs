@@ -2,7 +2,7 @@
 
 use std::io::Write as _;
 
-use overtake_sim::world::Budget;
+use overtake_sim::world::{Budget, Fault};
 
 use crate::check::{Options, Verdict, check};
 use crate::finding::stored::{
@@ -112,18 +112,21 @@ pub fn judge_scenario(scenarios: &[Scenario], replay: &Replay<Run>, options: &Op
 }
 
 fn search(declared: &Scenario, trace: &Trace, options: &Options) -> Result<Search, String> {
+    let expects_violation = matches!(declared.expected(), Expected::Falsified(_));
     let declared = without_expected_violation(declared, trace)?;
     let has_bounds = trace.clients > 0 || !trace.faults.is_empty();
     let mut scenario = if has_bounds { bounded_as(std::slice::from_ref(&declared), trace)? } else { declared.clone() };
-    let budget = union(scenario.budget(), declared.budget());
-    // A trace that has lost its line `faults:` must not pass by a proof without faults.
-    if budget != scenario.budget() {
-        let wider = scenario.clone().with_budget(budget);
-        let replay = replay_in(&wider, &translate(&wider, trace))?;
-        if replay.reproduced {
-            scenario = wider;
-        }
+    // A scenario that expects another violation promises nothing within its own budget.
+    if trace.faults.is_empty() || !expects_violation {
+        let budget = union(scenario.budget(), declared.budget());
+        scenario = scenario.with_budget(budget);
     }
+    let allowed = scenario.budget();
+    while let Some(wider) = with_missing_fault(&scenario, trace) {
+        scenario = wider;
+    }
+    let note = if scenario.budget() == allowed { "" } else { "; the steps need more faults than `faults:` allows" };
+    let budget = union(scenario.budget(), declared.budget());
     let mut checked = check(&scenario, options)?;
     // The bounds of a shrunk trace may be too small for anything but a vacuous result, such as a lock with one client.
     if matches!(checked.verdict, Verdict::Inconclusive(_)) && checked.seen.stopped.is_none() {
@@ -142,7 +145,41 @@ fn search(declared: &Scenario, trace: &Trace, options: &Options) -> Result<Searc
         Verdict::Inconclusive(why) => Verdict::Inconclusive(why),
         Verdict::NotCheckable(why) => Verdict::NotCheckable(why),
     };
-    Ok(Search { bounds: scenario.bounds(), verdict })
+    Ok(Search { bounds: format!("{}{note}", scenario.bounds()), verdict })
+}
+
+/// How far the replay of a trace gets, in ascending order.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+enum Progress {
+    StaleAt(usize),
+    Complete,
+    Reproduced,
+}
+
+fn progress(scenario: &Scenario, trace: &Trace) -> Option<Progress> {
+    match replay_in(scenario, &translate(scenario, trace)).ok()?.outcome {
+        Replayed::NotCheckable(_) => None,
+        Replayed::Stale(stale) => Some(Progress::StaleAt(stale.number)),
+        Replayed::ViolatesNothing(_) => Some(Progress::Complete),
+        Replayed::Violates(_) | Replayed::ForAnotherReason(..) => Some(Progress::Reproduced),
+    }
+}
+
+/// The scenario with the one additional fault that takes a stale trace furthest, if any takes it further.
+fn with_missing_fault(scenario: &Scenario, trace: &Trace) -> Option<Scenario> {
+    let mut furthest = progress(scenario, trace).filter(|reached| *reached < Progress::Complete)?;
+    let (budget, mut best) = (scenario.budget(), None);
+    for fault in Fault::ALL {
+        if budget.get(fault) >= Budget::MOST || scenario.cannot_strike(fault).is_some() {
+            continue;
+        }
+        let wider = scenario.clone().with_budget(budget.with(fault, budget.get(fault) + 1));
+        if let Some(reached) = progress(&wider, trace).filter(|reached| *reached > furthest) {
+            furthest = reached;
+            best = Some(wider);
+        }
+    }
+    best
 }
 
 /// A scenario that is known to violate another property must keep all the rest.

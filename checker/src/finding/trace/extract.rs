@@ -53,6 +53,19 @@ pub(super) fn is_fence(text: &str) -> bool {
 
 /// The lines of the trace after its first one, without blank lines and comments.
 pub(super) fn body<'a>(all: &'a [Cow<'_, str>]) -> Result<Vec<Line<'a>>, Malformed> {
+    Ok(lines(all)?.into_iter().filter(Line::has_content).collect())
+}
+
+/// The comments above and within the trace.
+pub(super) fn comments(all: &[Cow<'_, str>]) -> Result<Vec<String>, Malformed> {
+    let (start, prefix) = head(all)?;
+    let above = all[..start].iter().map(|line| strip_prefix(line, prefix).unwrap_or(line).trim().to_owned());
+    let within = lines(all)?.into_iter().map(|line| line.text.to_owned());
+    Ok(above.chain(within).filter(|text| text.starts_with('#')).collect())
+}
+
+/// All lines of the trace after its first one.
+fn lines<'a>(all: &'a [Cow<'_, str>]) -> Result<Vec<Line<'a>>, Malformed> {
     let (start, prefix) = head(all)?;
     let strip = |(at, line): (usize, &'a Cow<'_, str>)| {
         let rest = strip_prefix(line, prefix).unwrap_or(line);
@@ -67,7 +80,6 @@ pub(super) fn body<'a>(all: &'a [Cow<'_, str>]) -> Result<Vec<Line<'a>>, Malform
     } else if start > 0 || !prefix.is_empty() {
         lines.truncate(end_in_log(&lines)?);
     }
-    lines.retain(Line::has_content);
     Ok(lines)
 }
 

@@ -1,10 +1,11 @@
 //! Trace files: their names and their encodings.
 
+use std::borrow::Cow;
 use std::fs::File;
 use std::io::Read as _;
 use std::path::Path;
 
-use super::{Malformed, Trace};
+use super::{Malformed, Trace, extract};
 
 /// The size of the largest file that is read as a trace.
 const MAX_FILE_BYTES: u64 = 256 << 20;
@@ -33,18 +34,30 @@ impl Trace {
     /// # Errors
     /// If the bytes are in another encoding, or the trace is malformed.
     pub fn from_bytes(bytes: &[u8]) -> Result<Self, Malformed> {
-        match bytes {
-            [0xFF, 0xFE, 0, 0, ..] | [0, 0, 0xFE, 0xFF, ..] => Err(undecodable(b"", "the file is in UTF-32")),
-            [0xFF, 0xFE, ..] | [1..=0x7F, 0, ..] => utf16(bytes, u16::from_le_bytes)?.parse(),
-            [0xFE, 0xFF, ..] | [0, 1..=0x7F, ..] => utf16(bytes, u16::from_be_bytes)?.parse(),
-            _ => utf8(bytes)?.parse(),
-        }
+        decode(bytes)?.parse()
+    }
+
+    /// The comments of a trace in any form that [`from_bytes`](Self::from_bytes) accepts.
+    #[doc(hidden)]
+    pub fn comments_in(bytes: &[u8]) -> Result<Vec<String>, Malformed> {
+        let text = decode(bytes)?;
+        let lines = extract::split(&text);
+        extract::comments(&lines)
     }
 
     /// The name of its file. `of` tells apart findings with the same name; it is empty where there is only one.
     pub fn file_name(&self, of: &str) -> String {
         let of = if of.is_empty() { String::new() } else { format!("--{}", slug(of)) };
         shorten(format!("{}--{}{of}", slug(&self.scenario), slug(&self.violates))) + ".trace"
+    }
+}
+
+fn decode(bytes: &[u8]) -> Result<Cow<'_, str>, Malformed> {
+    match bytes {
+        [0xFF, 0xFE, 0, 0, ..] | [0, 0, 0xFE, 0xFF, ..] => Err(undecodable(b"", "the file is in UTF-32")),
+        [0xFF, 0xFE, ..] | [1..=0x7F, 0, ..] => utf16(bytes, u16::from_le_bytes).map(Cow::Owned),
+        [0xFE, 0xFF, ..] | [0, 1..=0x7F, ..] => utf16(bytes, u16::from_be_bytes).map(Cow::Owned),
+        _ => utf8(bytes).map(Cow::Borrowed),
     }
 }
 
