@@ -19,6 +19,8 @@ const MAX_ENDINGS: usize = 5000;
 /// Leaving out a recorded step costs more than any rewording of it.
 const SKIP_COST: usize = 2 * MAX_DISTANCE;
 const INSERT_COST: usize = MAX_DISTANCE;
+/// Ends the replay of a client that declares its schema in an endless loop.
+const MAX_IMPLICIT_STEPS: usize = 512;
 
 /// A run that corresponds to a trace.
 #[derive(Default)]
@@ -31,6 +33,8 @@ pub(super) struct Matched {
 }
 
 /// Takes the steps that have the recorded text, or else the recorded [`Shape`].
+///
+/// Steps that an earlier release did not record are filled in.
 pub(super) fn equivalent(world: &World, trace: &Trace) -> Result<Matched, Stale> {
     let recorded = trace.all_steps();
     allow_rare_steps(world, &recorded);
@@ -38,15 +42,21 @@ pub(super) fn equivalent(world: &World, trace: &Trace) -> Result<Matched, Stale>
     let mut state = engine.initial();
     let mut matched = Matched::default();
     let mut at = 0;
-    while at < recorded.len() {
+    while at < recorded.len() || matched.inserted > 0 {
         let mut steps = enabled(&mut engine, &state).steps;
-        let Some((index, lines)) = find_equivalent(&steps, &recorded[at..]) else {
-            let enabled = steps.into_iter().map(|step| step.text).collect();
-            return Err(Stale { number: at + 1, step: recorded[at].clone(), enabled });
+        let implicit = || {
+            let index = steps.iter().position(|offer| world.was_implicit(&state, offer.step))?;
+            (matched.inserted < MAX_IMPLICIT_STEPS).then_some((index, 0))
         };
+        let next = recorded.get(at).and_then(|_| find_equivalent(&steps, &recorded[at..]));
+        let Some((index, lines)) = next.or_else(implicit) else {
+            let Some(step) = recorded.get(at).cloned() else { break };
+            return Err(Stale { number: at + 1, step, enabled: steps.into_iter().map(|step| step.text).collect() });
+        };
+        matched.inserted += usize::from(lines == 0);
         state.clone_from(&steps[index].state);
         matched.taken.push(steps.swap_remove(index));
-        matched.cycle += usize::from(at >= trace.steps.len());
+        matched.cycle += usize::from(at + lines > trace.steps.len());
         at += lines;
     }
     Ok(matched)

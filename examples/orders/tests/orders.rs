@@ -62,6 +62,19 @@ fn a_trace_of_an_earlier_release_replays() {
     assert!(matches!(replayed, Ok(overtake::traces::Replayed::Violates(_))));
 }
 
+/// That release served these two commands without a step, so it wrote the same trace with and without them.
+#[test]
+fn a_trace_without_the_steps_that_declare_a_schema_replays() {
+    let trace = overtake::Trace::read("../../tests/compat/95dcd2ce/traces/production/mongodb.trace").unwrap();
+    let declares = two_customers(an_item(), async |shop| {
+        let items = shop.basket_items();
+        items.client().database("shop").create_collection("audit").await?;
+        items.create_index(mongodb::IndexModel::builder().keys(doc! { "itemId": 1 }).build()).await?;
+        shop.add_by_set("g").await
+    });
+    assert!(matches!(overtake::traces::replay(&[declares], &trace), Ok(overtake::traces::Replayed::Violates(_))));
+}
+
 #[test]
 fn a_piece_is_lost_between_find_and_write() {
     two_customers(an_item(), async |shop| shop.add_by_replace("g").await).falsify(COUNTS);

@@ -350,6 +350,11 @@ impl Call {
         }
     }
 
+    /// Whether release 95dcd2ce served the call without a step, so that its traces do not mention it.
+    pub(crate) fn was_implicit(&self) -> bool {
+        matches!(self, Self::Documents(request) if documents::options::Command::new(request).only_declares_schema())
+    }
+
     /// The call as properties see it, without the options of a wire protocol.
     pub(crate) fn without_options(self) -> Self {
         match self {

@@ -5,7 +5,7 @@ use overtake_recipes::StoreError;
 
 use super::client::{Client, Flight, LateCall, Moved};
 use super::serve::LATE;
-use super::{Services, World};
+use super::{Services, Step, StepKind, World};
 use crate::names::{OwnerId, who};
 use crate::program::{Automaton, Obs, ProgramError};
 use crate::stores::{Answer, Call, Progress, Served};
@@ -26,6 +26,14 @@ pub(super) fn caller(slot: usize, life: u8) -> OwnerId {
 }
 
 impl World {
+    /// Whether the traces of an earlier release leave out this enabled step.
+    #[doc(hidden)]
+    pub fn was_implicit(&self, state: &[u32], step: Step) -> bool {
+        let slot = usize::from(step.slot);
+        matches!(step.kind, StepKind::Call | StepKind::Answer)
+            && self.call_at(self.clients.get(state[2 + slot]), slot, step.arg as u8).0.was_implicit()
+    }
+
     /// Runs a step of a store. If the store cannot simulate the call, the caller's program is not checkable.
     fn within_limits(&self, slot: usize, serve: impl FnOnce() -> Served<Answer, Progress>) -> Served<Answer, Progress> {
         panics::catch(serve).unwrap_or_else(|unwind| {

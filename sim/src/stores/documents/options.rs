@@ -159,6 +159,17 @@ impl<'a> Command<'a> {
         }
     }
 
+    /// Whether the command creates a collection or a non-unique index.
+    pub(crate) fn only_declares_schema(&self) -> bool {
+        let is_plain =
+            |index| super::index::Index::from_specification(self.collection, index).is_some_and(|it| !it.unique);
+        match (self.options.catalog, &self.op) {
+            (Some(Catalog::Create), _) => true,
+            (Some(Catalog::CreateIndex), Op::Aggregate(indexes)) => indexes.iter().all(is_plain),
+            _ => false,
+        }
+    }
+
     /// Whether the command may change the store.
     pub fn is_write(&self) -> bool {
         use Op::{Aggregate, Begin, Count, Find, FindForUpdate, FindOne};
