@@ -5,13 +5,13 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::Ordering;
 
-use overtake_sim::world::World;
+use overtake_sim::world::{Engine, Reductions, World};
 
 use super::progress::write_whole;
 use super::sampling::same_runs;
 use super::{Hunt, Progress, Trouble};
 use crate::check::finding;
-use crate::finding::replay::{judge, replay};
+use crate::finding::replay::{judge, replay, take};
 use crate::finding::shrink::shrink;
 use crate::finding::stored::replay_stored;
 use crate::finding::trace::Trace;
@@ -99,7 +99,10 @@ impl Finding {
         number: u64,
         run: &Run,
     ) -> Result<Self, Trouble> {
-        let steps = run.describe(world);
+        // These texts, unlike those of `Run::describe`, tell apart two enabled steps with the same name.
+        let taken = take(&mut Engine::new(world, Reductions::NONE), world.initial(), run.steps.iter().copied());
+        let steps =
+            taken.map_or_else(|| run.describe(world), |taken| taken.into_iter().map(|step| step.text).collect());
         // Replaying makes lists of children come in any order, which would change later runs in the same world.
         let fresh = hunt.scenario.world().map_err(Trouble::Mismatch)?;
         let taken = replay(&fresh, &steps).unwrap_or_default();

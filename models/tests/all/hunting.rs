@@ -82,6 +82,16 @@ fn threads_do_not_change_a_byte() {
 }
 
 #[test]
+fn a_finding_tells_apart_two_steps_with_one_name() {
+    let races = |ctx: Context| async move {
+        let winner = futures_util::future::select(Box::pin(ctx.work("job")), Box::pin(ctx.work("job"))).await;
+        assert!(matches!(winner, futures_util::future::Either::Left(_)), "the second job won");
+    };
+    let (scenario, folder) = (scenario("twins").clients(1, races).property(property::nobody_waits_forever()), folder());
+    assert_eq!(hunted(plan(&scenario, folder.path())).findings.len(), 1);
+}
+
+#[test]
 fn ranges_that_adjoin_are_merged_into_the_whole() {
     let scenario = mutant();
     let (whole, parts, merged) = (folder(), [folder(), folder(), folder()], folder());
