@@ -102,7 +102,15 @@ impl CommandLine {
 
     /// Does what the arguments of the process say.
     pub fn run(self) -> ExitCode {
-        self.run_from(std::env::args_os()).into()
+        // The main thread's stack can be too small (`ulimit -s`, Windows).
+        let thread = std::thread::Builder::new().name("main".into()).stack_size(8 << 20);
+        match thread.spawn(move || self.run_from(std::env::args_os())) {
+            Ok(thread) => thread.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic)).into(),
+            Err(error) => {
+                screen::warn(format!("{} cannot start a thread: {error}", styled(BAD, "error:")));
+                Exit::NotCheckable.into()
+            }
+        }
     }
 
     /// Does what the arguments say; the first is the name of the program.

@@ -54,9 +54,13 @@ fn wrapped(first: &str, indent: usize, text: &str) -> Outcome<()> {
     wrap(text, options.word_splitter(WordSplitter::NoHyphenation).break_words(false)).iter().try_for_each(say)
 }
 
-/// Prints a text, wrapped at words.
+/// Prints a text, wrapped at words. Each line keeps its own indentation.
 pub(super) fn paragraph(indent: usize, text: &str) -> Outcome<()> {
-    wrapped(&" ".repeat(indent), indent, text)
+    text.split('\n').try_for_each(|line| {
+        let words = line.trim_start_matches(' ');
+        let indent = indent + line.len() - words.len();
+        wrapped(&" ".repeat(indent), indent, words)
+    })
 }
 
 /// Prints a drawing of so many columns as there are.

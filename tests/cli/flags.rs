@@ -72,3 +72,12 @@ fn flags_of_removed_mechanisms_get_a_notice() {
         assert!(matches!(ran.code, 0 | 3) && ran.err.starts_with(&notice), "{ran:?}");
     }
 }
+
+#[test]
+#[cfg(unix)]
+fn a_small_stack_limit_is_no_obstacle() {
+    let script = r#"ulimit -s 256 && exec "$0" check "fenced by czxid""#;
+    let output =
+        std::process::Command::new("sh").args(["-c", script, env!("CARGO_BIN_EXE_overtake")]).output().unwrap();
+    assert!(output.status.success(), "{output:?}");
+}
