@@ -62,6 +62,12 @@ impl Sandbox {
         Self(index)
     }
 
+    /// Holds every lock that a run in this sandbox needs, so that a child forked meanwhile can release them.
+    #[cfg(elf)]
+    pub(crate) fn lock_for_fork(&self) -> impl Sized {
+        (STACKS[self.0].lock(), arena::lock_for_fork())
+    }
+
     /// Runs code whose allocations can be inspected.
     ///
     /// A run that uses more stack than was cleared is repeated, and its result is passed to `discarded`.

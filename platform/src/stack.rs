@@ -11,11 +11,13 @@ use std::num::NonZeroUsize;
 use crate::allocator::arena;
 
 /// The maximum number of stack bytes that are kept clear. Unoptimised models need a deep stack.
+#[cfg(all(unix, not(miri)))]
 const MAX_DEPTH: usize = 128 << 10;
 /// The size of the guard region: at least one page on common platforms.
 #[cfg(all(unix, not(miri)))]
 const GUARD: usize = 64 << 10;
 /// The granularity at which stack use is measured.
+#[cfg(all(unix, not(miri)))]
 const PIECE: usize = 4 << 10;
 
 #[cfg(all(unix, not(miri)))]

@@ -19,6 +19,8 @@ pub enum Assumption {
     NoPauses,
     /// No key expires while its client is alive.
     NoKeyExpiries,
+    /// Clients share their statics, unlike real processes, and do not depend on that.
+    SharedStatics,
     /// Faults never hit the named client.
     Spared(String),
     /// Faults hit the named client only while it has the mark.
@@ -36,6 +38,7 @@ impl fmt::Display for Assumption {
             Self::RandomStreams(count) => write!(f, "{count} sampled streams of random numbers stand for all"),
             Self::NoPauses => f.write_str("0 pauses: every reply arrives before the client's next timer fires"),
             Self::NoKeyExpiries => f.write_str("0 key expiries: no key expires while its client is alive"),
+            Self::SharedStatics => f.write_str("no static holds per-process state: all clients share one copy"),
             Self::Spared(client) => write!(f, "no fault hits {client}"),
             Self::HitWhile(client, mark) => write!(f, "faults hit {client} only while it has the mark {mark:?}"),
             Self::Undetectable(sources) => {
@@ -54,6 +57,7 @@ pub(super) fn of_proof(scenario: &Scenario, searched: &World) -> Vec<Assumption>
         scenario.draws_numbers().then(|| Assumption::RandomStreams(scenario.streams())),
         (has_clock && setup.budget.interrupts == 0).then_some(Assumption::NoPauses),
         (setup.budget.key_expiries == 0 && searched.ever_had_keys_that_expire()).then_some(Assumption::NoKeyExpiries),
+        automaton.any_runner(|profile| profile.unchecked_statics).then_some(Assumption::SharedStatics),
         (!undetectable.is_empty()).then_some(Assumption::Undetectable(undetectable)),
     ];
     let of_clients = setup.clients.iter().map(|client| match client.victim {

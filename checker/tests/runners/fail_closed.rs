@@ -1,6 +1,6 @@
 //! Where the sandbox works, verdicts are the usual ones. Where it does not, no client code runs.
 
-use std::io::Write;
+use std::io::{IoSlice, Read, Write};
 use std::net::{TcpListener, TcpStream, UdpSocket};
 use std::os::unix::net::{UnixListener, UnixStream};
 use std::path::Path;
@@ -138,7 +138,20 @@ fn no_client_reaches_a_real_server() {
 }
 
 #[test]
-fn a_refusal_cannot_be_caught_and_a_panic_cannot_pose_as_one() {
+fn a_connection_from_before_the_check_is_refused_too() {
+    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+    let pooled: &TcpStream = Box::leak(TcpStream::connect(listener.local_addr().unwrap()).unwrap().into());
+    let writes = model(move |_| async move { _ = (&mut &*pooled).write_all(b"DEL lock") });
+    let gathers = model(move |_| async move { _ = (&mut &*pooled).write_vectored(&[IoSlice::new(b"DEL lock")]) });
+    for client in [writes.clone(), writes.redis(), gathers.redis()] {
+        assert_eq!(outcome(client), "connection outside the simulation");
+    }
+    pooled.shutdown(std::net::Shutdown::Write).unwrap();
+    assert_eq!(listener.accept().unwrap().0.read(&mut [0]).unwrap(), 0);
+}
+
+#[test]
+fn a_refusal_cannot_be_caught_and_a_missing_server_is_not_matched_by_text() {
     let catches = |ctx: Context| async move {
         _ = std::panic::catch_unwind(std::panic::AssertUnwindSafe(|| ctx.mongodb_url()));
     };
@@ -169,7 +182,7 @@ fn a_lease_is_proved() {
 #[test]
 fn prove_prints_its_assumptions() {
     let printed = run_test(&std::env::current_exe().unwrap(), "true", "a_lease_is_proved");
-    for assumption in [Assumption::NoPauses, Assumption::NoKeyExpiries] {
+    for assumption in [Assumption::NoPauses, Assumption::NoKeyExpiries, Assumption::SharedStatics] {
         assert!(printed.contains(&format!("assumes: {assumption}")), "{printed}");
     }
 }

@@ -62,8 +62,10 @@ pub fn machine(ctx: Context, code: Code) -> Ends {
     io::listen(network.ports());
     logs::take_logs();
     // Polling for I/O after each task reveals whether a task has run: see `Driver::woke_spuriously`.
-    let runtime =
-        Builder::new_current_thread().enable_all().event_interval(1).build().expect("a runtime without threads");
+    let runtime = Builder::new_current_thread().enable_all().event_interval(1).build().unwrap_or_else(|error| {
+        let evidence = format!("tokio's runtime could not be started: {error}");
+        Refusal::limit(evidence, "raise the limit on open files (`ulimit -n`)").raise()
+    });
     let main = {
         let _inside = runtime.enter();
         code(ctx.clone())

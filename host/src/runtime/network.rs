@@ -36,7 +36,7 @@ impl Network {
                 let route = Route { acceptor: network.acceptors.len(), server };
                 network.routes.extend(protocol.endpoint.ports(server).map(|port| (port, route)));
             }
-            network.acceptors.push((protocol.acceptor)(ctx));
+            network.acceptors.push(panics::in_checker(|| (protocol.acceptor)(ctx)));
         }
         network
     }
@@ -49,7 +49,8 @@ impl Network {
     /// Takes over the server's non-blocking end of a connection to one of those ports.
     pub fn accept(&mut self, port: u16, stream: TcpStream) {
         let Route { acceptor, server } = self.routes[&port];
-        self.peers.push(self.acceptors[acceptor](Incoming { socket: Socket::new(stream), server, port }));
+        let incoming = Incoming { socket: Socket::new(stream), server, port };
+        self.peers.push(panics::in_checker(|| self.acceptors[acceptor](incoming)));
     }
 
     /// Runs each connection once. Returns whether any made progress.

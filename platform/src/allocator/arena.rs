@@ -256,6 +256,7 @@ pub(crate) fn tables() -> std::ops::Range<usize> {
 
 /// The lowest address of the chunk's stack, or `None` if the arena could not be reserved.
 #[inline]
+#[cfg(all(unix, not(miri)))]
 pub(crate) fn stack(chunk: usize) -> Option<usize> {
     Some(reserve()? + CHUNK * CHUNKS + chunk * STACK_SIZE)
 }
@@ -378,4 +379,10 @@ pub fn read(at: usize, into: &mut Vec<u64>) {
     if len % 8 != 0 {
         into[words - 1] &= (1 << (8 * (len % 8))) - 1;
     }
+}
+
+/// Keeps other threads from allocating permanent blocks.
+#[cfg(elf)]
+pub(crate) fn lock_for_fork() -> impl Sized {
+    FOREVER.lock()
 }

@@ -18,6 +18,10 @@ pub const HOOKS: &[*const ()] = &[
     (sendto as _),
     #[cfg(host_hooks)]
     (setsockopt as _),
+    #[cfg(host_hooks)]
+    (send as _),
+    #[cfg(host_hooks)]
+    (writev as _),
 ];
 
 enum Peer {
@@ -125,8 +129,45 @@ unsafe extern "C" fn sendto(
         // SAFETY: the caller passes an address of that length.
         return unsafe { Peer::read(address, len) }.refuse() as libc::ssize_t;
     }
+    if let Some(peer) = forbidden_peer(socket) {
+        return peer.refuse() as libc::ssize_t;
+    }
     // SAFETY: the system call gets the caller's arguments.
     unsafe { libc::syscall(libc::SYS_sendto, socket, bytes, count, flags, address, len) as libc::ssize_t }
+}
+
+/// The server behind a connection that was opened outside the run, such as one in a global pool. A socket pair has
+/// no address, and the standard streams may be sockets to a log service.
+#[cfg(host_hooks)]
+fn forbidden_peer(socket: c_int) -> Option<Peer> {
+    if !is_confined() || socket <= libc::STDERR_FILENO {
+        return None;
+    }
+    let mut address = [0u8; size_of::<libc::sockaddr_storage>()];
+    let mut len = address.len() as socklen_t;
+    // SAFETY: the buffer is initialised and large enough for any address, so `len` stays within it.
+    let peer = unsafe {
+        let is_connected = libc::getpeername(socket, address.as_mut_ptr().cast(), &raw mut len) == 0;
+        is_connected.then(|| Peer::read(address.as_ptr().cast(), len))
+    };
+    peer.filter(|peer| !matches!(peer, Peer::Unix(path) if path.is_empty()))
+}
+
+#[cfg(host_hooks)]
+#[unsafe(no_mangle)]
+unsafe extern "C" fn send(socket: c_int, bytes: *const libc::c_void, count: usize, flags: c_int) -> libc::ssize_t {
+    // SAFETY: the caller's contract is passed on.
+    unsafe { sendto(socket, bytes, count, flags, std::ptr::null(), 0) }
+}
+
+#[cfg(host_hooks)]
+#[unsafe(no_mangle)]
+unsafe extern "C" fn writev(file: c_int, buffers: *const libc::iovec, count: c_int) -> libc::ssize_t {
+    match forbidden_peer(file) {
+        Some(peer) => peer.refuse() as libc::ssize_t,
+        // SAFETY: the system call gets the caller's arguments.
+        None => unsafe { libc::syscall(libc::SYS_writev, file, buffers, count) as libc::ssize_t },
+    }
 }
 
 /// TCP options succeed without effect on a socket pair.

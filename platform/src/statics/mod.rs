@@ -29,7 +29,11 @@ impl Statics {
     }
 
     /// Finds nothing.
-    pub fn recheck(&self, _: impl Fn(&dyn Fn()) -> Option<String>) -> Result<Option<String>, ChildFailed> {
+    pub fn recheck(
+        &self,
+        _: &crate::sandbox::Sandbox,
+        _: impl Fn(&dyn Fn()) -> Option<String>,
+    ) -> Result<Option<String>, ChildFailed> {
         Ok(None)
     }
 }

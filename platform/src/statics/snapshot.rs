@@ -6,6 +6,7 @@ use std::ops::Range;
 
 use super::ChildFailed;
 use super::symbols::CLIENT_STATICS;
+use crate::sandbox::Sandbox;
 use crate::{allocator, memory, panics};
 
 /// The child has only the forking thread, so it hangs on any lock that another thread held at the fork.
@@ -27,19 +28,25 @@ impl Statics {
     /// If a static has changed since the snapshot, runs `check` in a child process and returns its finding.
     ///
     /// `check` calls its argument before each run to restore the snapshot.
-    pub fn recheck(&self, check: impl Fn(&dyn Fn()) -> Option<String>) -> Result<Option<String>, ChildFailed> {
+    pub fn recheck(
+        &self,
+        sandbox: &Sandbox,
+        check: impl Fn(&dyn Fn()) -> Option<String>,
+    ) -> Result<Option<String>, ChildFailed> {
         if Self::snapshot().0 == self.0 {
             return Ok(None);
         }
-        let finding = (0..MAX_ATTEMPTS).find_map(|_| self.run_in_child(&check)).ok_or(ChildFailed)?;
+        let finding = (0..MAX_ATTEMPTS).find_map(|_| self.run_in_child(sandbox, &check)).ok_or(ChildFailed)?;
         Ok(Some(finding).filter(|finding| !finding.is_empty()))
     }
 
-    fn run_in_child(&self, check: &dyn Fn(&dyn Fn()) -> Option<String>) -> Option<String> {
+    fn run_in_child(&self, sandbox: &Sandbox, check: &dyn Fn(&dyn Fn()) -> Option<String>) -> Option<String> {
         let (mut reader, mut writer) = std::io::pipe().ok()?;
+        let locks = sandbox.lock_for_fork();
         // SAFETY: the parent is unaffected. The child is not limited to async-signal-safe calls, so it may hang or
         // crash. Both are detected, and neither counts as a pass.
         let child = unsafe { libc::fork() };
+        drop(locks);
         if child == 0 {
             allocator::set_forked();
             // SAFETY: `alarm` has no preconditions.

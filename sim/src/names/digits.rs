@@ -39,8 +39,12 @@ pub(crate) enum Form {
 /// other ends, and in the others all digits are turned, each time by another number, and the order with them.
 pub(crate) const LOOKS: usize = 17;
 
-/// How unique ids end, by their form and look.
-static TAILS: LazyLock<[[String; LOOKS]; 3]> = LazyLock::new(|| {
+overtake_platform::internal_static! {
+    /// How unique ids end, by their form and look.
+    static TAILS: LazyLock<[[String; LOOKS]; 3]> = LazyLock::new(tails);
+}
+
+fn tails() -> [[String; LOOKS]; 3] {
     let usual: [String; LOOKS] = std::array::from_fn(|look| {
         let (turned, last) = (turn(look), if look == 1 { 0x5b1d } else { 0 });
         let two = turned << 4 | turned;
@@ -49,7 +53,7 @@ static TAILS: LazyLock<[[String; LOOKS]; 3]> = LazyLock::new(|| {
         format!("-{four:04x}-4{:03x}-{variant:x}{:03x}-{node:012x}", four & 0xFFF, four & 0xFFF)
     });
     [usual.clone(), usual.clone().map(|tail| tail.replace('-', "")), usual.map(|tail| tail.to_uppercase())]
-});
+}
 
 /// By what each digit of an id is turned in the look.
 fn turn(look: usize) -> u32 {

@@ -48,6 +48,7 @@ impl Runner for HostedRunner {
             wire_protocols: true,
             coalesces_wakeups: false,
             controls_select: true,
+            unchecked_statics: true,
             captures_logs: true,
         }
     }

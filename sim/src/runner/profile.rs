@@ -36,6 +36,8 @@ pub struct Profile {
     pub coalesces_wakeups: bool,
     /// The search can choose the branch with which a `select!` starts.
     pub controls_select: bool,
+    /// All clients and runs share their statics, and a dependence on that may go undetected.
+    pub unchecked_statics: bool,
     /// Reports contain what the client logs.
     pub captures_logs: bool,
 }
@@ -50,6 +52,7 @@ impl Profile {
         wire_protocols: false,
         coalesces_wakeups: false,
         controls_select: false,
+        unchecked_statics: false,
         captures_logs: false,
     };
 

@@ -10,13 +10,17 @@ use crate::names::{HOLES, Id, Text, VisitIds};
 
 /// The path `/`.
 pub(super) fn root() -> Text {
-    static ROOT: OnceLock<Text> = OnceLock::new();
+    overtake_platform::internal_static! {
+        static ROOT: OnceLock<Text> = OnceLock::new();
+    }
     *ROOT.get_or_init(|| Text::new("/"))
 }
 
 /// The path of the node that a read finds: the root has the empty path too.
 pub(super) fn looked_up(path: Text) -> Text {
-    static EMPTY: OnceLock<Text> = OnceLock::new();
+    overtake_platform::internal_static! {
+        static EMPTY: OnceLock<Text> = OnceLock::new();
+    }
     if path == *EMPTY.get_or_init(|| Text::new("")) { root() } else { path }
 }
 
@@ -118,7 +122,9 @@ pub(super) fn has_nul(path: Text) -> bool {
 
 /// Whether the path is one of the server's own nodes below `/`.
 pub(super) fn is_reserved(path: Text) -> bool {
-    static RESERVED: OnceLock<[Text; 3]> = OnceLock::new();
+    overtake_platform::internal_static! {
+        static RESERVED: OnceLock<[Text; 3]> = OnceLock::new();
+    }
     RESERVED.get_or_init(|| ["/zookeeper", "/zookeeper/quota", "/zookeeper/config"].map(Text::new)).contains(&path)
 }
 

@@ -5,6 +5,7 @@ use std::sync::atomic::Ordering;
 use std::sync::mpsc::channel;
 use std::sync::{Mutex, PoisonError};
 
+use overtake_platform::panics;
 use overtake_platform::refusal::{Cause, Refusal};
 use overtake_platform::sandbox::Sandbox;
 
@@ -96,7 +97,10 @@ impl Table {
         longest.sort_by_key(|(node, known)| (Reverse(node.history.observations.len()), node.print, known.1.to));
         for (node, known) in longest.iter().take(MAX_SAMPLES) {
             let history = self.extended(&node.history, &known.0);
-            std::thread::scope(|scope| _ = scope.spawn(|| self.verify_edge(node, history, known)).join());
+            let verify = || panics::catch(|| self.verify_edge(node, history, known));
+            if let Err(unwind) = std::thread::scope(|scope| scope.spawn(verify).join().expect("panics are caught")) {
+                unwind.resume();
+            }
         }
     }
 
@@ -111,7 +115,7 @@ impl Table {
                 (node, history, known)
             })
         };
-        let found = self.statics.recheck(|reset| {
+        let found = self.statics.recheck(&self.sandbox, |reset| {
             edges().enumerate().find_map(|(at, (node, history, known))| {
                 reset();
                 let again = self.follow(node, &history, Replay::Exact).and_then(|end| self.land(node, &history, end));

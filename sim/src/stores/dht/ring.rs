@@ -82,7 +82,9 @@ pub fn hash(key: &str) -> u32 {
 /// The points of all nodes, sorted. A ring of some of them is this one without the others' points: that a node leaves moves no key
 /// of another.
 fn points() -> &'static [(u32, u8)] {
-    static POINTS: OnceLock<Vec<(u32, u8)>> = OnceLock::new();
+    overtake_platform::internal_static! {
+        static POINTS: OnceLock<Vec<(u32, u8)>> = OnceLock::new();
+    }
     POINTS.get_or_init(|| {
         let mut points: Vec<_> = (0..MOST_NODES)
             .flat_map(|node| points_of(&server(node)).into_iter().map(move |point| (point, node)))
