@@ -35,10 +35,9 @@ pub(crate) fn decide(scenario: &Scenario, limits: &Limits) -> Result<Decided, St
     let scenario = scenario.clone().with_budget(scenario.that_may_strike(scenario.budget()));
     let checked = match try_check(&scenario, &Options { limits: limits.clone(), ..Options::default() }) {
         Ok(checked) => checked,
-        Err(error @ (CheckError::InvalidScenario(_) | CheckError::Refused(_))) => {
-            return Ok(Decided::Cut(error.to_string()));
-        }
-        Err(error) => return Err(error.to_string()),
+        Err(error @ CheckError::Internal(_)) => return Err(error.to_string()),
+        // Other bounds than the scenario's own may be invalid, or lack a client that a property reads.
+        Err(error) => return Ok(Decided::Cut(error.to_string())),
     };
     if let Verdict::Falsified(findings) = checked.verdict {
         return Ok(Decided::Violated(Box::new(checked.world), findings));

@@ -163,7 +163,7 @@ fn check_ends_with_the_verdict() {
         let ran = run(&folder, args);
         assert_eq!(ran.code, code, "{args}: {ran:?}");
     }
-    run(&folder, "check|no property").is(5, "add one with .property(");
+    run(&folder, "check|no property").is(5, "add one with `.property(");
     run(&folder, "check|no clients").is(5, "has 0 clients");
     run(&folder, "check|beyond").is(5, "more than 64 sequence numbers");
     let flips = run(&folder, "check|flips");

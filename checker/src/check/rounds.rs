@@ -179,7 +179,11 @@ impl<'a> Rounds<'a> {
         let (orders, names_return) = (automaton.orders_of_lists(), automaton.names_return());
         let coalesced = automaton.coalesced();
 
-        let (seen, space) = self.search(world, allowance);
+        let (mut seen, space) = self.search(world, allowance);
+        if matches!(allowance, Allowance::Final(Some(_))) && seen.stopped == Some(Stopped::States) {
+            // The cap is not one that the user can raise. The cause is that the histories do not end.
+            seen.stopped = Some(Stopped::Error);
+        }
         if (orders, names_return) != (automaton.orders_of_lists(), automaton.names_return()) {
             return Outcome::Repeat;
         }

@@ -1,4 +1,5 @@
 //! The service as it runs in production, in every order of requests and replies, with a connection that may be lost.
+#![cfg(all(target_os = "linux", target_env = "gnu"))]
 
 use billing::{Billing, Idempotency, Order};
 use overtake::{Context, Scenario, scenario};

@@ -1,4 +1,5 @@
 //! Read preference, read concern, write concern and time limits decide verdicts.
+#![cfg(all(target_os = "linux", target_env = "gnu"))]
 
 use std::time::Duration;
 

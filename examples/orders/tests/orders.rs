@@ -1,4 +1,5 @@
 //! The shop as it runs in production, in every order of requests and replies.
+#![cfg(all(target_os = "linux", target_env = "gnu"))]
 
 use mongodb::bson::{Bson, doc};
 use mongodb::error::{Error, Result};

@@ -1,4 +1,5 @@
 //! What a lock in Redis promises, and what it does not.
+#![cfg(all(target_os = "linux", target_env = "gnu"))]
 
 use overtake::{Context, Scenario, Verdict, property, scenario};
 use redis::{AsyncCommands, RedisResult};

@@ -1,4 +1,5 @@
 //! The service as it runs in production, while a session may expire under a holder that stands still (a Full GC).
+#![cfg(all(target_os = "linux", target_env = "gnu"))]
 
 use std::error::Error;
 

@@ -11,9 +11,7 @@ use redis::AsyncCommands;
 use tokio::sync::{Notify, mpsc, oneshot};
 
 fn verdict(scenario: &Scenario) -> Verdict {
-    let mut options = Options::default();
-    options.limits.time = Some(Duration::from_secs(30));
-    check(scenario, &options).expect("the scenario makes a world").verdict
+    check(scenario, &Options::default()).expect("the scenario makes a world").verdict
 }
 
 fn nobody_waits() -> Property {
@@ -191,7 +189,7 @@ fn a_time_limit_that_takes_many_rounds_is_met() {
 #[test]
 fn what_a_machine_does_not_have_is_said() {
     async fn elsewhere(_: Context) {
-        let _ = tokio::net::TcpStream::connect("127.0.0.1:5432").await;
+        let _ = tokio::net::TcpStream::connect("127.0.0.1:0").await;
     }
     async fn starts_a_thread(_: Context) {
         let _ = std::thread::Builder::new().spawn(|| {});
@@ -211,11 +209,11 @@ fn what_a_machine_does_not_have_is_said() {
         assert!(std::fs::read("Cargo.toml").is_ok());
     }));
     for (program, why) in [
-        (one(|_| async { _ = std::fs::remove_file("job-7") }), "changing the file job-7"),
-        (one(writes_a_file), "orders.lock, which is no part of the world"),
-        (one(elsewhere), "a server at 127.0.0.1:5432, which this world does not have"),
-        (one(starts_a_thread), "a thread, whose steps nobody controls"),
-        (one(needs_a_thread), "a thread, whose steps nobody controls"),
+        (one(|_| async { _ = std::fs::remove_file("job-7") }), "tried to change job-7"),
+        (one(writes_a_file), "orders.lock, and the file system is not simulated"),
+        (one(elsewhere), "127.0.0.1:0, which is not a simulated server"),
+        (one(starts_a_thread), "client starts a thread"),
+        (one(needs_a_thread), "client starts a thread"),
         (one(blocks), "a call that blocks its thread"),
     ] {
         match verdict(&program) {

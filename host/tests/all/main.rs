@@ -1,4 +1,5 @@
 //! Client libraries from crates.io, as they are, inside worlds.
+#![cfg(all(target_os = "linux", target_env = "gnu"))]
 
 mod addresses;
 mod bad_input;

@@ -78,7 +78,7 @@ fn memory_that_never_repeats_is_no_proof_unless_that_is_allowed() {
     }
     let world = world(1, keeps_a_log);
     match verdict(&world) {
-        Verdict::Inconclusive(why) => assert!(why.contains("a program's memory never repeats"), "{why}"),
+        Verdict::Inconclusive(why) => assert!(why.contains("client memory never repeats"), "{why}"),
         other => panic!("{other:?}"),
     }
     let allowed = check(&world.memory_may_grow(), &Options::default()).unwrap();

@@ -17,7 +17,7 @@ fn verdict(scenario: &Scenario) -> Verdict {
 fn is_told(scenario: Scenario, sentence: &str) {
     let nothing = Property::always("nothing", "", |_| Ok(()));
     match verdict(&scenario.properties([nothing, overtake_models::properties::everybody_is_done()])) {
-        Verdict::NotCheckable(why) => assert_eq!(why, sentence),
+        Verdict::NotCheckable(why) => assert!(why.starts_with("missing server") && why.contains(sentence), "{why}"),
         other => panic!("{other:?}"),
     }
 }
@@ -28,13 +28,13 @@ fn who_asks_for_a_service_that_is_not_there_is_told_what_to_do() {
     let asks = |ctx: Context| async move { ctx.zookeeper().exists("/lock").await.is_ok().then_some(()).ok_or("lost") };
     is_told(
         scenario("stores only").hash_table([("n", 0)]).client("ann", asks),
-        "program \"ann\" asks for ZooKeeper, and this world has stores only: add .with_zookeeper() to the scenario",
+        "uses ZooKeeper, which the scenario does not have\n  help: add `.with_zookeeper()`",
     );
     is_told(
         scenario("another store").hash_table([("n", 0)]).client("bob", |ctx: Context| async move {
             ctx.documents().find("carts", overtake_recipes::client::stores::Filter::All).await.map(drop)
         }),
-        "program \"bob\" asks for a document store, and this world has none: add .documents(…) to the scenario",
+        "uses a document store, which the scenario does not have\n  help: add `.documents(…)`",
     );
     let both = scenario("both").hash_table([("n", 0)]).with_zookeeper().client("ann", asks);
     let nothing = Property::always("nothing", "", |_| Ok(())).seen_to_fail();
@@ -127,7 +127,7 @@ fn what_goes_up_without_end_is_named() {
     let Verdict::Inconclusive(why) = check(&beats.property(everybody_ends()), &options).unwrap().verdict else {
         panic!("there is no end to it")
     };
-    assert!(why.contains("the version of beat goes up without end"), "{why}");
+    assert!(why.contains("the version of beat rises without bound"), "{why}");
 }
 
 #[test]

@@ -51,7 +51,7 @@ fn a_mark_that_nobody_carries_is_no_proof_of_what_it_guards() {
 fn one_client_is_no_proof_of_what_two_may_not_do() {
     let one = scenario("one client").clients(1, |ctx| holds(ctx, "holds"));
     let why = held(&one.properties([at_most_one_live_holder(), everybody_is_done()]));
-    assert!(why.contains("speaks of 2 clients, and the world has 1"), "{why}");
+    assert!(why.contains("needs 2 clients to fail, and there are 1"), "{why}");
 }
 
 #[test]
@@ -80,7 +80,7 @@ fn a_field_that_nobody_writes_proves_nothing() {
     };
     assert_proved(&carts("total"));
     let why = held(&carts("totla"));
-    assert!(why.contains("holds whatever clients do"), "{why}");
+    assert!(why.contains("randomised states"), "{why}");
 }
 
 #[test]
@@ -160,7 +160,7 @@ fn faults_that_can_strike_nobody_are_refused() {
 fn faults_that_struck_nobody_are_no_part_of_a_proof() {
     let expiries = Budget::NONE.with(Fault::Expiry, 1);
     let why = held(&struck(expiries));
-    assert!(why.contains("no expiry ever struck"), "nobody uses a session: {why}");
+    assert!(why.contains("no expiry could affect a client"), "nobody uses a session: {why}");
     async fn looks_and_holds(ctx: Context) {
         let _ = ctx.zookeeper().exists("/").await;
         holds(ctx, "holds").await;
@@ -169,10 +169,10 @@ fn faults_that_struck_nobody_are_no_part_of_a_proof() {
     let uses = uses.properties([no_program_fails(), everybody_is_done()]);
     assert_proved(&uses);
     let why = held(&uses.hit_while("holdz"));
-    assert!(why.contains("no expiry ever struck"), "{why}");
+    assert!(why.contains("no expiry could affect a client"), "{why}");
     for (fault, name) in [(Fault::Interrupt, "interrupt"), (Fault::Sweep, "sweep")] {
         let why = held(&struck(Budget::NONE.with(fault, 2)));
-        assert!(why.contains(&format!("no {name} ever struck")), "{why}");
+        assert!(why.contains(&format!("no {name} could affect a client")), "{why}");
     }
 }
 
@@ -213,7 +213,7 @@ fn a_property_that_nothing_could_break_is_no_proof() {
         cart.clone().property(few("cart", "cuont")),
     ] {
         let why = held(&vacuous);
-        assert!(why.contains("holds whatever clients do and data is"), "{why}");
+        assert!(why.contains("randomised states"), "{why}");
     }
     for wrong in [lock.property(beside(|c| c.is_marked("holds"))), cart.property(few("cart", "count"))] {
         let verdict = check(&wrong, &Options::default()).unwrap().verdict;
@@ -243,7 +243,7 @@ fn a_program_that_fails_is_not_done() {
     let Verdict::Falsified(findings) = verdict else { panic!("{verdict:?}") };
     assert_eq!(findings[0].property, "no program fails");
     let allowed = judged(alone.may_fail());
-    assert!(held(&allowed).contains("no program ever ends without an error"));
+    assert!(held(&allowed).contains("no client ever ends without an error"));
     assert_proved(&allowed.client("other", |ctx| ctx.work("work")));
 }
 
@@ -275,7 +275,7 @@ fn a_world_that_never_rests_has_nothing_to_judge_at_rest() {
     }
     let wrong = Property::at_rest("never true", "", |_| Err("it is not".into()));
     let why = held(&scenario("restless").node("/lock").clients(1, works_for_ever).properties([wrong]));
-    assert!(why.contains("\"never true\" was never put to the test"), "{why}");
+    assert!(why.contains("\"never true\" is checked in quiescent states"), "{why}");
 }
 
 #[test]
@@ -298,7 +298,7 @@ fn what_is_so_from_the_start_need_not_happen() {
     async fn nothing(_: Context) {}
     let empty = Property::eventually("nobody works", "", |view| !view.clients().any(|c| c.is_marked("works")));
     let why = held(&scenario("idle").node("/lock").clients(1, nothing).property(empty));
-    assert!(why.contains("\"nobody works\" is so from the start"), "{why}");
+    assert!(why.contains("\"nobody works\" already holds in the initial state"), "{why}");
 }
 
 #[test]
@@ -329,10 +329,10 @@ fn writes_and_wake_ups_that_never_were_prove_nothing() {
     let idle = || scenario("two clients").clients(2, |ctx| holds(ctx, "holds")).property(everybody_is_done());
     for property in [no_overtaken_write(), no_rightful_write_refused()] {
         let why = held(&idle().property(property));
-        assert!(why.contains("asks for the write of a holder"), "{why}");
+        assert!(why.contains("no client writes to the resource"), "{why}");
     }
     let why = held(&idle().property(wake_ups_per_release_at_most(1)));
-    assert!(why.contains("nobody was ever woken"), "{why}");
+    assert!(why.contains("none was sent"), "{why}");
 }
 
 #[test]
@@ -354,7 +354,7 @@ fn an_eviction_is_no_change_by_a_client() {
     });
     let idle = scenario("idle").hash_table([("count", 0), ("other", 0)]).clients(2, |_: Context| async {});
     let why = held(&idle.evictions(1).property(zero));
-    assert!(why.contains("which no client ever changes") && why.contains("no eviction ever struck"), "{why}");
+    assert!(why.contains("which no client ever changes") && why.contains("no eviction could affect a client"), "{why}");
 }
 
 #[test]
@@ -373,18 +373,18 @@ fn transactions_that_are_not_tracked_are_not_compared() {
 fn more_properties_than_a_search_can_judge_are_refused() {
     let many = (0..70).map(|_| Property::always("one of many", "", |_| Ok(())));
     let refused = check(&scenario("many").clients(1, |_: Context| async {}).properties(many), &Options::default());
-    assert!(refused.unwrap_err().contains("a search judges 64 at most"));
+    assert!(refused.unwrap_err().contains("a search checks 64 at most"));
 }
 
 #[test]
 fn a_misspelling_in_one_program_of_two_is_no_proof() {
     let two = scenario("no lock").client("one", |ctx| holds(ctx, "holds")).client("two", |ctx| holds(ctx, "hold"));
-    assert!(held(&two.clone().property(at_most_one_live_holder())).contains("only 1 ever carried"));
-    assert!(held(&two.hit_while("holds").crashes(1).property(no_program_fails())).contains("which it never carries"));
+    assert!(held(&two.clone().property(at_most_one_live_holder())).contains("only 1 ever set it"));
+    assert!(held(&two.hit_while("holds").crashes(1).property(no_program_fails())).contains("which it never sets"));
     async fn writes(ctx: Context, skipped: usize) {
         let path = ctx.zookeeper().create("/lock/n-", b"", CreateMode::EphemeralSequential).await.unwrap();
         ctx.resource().write(&path[skipped..], Token::None).await.unwrap();
     }
     let two = scenario("no lock").node("/lock").client("one", |ctx| writes(ctx, 0)).client("two", |ctx| writes(ctx, 6));
-    assert!(held(&two.resource().property(no_overtaken_write())).contains("give every write the path"));
+    assert!(held(&two.resource().property(no_overtaken_write())).contains("give each write the path"));
 }

@@ -341,6 +341,13 @@ impl<'a> ClientView<'a> {
         ops.collect()
     }
 
+    /// Whether the client waits for the resource to accept or reject a write.
+    #[doc(hidden)]
+    pub fn has_pending_write(&self) -> bool {
+        looks::details();
+        self.key().is_some_and(|key| key.ops.iter().any(|op| matches!(op, OpView::Effect(_))))
+    }
+
     /// The paths that the client watches, in the world's names.
     pub fn watched_paths(&self) -> Vec<Text> {
         looks::details();

@@ -88,7 +88,7 @@ fn a_program_with_a_memory_of_its_own_is_not_deterministic() {
     };
     let caught = error(Naming::default(), remembers);
     assert!(matches!(&caught, ProgramError::NotDeterministic { program, .. } if program == "program"), "{caught}");
-    assert!(caught.to_string().contains("clients may share nothing but the world"));
+    assert!(caught.to_string().contains("only through the servers"));
 }
 
 /// Padding may hold the name of something that is no more, and in another run of the same it does not.

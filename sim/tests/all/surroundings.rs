@@ -29,7 +29,7 @@ fn a_deadline_by_the_machines_clock_is_named() {
         panic!("gives up");
     };
     let error = error(Naming::default(), gives_up).to_string();
-    assert!(error.contains("depends on the machine's clock"), "{error}");
+    assert!(error.contains("depends on the system clock"), "{error}");
 }
 
 #[test]
@@ -80,9 +80,9 @@ fn other_deadlines_processes_and_addresses_are_named() {
     }
     type Rule = (fn() -> bool, &'static str);
     let rules: [Rule; 6] = [
-        (|| seconds() < 1_900_000_000, "the machine's clock"),
-        (|| seconds() / 3600 % 24 == 3, "the machine's clock"),
-        (|| seconds() / 86_400 % 7 == 6, "the machine's clock"),
+        (|| seconds() < 1_900_000_000, "the system clock"),
+        (|| seconds() / 3600 % 24 == 3, "the system clock"),
+        (|| seconds() / 86_400 % 7 == 6, "the system clock"),
         (|| std::process::id().is_multiple_of(2), "the process id"),
         (|| std::process::id() % 10 == 7, "the process id"),
         (

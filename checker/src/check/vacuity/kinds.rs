@@ -131,6 +131,10 @@ impl Untested {
                 format!("needs {needs} clients with the mark {} to fail, and only {has} ever set it", any_of(marks)),
                 format!("set the mark in the other clients; if they rightly never do, {}", even_without(marks)),
             ),
+            Self::ReadsMissing(items) if items.contains(&Named::Writes) => (
+                "cannot fail, because no client writes to the resource as a holder".into(),
+                "add `.resource()`, and give each write the path of its lock node".into(),
+            ),
             Self::ReadsMissing(items) => (
                 format!("reads the {}, absent from every state", all_of(items)),
                 format!(

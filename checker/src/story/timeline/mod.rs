@@ -380,9 +380,7 @@ fn looks_at_its_lock(moment: &Moment<'_>, slot: usize, request: &str) -> Option<
 
 /// Since when the client has had its write to the resource on its way.
 fn writes_since(moments: &[Moment<'_>], slot: usize, at: usize) -> usize {
-    let waits = |moment: &&Moment<'_>| {
-        moment.after.client(slot).waits_for().iter().any(|what| what.starts_with("the storage to answer"))
-    };
+    let waits = |moment: &&Moment<'_>| moment.after.client(slot).has_pending_write();
     let earlier = moments[..at - 1].iter().rev().take_while(waits);
     earlier.last().map_or(at, |moment| moment.number)
 }

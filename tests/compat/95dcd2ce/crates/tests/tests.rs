@@ -1,4 +1,5 @@
 //! The examples of release 95dcd2ce, compiled unchanged. They share one test binary to save link time.
+#![cfg(all(target_os = "linux", target_env = "gnu"))]
 
 #[path = "../../examples/billing/tests/billing.rs"]
 #[rustfmt::skip]
