@@ -5,6 +5,8 @@ mod compat;
 #[cfg(feature = "catalogue")]
 pub mod data;
 #[cfg(feature = "catalogue")]
+mod lock_programs;
+#[cfg(feature = "catalogue")]
 pub mod locks;
 #[cfg(feature = "catalogue")]
 pub mod mutants;

@@ -47,8 +47,8 @@ pub mod semaphore {
 #[doc(hidden)]
 pub mod check {
     use crate::checker::body::wait;
-    use crate::checker::execution::Main;
     pub use crate::checker::*;
+    use crate::sync::execution::Main;
     use crate::sync::{Shuttle, Threads};
 
     pub fn program(name: &str, body: impl Fn(&Stage) + Send + Sync + 'static) -> Program {

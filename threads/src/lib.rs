@@ -23,6 +23,7 @@ pub mod client;
 mod compat;
 mod error;
 mod executor;
+mod gate;
 pub mod models;
 mod recipes;
 pub mod sync;

@@ -119,8 +119,8 @@ impl Scenario {
         (!is_possible).then_some(Lack { evidence, help })
     }
 
-    /// One fault of the kind, and several, as the scenario's methods call them: what interrupts production code is a pause, and a call to its
-    /// store has no answer when the connection is lost.
+    /// The singular and plural names of a fault, matching the scenario's methods. For production code, an interruption
+    /// is a pause and a missing store reply is a connection loss.
     pub fn fault_names(&self, fault: Fault) -> (&'static str, &'static str) {
         let stores = self.stores.resolve();
         match fault {
@@ -154,14 +154,16 @@ impl Scenario {
         Some(Mistake::ImpossibleFault { faults: self.fault_names(fault).1, lack })
     }
 
-    /// Keys with an expiration that may expire, at any moment. Where programs set such keys in Redis it has to be said, if only that there are none.
+    /// The maximum number of key expiries, each possible at any point. Required, even if 0, when programs set expiring
+    /// keys in Redis.
     pub fn key_expiries(mut self, most: u8) -> Self {
         self.faults.key_expiries_stated = true;
         self.faults.budget.key_expiries = most;
         self
     }
 
-    /// Connections of client libraries that may be lost, with what is on its way: a request may have been done, be done later, or never.
+    /// The maximum number of connections that client libraries lose. A request in flight may already have been applied,
+    /// be applied later, or never be applied.
     /// This sets [`timeouts`](Self::timeouts) if the scenario has a store, and [`disconnects`](Self::disconnects) if it
     /// has ZooKeeper.
     pub fn connection_losses(mut self, most: u8) -> Self {
@@ -169,8 +171,9 @@ impl Scenario {
         self
     }
 
-    /// Pauses of a process: it stands still for two minutes at any moment, as in a Full GC, or waits so long for an answer, and finds its
-    /// time-outs over. Where production code waits for answers with a timer running, it has to be said, if only that there are none.
+    /// The maximum number of process pauses. At any point a process may stall for two minutes, as in a full GC, or wait
+    /// that long for a reply, so that its timeouts fire. Required, even if 0, when production code awaits replies with
+    /// a timer running.
     pub fn pauses(mut self, most: u8) -> Self {
         self.faults.pauses_stated = true;
         self.interrupts(most)
@@ -194,13 +197,13 @@ impl Scenario {
             && self.budget().key_expiries == 0
     }
 
-    /// Whether [`pauses`](Self::pauses) are faults: where there are no machines, any client may stand still at any moment as it is.
+    /// Whether [`pauses`](Self::pauses) count as faults. Without machines, any client can already stall at any point.
     pub fn counts_pauses(&self) -> bool {
         self.any_runner(|profile| profile.own_clock)
     }
 
-    /// Redis servers that may fail, each with a replica that takes over and may lack the latest writes, answered or not. What is on its way then arrives
-    /// all the same, unless [connections](Self::connection_losses) may be lost, too.
+    /// The maximum number of Redis failovers. The promoted replica may lack the latest writes, even acknowledged ones.
+    /// Data in flight still arrives unless [connections](Self::connection_losses) can also be lost.
     pub fn failovers(self, most: u8) -> Self {
         self.node_losses(most)
     }

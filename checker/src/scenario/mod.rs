@@ -151,7 +151,8 @@ impl Scenario {
         self
     }
 
-    /// The children of the node named last are numbered from there. Use with [`literal_numbers`](Self::literal_numbers).
+    /// Sets the first sequence number for children of the most recently added node. Use with
+    /// [`literal_numbers`](Self::literal_numbers).
     pub fn counting_from(mut self, counter: i32) -> Self {
         match self.tree.last_mut() {
             Some(node) => node.2 = Some(counter),
@@ -191,8 +192,8 @@ impl Scenario {
         self
     }
 
-    /// The programs of the clients added last may end with an error: what they are asked to do may be impossible under the faults.
-    /// Elsewhere an error violates the property `no program fails`, since a program that is gone can do nothing wrong any more.
+    /// Allows the most recently added clients to return an error, since faults may make their task impossible.
+    /// Otherwise an error violates `no program fails`, because a failed program would pass other checks vacuously.
     pub fn may_fail(self) -> Self {
         self.last_group("may_fail", |group| group.setup.may_fail = true)
     }
@@ -368,8 +369,8 @@ impl Scenario {
         self.fixed_by(scenario)
     }
 
-    /// The memory of the programs may grow for ever, by a counter that nobody reads or a log. The search then follows some of the states
-    /// that differ only there, and takes the others to be like them; a proof says how many.
+    /// Allows program memory to grow without bound, as with a log or an unread counter. The search explores some of the
+    /// states that differ only there and assumes that the rest are equivalent; a proof reports how many.
     pub fn memory_may_grow(mut self) -> Self {
         self.may_grow = true;
         self
@@ -408,8 +409,8 @@ impl Scenario {
         &self.properties
     }
 
-    /// The same scenario, of which only the way to what happens sometimes is asked: the shortest run to it is the counterexample. `None` where
-    /// it does not look for anything of that name.
+    /// Derives a scenario whose counterexample is the shortest run to the named reachability goal. Returns `None` if
+    /// there is no such goal.
     pub fn showing(&self, name: &str) -> Option<Self> {
         let wanted = self.properties.iter().find(|property| property.name == name).and_then(Property::never)?;
         let properties = self.properties[..EVERYWHERE].iter().cloned().chain([wanted]).collect();

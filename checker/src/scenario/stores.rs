@@ -53,7 +53,7 @@ impl StoreSettings {
     }
 }
 
-/// Programs of a world with stores have no ZooKeeper, unless [`with_zookeeper`](Scenario::with_zookeeper) says otherwise.
+/// A scenario with stores has no ZooKeeper unless it calls [`with_zookeeper`](Scenario::with_zookeeper).
 impl Scenario {
     /// A hash table that holds these items, or one with rules of its own.
     ///
@@ -92,8 +92,8 @@ impl Scenario {
         self
     }
 
-    /// A Redis server, to which production code speaks through its own client library: programs run on a machine with a runtime and
-    /// sockets, and find the server at [`redis_url`](overtake_sim::program::Context::redis_url).
+    /// Adds a Redis server for production code that uses its own client library. Programs run on a machine with a
+    /// runtime and sockets, and connect to [`redis_url`](overtake_sim::program::Context::redis_url).
     /// If [`with_redis`](Self::with_redis) gives servers, those are used.
     ///
     /// ```
@@ -109,8 +109,9 @@ impl Scenario {
         self.on_machines(overtake_host::machine)
     }
 
-    /// Nodes of memcached, to which production code speaks through its own client library: programs run on a machine with a runtime and
-    /// sockets, and find them at [`memcached_addresses`](overtake_sim::program::Context::memcached_addresses).
+    /// Adds memcached nodes for production code that uses its own client library. Programs run on a machine with a
+    /// runtime and sockets, and connect to
+    /// [`memcached_addresses`](overtake_sim::program::Context::memcached_addresses).
     /// [`hash_table`](Self::hash_table) gives the initial items; a table with more nodes keeps its number.
     ///
     /// ```
@@ -125,9 +126,9 @@ impl Scenario {
         self.on_machines(overtake_host::machine)
     }
 
-    /// Documents, to which production code speaks through the crate `mongodb`: programs run on a machine with a runtime and sockets, and find
-    /// the server at [`mongodb_url`](overtake_sim::program::Context::mongodb_url). A collection's name has its database in front, as in
-    /// `shop.items`; [`documents`](Self::documents) says what is there at the start.
+    /// Adds a document store for production code that uses the `mongodb` crate. Programs run on a machine with a
+    /// runtime and sockets, and connect to [`mongodb_url`](overtake_sim::program::Context::mongodb_url). Collection
+    /// names include the database, as in `shop.items`; [`documents`](Self::documents) sets the initial contents.
     ///
     /// ```
     /// overtake_checker::scenario("a cart").mongodb().clients(2, |host| async move {
@@ -141,8 +142,8 @@ impl Scenario {
         self.on_machines(overtake_host::machine)
     }
 
-    /// ZooKeeper, to which production code speaks through its own client library: programs run on a machine with a runtime and
-    /// sockets, and find the server at [`zookeeper_address`](overtake_sim::program::Context::zookeeper_address).
+    /// Adds ZooKeeper for production code that uses its own client library. Programs run on a machine with a runtime
+    /// and sockets, and connect to [`zookeeper_address`](overtake_sim::program::Context::zookeeper_address).
     ///
     /// ```
     /// overtake_checker::scenario("a lock").zookeeper().clients(2, |host| async move {

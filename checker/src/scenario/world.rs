@@ -34,8 +34,8 @@ impl Scenario {
         self.groups.iter().any(|group| group.program.draws_numbers())
     }
 
-    /// With how many streams of random numbers the scenario has to hold. They give hash maps their orders, too, which of two clients may be the
-    /// same by chance.
+    /// The number of random streams under which the scenario must hold. They also determine hash map iteration order,
+    /// which may coincide for two clients under a single stream.
     pub(crate) fn streams(&self) -> usize {
         if self.groups.iter().any(|group| group.program.orders_maps()) { 6 } else { 3 }
     }
@@ -88,7 +88,8 @@ impl Scenario {
                 zookeeper.set_counter(path, *counter);
             }
         }
-        // Where no other node is there at the start, programs work below the root. What they make there again and again must not count for ever.
+        // With an empty initial tree, programs work under the root. Repeated creates there must not grow a counter
+        // without bound.
         if self.tree.is_empty() {
             zookeeper.set_counter(Text::new("/"), 0);
         }

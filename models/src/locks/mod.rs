@@ -7,12 +7,17 @@ pub mod lease_by_clock;
 pub mod matrix;
 pub mod native_code;
 pub mod peers;
-pub mod programs;
 pub mod read_write;
 pub mod semaphore;
 pub mod shipped;
 
 use overtake_checker::scenario::Scenario;
+
+/// The client programs of the lock scenarios. Marks record progress: `wants` from the call to the grant, `holds` in
+/// the critical section, and `gave up` once the call has returned without the lock.
+pub mod programs {
+    pub use crate::lock_programs::*;
+}
 
 /// All scenarios on locks.
 pub fn scenarios() -> Vec<Scenario> {

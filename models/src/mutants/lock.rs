@@ -10,7 +10,7 @@ use overtake_recipes::locks::{Acquired, Contender, Lock, LockError, Patience, Qu
 use overtake_recipes::{CreateMode, Environment, EventKind, ZooKeeper};
 use overtake_sim::program::Context;
 
-use crate::locks::programs::{Call, LOCK, take};
+use crate::lock_programs::{Call, LOCK, take};
 use Mistake::*;
 
 /// What a lock may have wrong.

@@ -1,7 +1,7 @@
 //! Waiting until the connection is made.
 
+use crate::client::lock_error::LockError;
 use crate::client::retry::retry;
-use crate::locks::LockError;
 use crate::{Environment, SessionState, Watch, WatchedEvent, ZooKeeper};
 
 /// Opens a session, in the background, and waits until the client says that it is connected.

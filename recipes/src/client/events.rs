@@ -1,7 +1,7 @@
 //! Waiting for the event of a watch, and for a node.
 
+use crate::client::lock_error::LockError;
 use crate::client::retry::retry;
-use crate::locks::LockError;
 use crate::{Environment, EventKind, SessionState, Watch, WatchedEvent, ZooKeeper};
 
 /// Waits until something happens to the watched node.

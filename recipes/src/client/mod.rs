@@ -3,6 +3,7 @@ pub mod connection;
 pub mod environment;
 pub mod events;
 pub mod library;
+pub(crate) mod lock_error;
 pub mod names;
 pub mod resource;
 pub mod retry;

@@ -2,10 +2,12 @@
 //!
 //! The recipe, as Curator's `LeaderLatch` has it:
 //!
-//! 1. Create an ephemeral, sequential node. 2. List the children. The lowest one leads; every other watches the node
-//! before its own and repeats this step after    its event. 3. Whoever leads gives leadership up **as soon as the
-//! connection is suspended**: the session may end while nobody can    tell. Connected again in the same session, repeat
-//! step 2. 4. With the session goes the candidacy.
+//! 1. Create an ephemeral, sequential node.
+//! 2. List the children. The lowest one leads; every other watches the node before its own and repeats this step after
+//!    its event.
+//! 3. The leader gives up leadership **as soon as the connection is suspended**, because the session may expire
+//!    unnoticed. After reconnecting in the same session, repeat step 2.
+//! 4. The candidacy ends with the session.
 //!
 //! Giving up on suspension keeps leaders apart only if the old one really stops before the server gives its session
 //! away; a paused process does not. A candidacy lives in one session, so its node is never one of a former session.

@@ -29,7 +29,6 @@
 //! }
 //! ```
 mod curator;
-mod error;
 pub mod fencing;
 pub mod leader_election;
 pub mod leader_latch;
@@ -41,8 +40,8 @@ pub mod semaphore;
 
 use std::time::Duration;
 
+pub use crate::client::lock_error::LockError;
 pub use curator::CuratorMutex;
-pub use error::LockError;
 pub use parent::ParentLock;
 pub use predecessor::PredecessorLock;
 pub use queue::{Contender, Queue, WatchOf};

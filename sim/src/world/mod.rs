@@ -11,13 +11,13 @@ mod engine;
 mod fairness;
 mod imagined;
 mod intern;
-mod reduce;
 pub mod resource;
 mod serve;
 mod services;
 mod stable_hash;
 mod started_waits;
 mod step;
+mod symmetry_and_renumbering;
 mod view;
 
 use overtake_platform::Refusal;

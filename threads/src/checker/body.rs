@@ -1,8 +1,8 @@
 //! What the body of a program may do, and its threads: start others, let faults strike, wait, and judge.
 
 use super::NO_HANG;
-use super::execution::{Main, Violation, with};
-use super::op::{Op, What};
+use crate::sync::execution::{Main, Violation, with};
+use crate::sync::op::{Op, What};
 use crate::sync::{Role, Shuttle, Threads};
 
 /// Starts a thread of the program.

@@ -7,13 +7,13 @@
 use std::panic::{self, AssertUnwindSafe};
 use std::sync::{Arc, Mutex};
 
-use super::execution::{self, MAIN, Violation};
 use super::loom_panic::{self, LoomPanic};
 use super::quiet::{quietly, words};
 use super::reason::Reason;
 use super::scheduler::Tally;
 use super::search::{Limits, Running};
 use super::{NO_HANG, NO_PANIC, Program};
+use crate::sync::execution::{self, MAIN, Violation};
 
 /// The limit is reached: no execution, and no finding.
 struct Enough;

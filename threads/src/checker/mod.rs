@@ -27,10 +27,8 @@
 //! assert!(trace.steps[0].ends_with("reads the sum"));
 //! ```
 pub(crate) mod body;
-pub(crate) mod execution;
 mod loom;
 mod loom_panic;
-pub(crate) mod op;
 mod program;
 mod prove;
 mod quiet;
@@ -42,8 +40,8 @@ mod shrink;
 mod stored;
 mod systematic;
 
+pub use crate::sync::execution::Violation;
 pub use body::{daemon, explain, fault, holds, in_the_end, reached, rest, settle, thread};
-pub use execution::Violation;
 pub use overtake_checker::finding::trace::Trace;
 pub use program::{Program, loom_program, program};
 pub use replay::Replayed;

@@ -4,10 +4,10 @@ use overtake_checker::finding::replay::Stale;
 use overtake_checker::finding::shape::is_same_message;
 use overtake_checker::finding::trace::Trace;
 
-use super::execution::{Task, with};
 use super::scheduler::{Decision, Strategy};
 use super::search::{Engine, Limits, run, search};
 use super::{Program, Verdict};
+use crate::sync::execution::{Task, with};
 
 /// What taking the steps of a trace again came to, with the steps that were taken.
 pub type Replayed = overtake_checker::finding::corpus::Replayed<Vec<String>>;

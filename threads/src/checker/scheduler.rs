@@ -5,9 +5,9 @@ use std::rc::Rc;
 
 use shuttle::scheduler::{Schedule, Scheduler, Task as ShuttleTask, TaskId};
 
-use super::execution::{self, Chooser, Execution, Main, State, Task, TaskState, Violation};
-use super::op::{Use, What};
 use super::search::Limits;
+use crate::sync::execution::{self, Chooser, Execution, Main, State, Task, TaskState, Violation};
+use crate::sync::op::{Use, What};
 
 /// A moment at which one of several threads may go on.
 pub(crate) struct Decision<'a> {

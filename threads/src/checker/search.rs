@@ -18,13 +18,13 @@ use overtake_checker::search::now_and_then;
 use shuttle::scheduler::{PctScheduler, Scheduler, Task as ShuttleTask};
 use shuttle::{Config, FailurePersistence, MaxSteps, Runner};
 
-use super::execution::{self, Task, Violation};
 use super::quiet::{quietly, words};
 use super::reason::Reason;
 use super::replay::{Replayed, verbatim};
 use super::scheduler::{Decision, SearchScheduler, Strategy, Tally};
 use super::systematic::Systematic;
 use super::{NO_PANIC, Program, body, loom};
+use crate::sync::execution::{self, Task, Violation};
 
 /// What picks the schedules.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

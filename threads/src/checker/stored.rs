@@ -8,11 +8,11 @@ use overtake_checker::finding::shape::Shape;
 use overtake_checker::finding::stored::{Replay, matching_note};
 use overtake_checker::finding::trace::Trace;
 
-use super::execution::{Task, with};
 use super::replay::{Replayed, verbatim};
 use super::scheduler::{Decision, Strategy};
 use super::search::{Engine, Limits, run, search};
 use super::{NO_HANG, NO_PANIC, Program};
+use crate::sync::execution::{Task, with};
 
 /// Takes the steps of the trace, matched by thread and operation.
 ///

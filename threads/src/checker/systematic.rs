@@ -6,9 +6,9 @@
 //! was tried already stays asleep until a step that conflicts with it (sleep sets, Godefroid 1996). With a bound it is every order with at most so many
 //! preemptions (Musuvathi and Qadeer, PLDI 2007).
 
-use super::execution::{Held, Task};
-use super::op::{Order, Use};
 use super::scheduler::{Decision, Strategy};
+use crate::sync::execution::{Held, Task};
+use crate::sync::op::{Order, Use};
 
 /// One thing that was chosen.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

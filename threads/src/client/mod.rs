@@ -22,7 +22,7 @@ pub use zookeeper::{Handle, HandleWatch};
 
 use crate::error::Error;
 use crate::executor::{Interrupt, Tasks, block_on};
-use crate::recipes::gate::Gate;
+use crate::gate::Gate;
 use crate::sync::{Mutex, Part, Role, Shuttle, Threads};
 use server::{Link, part};
 use worker::{Listener, Worker};

@@ -8,7 +8,7 @@ use std::task::{Poll, Waker};
 
 use crate::checker::{NO_HANG, Program, holds, loom_program, reached};
 use crate::executor::{Interrupt, Tasks, block_on};
-use crate::recipes::gate::Gate;
+use crate::gate::Gate;
 use crate::sync::{Loom, Role, Threads};
 use crate::wake::WakeCell;
 

@@ -1,4 +1,3 @@
 //! Curator's mutexes as threads know them: blocking, and owned by a thread.
-pub mod gate;
 pub mod mutex;
 pub mod semaphore;

@@ -13,8 +13,8 @@ use ::loom::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use ::loom::sync::{Condvar, Mutex, MutexGuard};
 use ::loom::thread::{self, Thread};
 
+use super::execution::{MAIN, with};
 use super::{Role, Threads};
-use crate::checker::execution::{MAIN, with};
 
 /// loom's threads, in a [`loom_program`](crate::checker::loom_program) only.
 #[derive(Clone, Copy, Debug, Default)]

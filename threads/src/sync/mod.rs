@@ -5,7 +5,9 @@
 //! [`Loom`]). The choice is a type parameter: no `--cfg` is needed.
 //!
 //! `Arc` is the standard library's everywhere: wakers are made of it, and shuttle has none of its own either.
+pub(crate) mod execution;
 mod loom;
+pub(crate) mod op;
 mod shuttle;
 
 use std::fmt;

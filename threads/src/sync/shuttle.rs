@@ -11,9 +11,9 @@ use ::shuttle::sync::atomic::{AtomicBool, AtomicUsize};
 use ::shuttle::sync::{Condvar, Mutex, MutexGuard};
 use ::shuttle::thread::{self, JoinHandle, Thread};
 
+use super::execution::{Kind, with};
+use super::op::{Op, STARTS, Use, Uses, What, life, part, token};
 use super::{Part, Role, Threads};
-use crate::checker::execution::{Kind, with};
-use crate::checker::op::{Op, STARTS, Use, Uses, What, life, part, token};
 
 /// shuttle's coroutines; inside one of its executions only.
 #[derive(Clone, Copy, Debug, Default)]

@@ -4,7 +4,8 @@
 
 use std::fmt::Write as _;
 
-use super::{FOR_EVER, HEAD, extract};
+use super::extract;
+use super::format::{FOR_EVER, HEAD};
 
 /// Stands for a line break, such as those in the message of `assert_eq!`.
 const NEWLINE: char = '⏎';

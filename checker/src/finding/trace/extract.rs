@@ -2,7 +2,8 @@
 
 use std::borrow::Cow;
 
-use super::{FOR_EVER, HEAD, Malformed, STEPS, excerpt};
+use super::excerpt;
+use super::format::{FOR_EVER, HEAD, Malformed, STEPS};
 
 /// The first line of a trace without its version.
 const MAGIC: &str = "overtake trace";

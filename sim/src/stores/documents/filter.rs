@@ -7,9 +7,9 @@ use overtake_recipes::client::stores::documents::{self as wire, Op};
 use overtake_recipes::client::stores::{Field, first_part, list_index};
 
 use super::super::Value;
-use super::change::NOW;
 use super::expressions::{self, Number};
 use super::pattern;
+use super::update_operators::NOW;
 use crate::names::{Id, Text, VisitIds};
 
 /// A filter with the names in its texts kept apart.

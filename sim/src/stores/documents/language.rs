@@ -5,11 +5,11 @@ use std::fmt::Display;
 use overtake_recipes::client::stores::documents::{Change, Filter};
 use overtake_recipes::client::stores::{Doc, Field, Value};
 
-use super::change::overlap;
 use super::expressions;
 use super::filter::TYPES;
 use super::limits::MAX_DEPTH;
 use super::pattern::Pattern;
+use super::update_operators::overlap;
 
 /// The pseudo-operator that carries an entry of `arrayFilters` among the changes. Its field is `$[name]`.
 #[doc(hidden)]

@@ -7,17 +7,14 @@
 //! [`Documents::looks_first`] takes the two steps apart and has these outcomes too.
 
 mod catalog;
-mod change;
 pub(super) mod describe;
 mod expressions;
+mod extra_operators_and_stages;
 mod filter;
 mod index;
 pub mod language;
 #[doc(hidden)]
 pub mod limits;
-mod many;
-mod one;
-mod operators;
 #[doc(hidden)]
 pub mod options;
 mod pattern;
@@ -31,7 +28,10 @@ mod service;
 mod stamps;
 mod transactions;
 mod unique;
+mod update_operators;
 mod upsert;
+mod write_many;
+mod write_one;
 
 use std::collections::BTreeMap;
 
@@ -48,8 +48,8 @@ use super::value::inside;
 use crate::base::access_log as looks;
 use crate::names::{OwnerId, Text};
 
-pub use self::change::{Change, NOW};
 pub use self::filter::{Filter, matches};
+pub use self::update_operators::{Change, NOW};
 
 /// A request.
 pub type Request = wire::Request<Text>;

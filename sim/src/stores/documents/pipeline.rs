@@ -5,12 +5,12 @@ use overtake_recipes::client::stores::documents::Sort;
 use overtake_recipes::client::stores::{Doc, Field, Value as Of};
 
 use super::super::Value;
-use super::change;
 use super::expressions::{self, Number};
+use super::extra_operators_and_stages;
 use super::filter::{matches_at, number, order, same};
 use super::index::sort;
 use super::language::{self, Refused};
-use super::operators;
+use super::update_operators;
 
 type Result<T> = std::result::Result<T, StoreError>;
 
@@ -110,7 +110,8 @@ pub fn run(mut documents: Vec<Value>, stages: &[Value], now: i64) -> Result<Vec<
             "$unwind" => documents = unwind(documents, value)?,
             "$group" => documents = group(&documents, value.as_doc().ok_or(BAD)?, now)?,
             name => {
-                let made = documents.iter().map(|document| operators::stage(document, name, value, now));
+                let made =
+                    documents.iter().map(|document| extra_operators_and_stages::stage(document, name, value, now));
                 documents = made.collect::<Result<_>>()?;
             }
         }
@@ -192,7 +193,7 @@ fn total(name: &str, values: Vec<Option<Value>>) -> Option<Value> {
         "$push" => Value::List(values.into_iter().flatten().collect()),
         "$addToSet" => {
             let mut set: Vec<Value> = Vec::new();
-            values.iter().flatten().for_each(|value| change::add(&mut set, value));
+            values.iter().flatten().for_each(|value| update_operators::add(&mut set, value));
             Value::List(set)
         }
         _ => return None,

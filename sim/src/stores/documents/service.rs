@@ -7,10 +7,10 @@ use overtake_recipes::client::stores::documents::Op;
 use super::super::{Served, Service};
 use super::filter::is_malformed;
 use super::index::{Index, sort};
-use super::one::One;
 use super::options::Command;
 use super::replica::APPLY;
 use super::reply::{Code, Detail, Reply};
+use super::write_one::One;
 use super::{
     At, Data, Documents, Filter, Halt, Inner, Progress, Request, Response, Step, Value, Write, language, pipeline,
 };

@@ -6,8 +6,8 @@
 mod calls;
 mod info;
 mod outcomes;
+mod partial_order;
 mod record;
-mod settle;
 mod steps;
 mod unpolled;
 
@@ -20,8 +20,8 @@ use self::info::{ClientInfo, HotClient, HotService, ServiceInfo};
 pub(in crate::world) use self::outcomes::SharedOutcome;
 use self::outcomes::{Events, Outcome};
 use super::intern::Memo;
-use super::reduce::Masks;
 use super::step::Step;
+use super::symmetry_and_renumbering::Masks;
 use super::{Fault, MOST_CLIENTS, Reductions, World};
 use crate::names::OwnerId;
 use crate::zookeeper::counter_was_deleted;

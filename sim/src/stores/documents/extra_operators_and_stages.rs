@@ -1,21 +1,22 @@
-//! The operators of updates that are seldom used, and the stages of a pipeline.
+//! Per-document pipeline stages, projection, and the operators that `update_operators` delegates: `$inc`, `$mul`,
+//! `$rename`, `$pop`, `$pullAll`, `$pull` with a condition, and `$push` and `$addToSet` with modifiers.
 
 use overtake_recipes::StoreError;
 use overtake_recipes::client::stores::first_part;
 use overtake_recipes::client::stores::{Doc, Field};
 
 use super::super::Value;
-use super::change::{add, list, place, there};
 use super::expressions::{self, Number};
 use super::filter::{matches, number, same};
+use super::update_operators::{add, list, place, there};
 use super::{language, limits};
 
 type Result<T = ()> = std::result::Result<T, StoreError>;
 
-/// Adds to a number, or multiplies it. A missing one counts as none.
+/// Applies `$inc` or `$mul`. A missing field counts as zero.
 pub fn calculate(document: &mut Value, name: &str, field: &str, by: Number) -> Result {
     let result = match document.at(field) {
-        // Nothing times anything is zero, as wide as the other.
+        // The product is a zero of the multiplier's type.
         None if name == "$mul" => Number::Int(0).with(by, name),
         None => Some(by),
         Some(present) => number(present).ok_or(StoreError::NotANumber)?.with(by, name),
@@ -24,18 +25,18 @@ pub fn calculate(document: &mut Value, name: &str, field: &str, by: Number) -> R
     Ok(())
 }
 
-/// Whether the path leads to an element of a list, or into one.
+/// Whether the path traverses an array.
 fn in_list(document: &Value, path: &str) -> bool {
     let above = path.match_indices('.').map(|(end, _)| &path[..end]);
     above.filter_map(|above| document.at(above)).any(|value| value.as_list().is_some())
 }
 
-/// What stands behind `$each`; of a value without it, the value.
+/// Returns the elements of `$each`, or the value itself if it has no `$each`.
 fn each(value: &Value) -> &[Value] {
     value.at("$each").and_then(Value::as_list).unwrap_or(std::slice::from_ref(value))
 }
 
-/// Makes the change.
+/// Applies the named update operator.
 pub fn apply(document: &mut Value, name: &str, field: &str, value: &Value, now: i64) -> Result {
     let number_of = |value: &Value| value.as_int().ok_or(StoreError::BadRequest);
     match name {
@@ -69,7 +70,7 @@ pub fn apply(document: &mut Value, name: &str, field: &str, value: &Value, now: 
         "$pull" => {
             let first = value.as_doc().and_then(|doc| doc.fields().next()).map_or("", |field| field.as_ref());
             let of_value = first.starts_with('$') && !matches!(first, "$and" | "$or" | "$nor");
-            // Operators are for the element, as if it stood under a field; fields are those of documents.
+            // Operators match the element as if it were a field's value; field names match embedded documents.
             let under_field = |value: &Value| Value::Doc([("it".into(), value.clone())].into_iter().collect());
             let filter = if of_value { under_field(value) } else { value.clone() };
             let filter = language::filter(filter).map_err(|_| StoreError::BadRequest)?;
@@ -96,7 +97,7 @@ pub fn apply(document: &mut Value, name: &str, field: &str, value: &Value, now: 
     Ok(())
 }
 
-/// What a stage makes of a document.
+/// Applies a pipeline stage to one document.
 pub fn stage(document: &Value, name: &str, value: &Value, now: i64) -> Result<Value> {
     const BAD: StoreError = StoreError::BadRequest;
     let mut new = document.clone();
@@ -136,8 +137,8 @@ fn flatten(fields: &Doc<crate::names::Text>) -> Doc<crate::names::Text> {
     flat
 }
 
-/// Sets the field under a path, or takes it away; in each document of a list on the way. `makes`: what is missing on the way, or no document,
-/// becomes one.
+/// Sets or removes the field at a path, descending into arrays. With `makes`, missing or non-document values along the
+/// path become documents.
 fn set(at: &mut Value, path: &str, value: Option<Value>, makes: bool) {
     let (part, rest) = first_part(path);
     if let Value::List(list) = at {
@@ -157,7 +158,7 @@ fn set(at: &mut Value, path: &str, value: Option<Value>, makes: bool) {
     }
 }
 
-/// The fields that are asked for, or all but those that are not.
+/// Applies an inclusion or exclusion projection.
 pub fn project(document: &Value, fields: &Doc<crate::names::Text>, now: i64) -> Result<Value> {
     let shown = |value: &Value| match value {
         Value::Bool(shown) => Some(*shown),
@@ -190,7 +191,7 @@ pub fn project(document: &Value, fields: &Doc<crate::names::Text>, now: i64) -> 
     Ok(new)
 }
 
-/// What stands under the paths, in the order of the document.
+/// Keeps only the given paths, in document order.
 fn only(value: &Value, paths: &[&str]) -> Option<Value> {
     match value {
         Value::Doc(doc) => {

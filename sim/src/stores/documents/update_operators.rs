@@ -1,4 +1,6 @@
-//! What changes do to a document.
+//! Validates and applies updates and replacements. Implements the basic forms of `$set`, `$unset`, `$push`,
+//! `$addToSet`, `$pull`, `$setOnInsert`, `$currentDate`, `$min` and `$max`. Arithmetic, modifiers such as `$each` and
+//! the remaining operators are in `extra_operators_and_stages`.
 
 use std::cmp::Ordering;
 
@@ -9,10 +11,10 @@ use overtake_recipes::client::stores::{Doc, Field, list_index};
 use super::super::Value;
 use super::expressions::Number;
 use super::filter::{order, same};
-use super::{What, operators};
+use super::{What, extra_operators_and_stages};
 use crate::names::Text;
 
-/// A change with the names in its texts kept apart.
+/// An update whose strings track embedded IDs separately.
 pub type Change = wire::Change<Text>;
 
 /// The first moment that `$currentDate` writes. A millisecond passes before a document that already holds the current
@@ -36,7 +38,7 @@ pub fn field(change: &Change) -> &Field {
     }
 }
 
-/// The same change of another field.
+/// Redirects a change to another field.
 pub fn with_field(mut change: Change, path: Field) -> Change {
     let (Change::Set(field, _)
     | Change::Inc(field, _)
@@ -53,7 +55,7 @@ pub fn with_field(mut change: Change, path: Field) -> Change {
     change
 }
 
-/// Whether one of the paths leads to the other's place, or into it. The empty one leads to the whole document.
+/// Whether one path equals or contains the other. The empty path denotes the whole document.
 pub fn overlap(a: &str, b: &str) -> bool {
     let inside = |a: &str, b: &str| {
         a.strip_prefix(b).is_some_and(|rest| b.is_empty() || rest.is_empty() || rest.starts_with('.'))
@@ -61,7 +63,7 @@ pub fn overlap(a: &str, b: &str) -> bool {
     inside(a, b) || inside(b, a)
 }
 
-/// The paths that a change writes; what is new comes to stand under the last.
+/// The paths that a change writes. The last one receives the new value.
 fn paths(change: &Change) -> Vec<Field> {
     let mut paths = vec![field(change).clone()];
     if let Change::Operator(name, _, Value::Text(to)) = change
@@ -72,13 +74,13 @@ fn paths(change: &Change) -> Vec<Field> {
     paths
 }
 
-/// Whether the changes can be made to any document at all: there are some, and no two write the same place.
+/// Checks that the update is not empty and has no conflicting paths.
 pub fn check(changes: &[Change]) -> Result<(), StoreError> {
     let twice = |(i, change): (usize, &Change)| {
         let written = paths(change);
         changes[..i].iter().flat_map(paths).any(|other| written.iter().any(|path| overlap(&other, path)))
     };
-    // Stages come one after the other.
+    // Stages run sequentially, so they cannot conflict.
     if is_pipeline(changes) {
         return Ok(());
     }
@@ -86,7 +88,7 @@ pub fn check(changes: &[Change]) -> Result<(), StoreError> {
     if bad { Err(StoreError::BadRequest) } else { Ok(()) }
 }
 
-/// Whether a document may stand for another: it is one, and holds no operators.
+/// Checks that a replacement is a document without operators.
 pub fn check_replacement(document: &Value) -> Result<&Doc<Text>, StoreError> {
     match document {
         Value::Doc(doc) if !doc.fields().any(|field| field.starts_with('$')) => Ok(doc),
@@ -94,15 +96,15 @@ pub fn check_replacement(document: &Value) -> Result<&Doc<Text>, StoreError> {
     }
 }
 
-/// The place under a path, made if it is missing (null).
+/// Returns the value at a path, creating it as null if it is missing.
 pub(super) fn place<'a>(document: &'a mut Value, path: &str) -> Result<&'a mut Value, StoreError> {
     document.place(path).ok_or(StoreError::BadRequest)
 }
 
-/// What stands under a path; nothing where it could be made.
+/// Returns the value at a path, or `None` if it is missing but could be created.
 ///
 /// # Errors
-/// When something on the way has no such part.
+/// If the path cannot be traversed.
 pub(super) fn there<'a>(document: &'a Value, path: &str) -> Result<Option<&'a Value>, StoreError> {
     let mut at = document;
     for part in path.split('.') {
@@ -117,7 +119,7 @@ pub(super) fn there<'a>(document: &'a Value, path: &str) -> Result<Option<&'a Va
     Ok(Some(at))
 }
 
-/// A list under a path, made if it is missing.
+/// Returns the array at a path, creating it if it is missing.
 pub(super) fn list<'a>(document: &'a mut Value, path: &str) -> Result<&'a mut Vec<Value>, StoreError> {
     let missing = document.at(path).is_none();
     let place = place(document, path)?;
@@ -127,7 +129,7 @@ pub(super) fn list<'a>(document: &'a mut Value, path: &str) -> Result<&'a mut Ve
     if let Value::List(list) = place { Ok(list) } else { Err(StoreError::BadRequest) }
 }
 
-/// Adds an element unless it is in.
+/// Appends an element unless it is already present (`$addToSet`).
 pub(super) fn add(list: &mut Vec<Value>, value: &Value) {
     if !list.iter().any(|element| same(element, value)) {
         list.push(value.clone());
@@ -138,7 +140,7 @@ fn one(document: &mut Value, change: &Change, inserting: bool, now: i64) -> Resu
     match change {
         Change::Set(field, value) => *place(document, field)? = value.clone(),
         Change::Inc(field, by) => {
-            operators::calculate(document, "$inc", field, Number::Int(*by))?;
+            extra_operators_and_stages::calculate(document, "$inc", field, Number::Int(*by))?;
         }
         Change::Unset(field) => drop(document.remove(field)),
         Change::Push(field, value) => list(document, field)?.push(value.clone()),
@@ -149,7 +151,7 @@ fn one(document: &mut Value, change: &Change, inserting: bool, now: i64) -> Resu
         Change::Pull(..) => {}
         Change::SetOnInsert(field, value) if inserting => *place(document, field)? = value.clone(),
         Change::SetOnInsert(..) => {}
-        Change::Operator(name, field, value) => operators::apply(document, name, field, value, now)?,
+        Change::Operator(name, field, value) => extra_operators_and_stages::apply(document, name, field, value, now)?,
         Change::CurrentDate(field) => *place(document, field)? = Value::Date(now),
         Change::Min(field, value) | Change::Max(field, value) => {
             let wanted = if matches!(change, Change::Min(..)) { Ordering::Less } else { Ordering::Greater };
@@ -161,7 +163,7 @@ fn one(document: &mut Value, change: &Change, inserting: bool, now: i64) -> Resu
     Ok(())
 }
 
-/// The document with the changes made, in the order of their fields: so new ones come to stand. Stages may leave its `_id` out.
+/// Applies changes sorted by field, which determines the order of new fields. Stages may drop `_id`.
 fn made(document: &Value, changes: &[Change], inserting: bool, now: i64) -> Result<Value, StoreError> {
     let mut changed = document.clone();
     let mut changes: Vec<&Change> = changes.iter().collect();
@@ -177,7 +179,7 @@ fn is_pipeline(changes: &[Change]) -> bool {
     changes.first().is_some_and(|change| field(change).is_empty())
 }
 
-/// The document with the changes made.
+/// Returns the updated document.
 pub fn apply(document: &Value, changes: &[Change], inserting: bool, now: i64) -> Result<Value, StoreError> {
     let mut changed = made(document, changes, inserting, now)?;
     if let (true, Some(id), Value::Doc(doc)) = (is_pipeline(changes), document.at("_id"), &mut changed)
@@ -189,7 +191,7 @@ pub fn apply(document: &Value, changes: &[Change], inserting: bool, now: i64) ->
     if kept(document.at("_id")) { Ok(changed) } else { Err(StoreError::BadRequest) }
 }
 
-/// The document with all fields exchanged; `_id` stays, or is the one given.
+/// Builds the replacement document, preserving the given `_id`.
 pub fn replace(id: Option<Value>, by: &Value) -> Result<Value, StoreError> {
     let mut new = check_replacement(by)?.clone();
     if let Some(id) = id
@@ -200,8 +202,8 @@ pub fn replace(id: Option<Value>, by: &Value) -> Result<Value, StoreError> {
     Ok(Value::Doc(new))
 }
 
-/// Whether the server counts a document as modified. It writes some anew in which nothing changes: one that is replaced by fields without an `_id`,
-/// and a list whose element that is unset was null (seen in MongoDB 8).
+/// Whether the server reports the document as modified. MongoDB 8 also counts two no-ops: a replacement without `_id`,
+/// and unsetting an array element that is already null.
 pub fn is_modified(old: &Value, new: &Value, what: &What<'_>, now: i64) -> bool {
     let unsets_null = |change: &Change| match change {
         Change::Unset(field) => field.rsplit_once('.').is_some_and(|(list, _)| {

@@ -1,4 +1,5 @@
-//! Renumbering of names and sorting of interchangeable clients.
+//! Symmetry reduction by sorting interchangeable clients, and order-preserving renumbering (rank compression) of
+//! sequence numbers and zxids. Both map equivalent states to a canonical representative.
 
 use std::hash::{BuildHasher, Hash};
 
@@ -22,10 +23,10 @@ pub struct Masks {
     pub zxid: u64,
 }
 
-/// In place of the sequence numbers that occur: they are not renumbered.
+/// A mask that disables the renumbering of sequence numbers.
 pub const AS_THEY_ARE: u64 = u64::MAX;
 
-/// Whether the numbers are 0, 1, 2 … without a hole.
+/// Whether the numbers are contiguous from 0.
 #[inline]
 pub fn is_dense(mask: u64) -> bool {
     mask & mask.wrapping_add(1) == 0
@@ -57,7 +58,7 @@ fn rename(value: &mut impl VisitIds, keep: Masks) {
     });
 }
 
-/// `literal`: sequence numbers are not renumbered, so it does not matter which there are.
+/// Collects the numbers in use. With `literal`, sequence numbers are not renumbered and so are skipped.
 fn masks(value: &mut impl VisitIds, literal: bool) -> Masks {
     let mut masks = Masks::default();
     value.names(&mut |name| {
@@ -86,11 +87,11 @@ fn permute(value: &mut impl VisitIds, to: &[u8]) {
     });
 }
 
-/// A client to be sorted: group, what it is, how the server looks from it, its slot.
+/// A client's sort key: group, state hash, hash of its view of the service, and slot.
 type Place = (u8, u64, u64, u8);
 
 impl Engine<'_> {
-    /// For each of the `foreign` slots, the lowest first, a hash of what the client says of the one there.
+    /// Hashes the client's references to each `foreign` slot, in ascending slot order.
     pub(super) fn mentions(&self, client: &Client, foreign: u16) -> SmallVec<[u64; 3]> {
         let of = |slot: usize| {
             let mut client = client.clone();
@@ -107,7 +108,7 @@ impl Engine<'_> {
         (0..MOST_CLIENTS).filter(|slot| foreign >> slot & 1 == 1).map(of).collect()
     }
 
-    /// A hash of what a client is, the same in every run: the number of its node is not.
+    /// Hashes a client's state. Unlike its automaton node ID, the hash is stable across runs.
     fn content(&self, mut client: Client) -> u64 {
         let node = if client.node == CRASHED { 0 } else { self.world.automaton.print(client.node) };
         client.node = 0;
@@ -137,7 +138,7 @@ impl Engine<'_> {
         if self.reductions.renumber { masks(&mut service.clone(), self.literal) } else { Masks::default() }
     }
 
-    /// For each client, how the service looks from its place.
+    /// Hashes the service from each client's perspective.
     pub(super) fn service_views(&self, service: &Services) -> SmallVec<[u64; 8]> {
         if !self.reductions.symmetry {
             return SmallVec::new();
@@ -183,7 +184,7 @@ impl Engine<'_> {
         to
     }
 
-    /// Sorts the clients of each group; the service's and the other clients' names follow.
+    /// Sorts the clients of each group and updates all references to them.
     pub(super) fn sort_clients(&mut self, next: &mut Words, n: usize) {
         let clients = n - 2;
         let mut order: [Place; MOST_CLIENTS] = Default::default();
@@ -202,7 +203,7 @@ impl Engine<'_> {
                 others &= others - 1;
             }
         }
-        // Clients that are alike may still differ in who speaks of them.
+        // Otherwise identical clients may differ in which clients refer to them.
         order.iter_mut().zip(mentioned).for_each(|(place, sum)| place.2 = place.2.wrapping_add(sum));
         order.sort_by_key(|o| (o.0, o.1, o.2));
         let alike = |a: &Place, b: &Place| (a.0, a.1, a.2) == (b.0, b.1, b.2);
@@ -224,7 +225,7 @@ impl Engine<'_> {
         }
     }
 
-    /// Puts the clients into that order of their slots; the service's and the other clients' names follow.
+    /// Permutes the clients into `order` and updates all references to them.
     fn arrange(&mut self, next: &mut Words, order: &[u8], foreign: bool) {
         if order.iter().enumerate().all(|(at, slot)| *slot as usize == at) {
             return;
@@ -268,8 +269,8 @@ impl Engine<'_> {
         }
     }
 
-    /// Calls `visit` with the state and with all others in which clients that run the same program have changed places: what
-    /// symmetry has one state stand for. Ends when `visit` answers so, and answers whether it did.
+    /// Calls `visit` on the state's orbit: every permutation of clients that run the same program. Stops and returns
+    /// `true` as soon as `visit` does.
     pub fn any_arrangement(&mut self, state: &[u32], mut visit: impl FnMut(&[u32]) -> bool) -> bool {
         if visit(state) {
             return true;
@@ -300,8 +301,8 @@ impl Engine<'_> {
         ended
     }
 
-    /// Clients that the sort could not tell apart: where changing places changes the state, the least of all arrangements
-    /// stands for them, so that each class of states has one.
+    /// Breaks ties between equal sort keys by choosing the lexicographically smallest permuted state, so that each
+    /// orbit has one representative.
     fn break_ties(&mut self, next: &mut Words, clients: usize, ties: &[(usize, usize)], foreign: bool) {
         let identity: Slots = (0..clients as u8).collect();
         let mut open: SmallVec<[(usize, usize); 2]> = SmallVec::new();
@@ -334,14 +335,14 @@ impl Engine<'_> {
     }
 }
 
-/// Most arrangements that are compared to find the least: six clients that nothing tells apart. Beyond that a class of states
-/// may have several that stand for it, which costs states and nothing else.
+/// The maximum number of permutations compared: six tied clients. Beyond it an orbit may have several representatives,
+/// which adds states but remains sound.
 const MOST_ARRANGEMENTS: usize = 720;
 
-/// The slots in an order.
+/// A permutation of the slots.
 type Slots = SmallVec<[u8; MOST_CLIENTS]>;
 
-/// Calls `visit` with every arrangement of the ranges.
+/// Calls `visit` with every permutation within the ranges.
 fn each_arrangement(order: &mut Slots, ranges: &[(usize, usize)], visit: &mut impl FnMut(&[u8])) {
     let Some((&(from, to), rest)) = ranges.split_first() else {
         visit(order);

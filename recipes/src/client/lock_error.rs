@@ -1,4 +1,4 @@
-//! Why a lock operation failed.
+//! The error type of lock operations and of the client helpers that they use.
 
 use thiserror::Error;
 
@@ -7,13 +7,13 @@ use crate::ZkError;
 /// Why a lock operation failed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Error)]
 pub enum LockError {
-    /// The session is over, and with it the node: not held, not queued. A new session is needed.
+    /// The session has ended and its node is gone, so the lock is neither held nor requested. Open a new session.
     #[error("the session is over")]
     SessionLost,
-    /// The caller does not hold the lock that it wants to give back (Curator: IllegalMonitorStateException).
+    /// The caller released a lock that it does not hold (Curator: IllegalMonitorStateException).
     #[error("you do not own the lock")]
     NotHeld,
-    /// Any other answer that the recipe cannot go on with.
+    /// Any other error that the recipe cannot recover from.
     #[error("{0}")]
     Zk(ZkError),
 }

@@ -1,34 +1,34 @@
-//! Operations on shared things, and when the order of two of them can make a difference.
+//! Operations on shared objects, and their dependency relation for dynamic partial-order reduction (DPOR).
 
 use super::execution::Task;
 
 /// No object.
 pub(crate) const NOTHING: u32 = u32::MAX;
-/// What all starts of threads have in common: they number the threads.
+/// The object that every spawn accesses, because spawn order determines thread IDs.
 pub(crate) const STARTS: u32 = u32::MAX - 1;
-/// Bits of an object's number that count the objects of the thread that made it.
+/// The number of bits in an object ID that index the objects of its owner.
 const COUNT_BITS: u32 = 18;
-/// The objects of a thread that are the thread itself, seen from others.
+/// The object index that represents the thread itself.
 const SELF: u32 = (1 << COUNT_BITS) - 1;
-/// The thread's life: its start, its end, and who waits for that.
+/// The object index that represents the thread's lifecycle: spawn, exit and join.
 const LIFE: u32 = SELF - 1;
-/// Numbers of parts begin here.
+/// The first ID of a part.
 const PARTS: u32 = 1 << 31;
-/// Most parts of what one mutex guards.
+/// The maximum number of parts per mutex.
 const MOST_PARTS: u32 = 256;
 
-/// The number of a thread's object. It does not depend on the order of events.
+/// The ID of a thread's object. It is independent of the schedule.
 pub(crate) fn object(task: Task, count: usize) -> u32 {
     assert!(count < LIFE as usize && task < 1 << (31 - COUNT_BITS), "too many objects in an execution");
     (task as u32) << COUNT_BITS | count as u32
 }
 
-/// The thread as an object: what parks and unparks are about.
+/// The object that park and unpark access.
 pub(crate) fn token(task: Task) -> u32 {
     object(task, 0) | SELF
 }
 
-/// The thread's life as an object: what its start, its end and joins are about.
+/// The object that spawn, exit and join access.
 pub(crate) fn life(task: Task) -> u32 {
     object(task, 0) | LIFE
 }
@@ -36,7 +36,7 @@ pub(crate) fn life(task: Task) -> u32 {
 /// A part of what the mutex guards.
 pub(crate) fn part(mutex: u32, number: u32) -> u32 {
     if mutex == NOTHING {
-        // Nobody searches.
+        // No search is running.
         return NOTHING;
     }
     assert!(
@@ -46,12 +46,12 @@ pub(crate) fn part(mutex: u32, number: u32) -> u32 {
     PARTS | (mutex * MOST_PARTS) | number
 }
 
-/// The thread that made the object.
+/// The thread that created the object.
 pub(crate) fn owner_of(object: u32) -> Task {
     (object >> COUNT_BITS) as usize
 }
 
-/// The object's place among those of its thread; `None` for the thread itself.
+/// The object's index within its thread; `None` for the thread itself.
 pub(crate) fn place_of(object: u32) -> Option<usize> {
     Some(object & SELF).filter(|at| *at < LIFE).map(|at| at as usize)
 }
@@ -77,31 +77,29 @@ pub(crate) enum What {
 }
 
 impl What {
-    /// Whether a thread may do it while it has locked a mutex by parts. Two that have no part in common are not tried in both
-    /// orders, so they must have nothing else in common.
+    /// Whether this is allowed while a mutex is locked by parts. Critical sections on disjoint parts are treated as
+    /// independent, so they must share nothing else.
     pub fn may_stand_among_parts(self) -> bool {
         matches!(self, What::Unlock | What::Wait)
     }
 }
 
-/// How a use of a thing stands to other uses of it.
+/// How an access is ordered relative to other accesses to the same object.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Order {
-    /// It may come before or after any other one.
+    /// Unordered.
     Free,
-    /// The same, and it lets go on who waits for it: a notification, an unpark.
+    /// Unordered, and wakes waiters: a notification or an unpark.
     Lets,
-    /// It lets go on who waits for it, and never comes after that: the start of a thread for its first step, its end for who
-    /// waits for that.
+    /// Always precedes the access that it enables: a spawn precedes the first step, and an exit precedes the join.
     First,
-    /// It comes after the one that let it go on, without fail, and has nothing to do with others: a wake-up, a thread's first
-    /// step.
+    /// Always follows the access that enabled it and is independent of others: a wake-up or a thread's first step.
     Follows,
-    /// It ends what a lock has begun: nobody who wants the lock could have come in just before.
+    /// Ends a critical section, so no competing lock operation can immediately precede it.
     Releases,
 }
 
-/// What is used by an operation, and whether it is changed.
+/// A read or write access to an object.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Use {
     pub of: u32,
@@ -128,12 +126,12 @@ impl Use {
         Self { of, writes: true, order: Order::Follows }
     }
 
-    /// The same at the end of a lock.
+    /// The same access at the end of a critical section.
     pub fn released(self) -> Self {
         Self { order: Order::Releases, ..self }
     }
 
-    /// The order of the two makes a difference.
+    /// Whether the two accesses are dependent.
     pub fn conflicts(self, other: Self) -> bool {
         let follows = self.order == Order::Follows || other.order == Order::Follows;
         self.is_of(other) && !follows && (self.writes || other.writes)
@@ -143,27 +141,27 @@ impl Use {
         self.of == other.of && self.of != NOTHING
     }
 
-    /// The order of the two makes a difference, and there may be both.
+    /// Whether the two accesses race: they are dependent and can occur in either order.
     pub fn races(self, other: Self) -> bool {
         let free = |order| matches!(order, Order::Free | Order::Lets);
         self.conflicts(other) && free(self.order) && free(other.order)
     }
 
-    /// It may be what the other one has waited for: the first such is, after it began to wait.
+    /// Whether this access can enable the other. The first candidate after the wait began does so.
     pub fn lets(self, other: Self) -> bool {
         self.is_of(other) && (self.order, other.order) == (Order::Lets, Order::Follows)
     }
 
-    /// It may be what the other one has waited for: the last such is.
+    /// Whether this access can enable the other. The last candidate does so.
     pub fn is_first(self, other: Self) -> bool {
         self.is_of(other) && (self.order, other.order) == (Order::First, Order::Follows)
     }
 }
 
-/// What an operation uses.
+/// The accesses of an operation.
 pub(crate) type Uses = [Use; 5];
 
-/// An operation on shared things.
+/// An operation on shared objects.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Op {
     pub what: What,
@@ -179,7 +177,7 @@ impl Op {
         self.uses[0].of
     }
 
-    /// Uses an object: changes it unless it is read.
+    /// An operation on one object. Anything but a read counts as a write.
     pub fn of(what: What, object: u32) -> Self {
         let order = match what {
             What::Wake | What::Parked | What::Join => Order::Follows,
@@ -189,13 +187,13 @@ impl Op {
         Self::new(what).and(Use { of: object, writes: what != What::Read, order })
     }
 
-    /// Concerns nobody else: what the thread does next can be looked at at once. (Notifications wake all, so being woken takes
-    /// nothing from anybody.)
+    /// Whether the operation is independent of other threads, so that the thread can proceed immediately. Notifications
+    /// wake all waiters, so waking up consumes nothing.
     pub fn is_silent(self) -> bool {
         matches!(self.what, What::Begin | What::Wake | What::Parked)
     }
 
-    /// And another one.
+    /// Adds another access.
     pub fn and(mut self, other: Use) -> Self {
         if other.of != NOTHING {
             let free = self.uses.iter_mut().find(|used| used.of == NOTHING);

@@ -1,10 +1,11 @@
-//! Brings a state into the form that stands for it.
+//! Partial-order reduction by eager delivery: a reply or event that is invisible and independent of other steps is
+//! delivered immediately. The resulting state is then canonicalised with `symmetry_and_renumbering`.
 
-use super::super::reduce::{AS_THEY_ARE, Masks, highest_is_dense, is_dense};
+use super::super::symmetry_and_renumbering::{AS_THEY_ARE, Masks, highest_is_dense, is_dense};
 use super::{Engine, Words};
 
 impl Engine<'_> {
-    /// Silent deliveries done, names renumbered, clients sorted, as far as the reductions say.
+    /// Applies the enabled reductions in order: eager delivery, renumbering and symmetry.
     #[inline]
     pub(in crate::world) fn settle(&mut self, next: &mut Words, n: usize) {
         if self.reductions.deliver_first {

@@ -1,34 +1,34 @@
-//! What a search knows of the present execution: which threads there are, what each is about to do, what has been found.
+//! The state of the current execution: its threads, their pending operations and any violation.
 //!
-//! shuttle and loom run all threads of an execution as coroutines on one thread of the system, so this is a thread-local value. The types
-//! of [`sync`](crate::sync) write it, the searches read it.
+//! shuttle and loom run all threads as coroutines on one OS thread, so the state is thread-local. The primitives in
+//! [`sync`](crate::sync) write it and the searches read it.
 
 use std::cell::{Cell, RefCell};
 
+use super::Role;
 use super::op::{NOTHING, Op, Use, What, life, object, owner_of, place_of};
-use crate::sync::Role;
 
 /// The name of the thread that runs the body of a program.
 pub(crate) const MAIN: &str = "main thread";
 
-/// A thread of an execution, by its place in the order in which they were started; 0 is the main thread.
+/// A thread's index in spawn order; 0 is the main thread.
 pub(crate) type Task = usize;
 
 pub(crate) struct TaskState {
     pub name: String,
     pub role: Role,
     pub pending: Op,
-    /// What is pending after that, one after the other.
+    /// The operations that follow the pending one, in order.
     pub then: [Option<Op>; 2],
-    /// What the thread's next operation always comes after.
+    /// What happens before the thread's next operation.
     pub after: Vec<Use>,
-    /// What the pending operation is for.
+    /// The purpose of the pending operation.
     pub text: Option<String>,
     pub over: bool,
     objects: Vec<(&'static str, Kind)>,
 }
 
-/// What an object is: a mutex and a condition variable of the same name are told apart by what is done with them.
+/// The kind of an object, which distinguishes a mutex from a condition variable of the same name.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Kind {
     Mutex,
@@ -36,12 +36,12 @@ pub(crate) enum Kind {
     Word,
 }
 
-/// A mutex that is locked, and by which thread.
+/// A locked mutex and its owner.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Held {
     pub mutex: u32,
     pub by: Task,
-    /// Parts of what it guards only.
+    /// Whether only parts of the guarded data are locked.
     pub parts: bool,
 }
 
@@ -49,23 +49,23 @@ pub(crate) struct Held {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Main {
     Runs,
-    /// Until nothing is left to happen.
+    /// Waits for quiescence.
     Rest,
-    /// The same, and it does not matter how it comes to it.
+    /// Waits for quiescence without exploring alternative schedules.
     Settles,
-    /// Nothing more is of interest.
+    /// The rest of the execution is irrelevant.
     Over,
 }
 
-/// Says why threads wait, if it knows.
+/// Explains why threads are blocked, if the cause is known.
 pub type Explain = Box<dyn Fn() -> Option<String>>;
 
 /// A property that was violated.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Violation {
-    /// Its name.
+    /// The name of the property.
     pub property: &'static str,
-    /// How, in a sentence.
+    /// A one-sentence explanation.
     pub because: String,
 }
 
@@ -73,33 +73,33 @@ pub struct Violation {
 pub(crate) struct State {
     pub tasks: Vec<TaskState>,
     pub violation: Option<Violation>,
-    /// The steps so far, in words.
+    /// Descriptions of the steps so far.
     pub steps: Vec<String>,
-    /// What the present step has used without an operation of its own.
+    /// Accesses of the current step that have no operation of their own.
     pub used: Vec<Use>,
     /// Mutexes that are locked.
     pub held: Vec<Held>,
 }
 
-/// Picks one of so many, each with a name.
+/// Chooses among named alternatives.
 pub(crate) type Chooser = Box<dyn FnMut(usize, &dyn Fn(usize) -> String) -> usize>;
 
 pub(crate) struct Execution {
-    /// A search runs it.
+    /// Whether a search is driving the execution.
     pub searches: Cell<bool>,
-    /// It is loom's, which is left by a panic.
+    /// Whether it runs under loom, where a panic aborts the execution.
     pub under_loom: Cell<bool>,
-    /// Everything has been judged, and the threads are let end.
+    /// Whether all checks are done and the threads may exit.
     pub clearing: Cell<bool>,
     pub current: Cell<Task>,
     pub main: Cell<Main>,
     pub state: RefCell<State>,
     pub chooser: RefCell<Option<Chooser>>,
-    /// What lets daemons end.
+    /// Hooks that stop daemon threads.
     pub closers: RefCell<Vec<Box<dyn FnOnce()>>>,
     /// Explains why threads wait.
     pub explain: RefCell<Option<Explain>>,
-    /// What has happened of what must happen, in all executions of the search.
+    /// The reachability goals met in any execution of the search.
     pub reached: RefCell<Vec<&'static str>>,
 }
 
@@ -123,7 +123,7 @@ pub(crate) fn with<T>(f: impl FnOnce(&Execution) -> T) -> T {
 }
 
 impl Execution {
-    /// A new execution begins.
+    /// Starts a new execution.
     pub fn reset(&self) {
         self.current.set(0);
         self.main.set(Main::Runs);
@@ -133,7 +133,7 @@ impl Execution {
         *self.state.borrow_mut() = State { tasks: vec![TaskState::new(MAIN.into(), Role::Daemon)], ..State::default() };
     }
 
-    /// The current thread is about to do something.
+    /// Announces the current thread's next operation.
     pub fn announce(&self, op: Op) {
         let mut state = self.state.borrow_mut();
         let current = self.current.get();
@@ -152,7 +152,7 @@ impl Execution {
         }
     }
 
-    /// As [`announce`](Self::announce), with what it is for.
+    /// Like [`announce`](Self::announce), and records the operation's purpose.
     pub fn announce_for(&self, op: Op, text: String) {
         self.announce(op);
         if let Some(task) = self.state.borrow_mut().tasks.get_mut(self.current.get()) {
@@ -160,7 +160,7 @@ impl Execution {
         }
     }
 
-    /// A mutex is locked.
+    /// Records that a mutex is locked.
     pub fn hold(&self, mutex: u32, parts: bool) {
         if self.searches.get() {
             let by = self.current.get();
@@ -168,21 +168,21 @@ impl Execution {
         }
     }
 
-    /// The present step uses something without an operation of its own.
+    /// Records an access that has no operation of its own.
     pub fn uses(&self, used: Use) {
         if self.searches.get() {
             self.state.borrow_mut().used.push(used);
         }
     }
 
-    /// What is pending once the announced operation has begun, one after the other.
+    /// Queues the operations that follow the announced one.
     pub fn then(&self, ops: [Op; 2]) {
         if let Some(task) = self.state.borrow_mut().tasks.get_mut(self.current.get()) {
             task.then = ops.map(Some);
         }
     }
 
-    /// A thread is started under shuttle.
+    /// Records a thread's start under shuttle.
     pub fn start(&self, task: Task, name: String, role: Role) {
         if !self.searches.get() {
             return;
@@ -193,7 +193,7 @@ impl Execution {
         state.used.push(Use::first(life(task)));
     }
 
-    /// The current thread is over, under shuttle.
+    /// Records the current thread's exit under shuttle.
     pub fn end(&self) {
         if self.searches.get() {
             let current = self.current.get();
@@ -203,7 +203,7 @@ impl Execution {
         }
     }
 
-    /// The number of a new object of the current thread.
+    /// Allocates an ID for a new object of the current thread.
     pub fn object(&self, name: &'static str, kind: Kind) -> u32 {
         let current = self.current.get();
         match self.state.borrow_mut().tasks.get_mut(current) {
@@ -215,7 +215,7 @@ impl Execution {
         }
     }
 
-    /// Chooses one of so many, each with a name.
+    /// Chooses among named alternatives.
     pub fn choose(&self, among: usize, names: &dyn Fn(usize) -> String) -> usize {
         match &mut *self.chooser.borrow_mut() {
             Some(chooser) if among > 1 && !self.clearing.get() && self.main.get() != Main::Settles => {
@@ -259,7 +259,7 @@ impl State {
         self.tasks.get(task).is_some_and(waits)
     }
 
-    /// What a thread is about to do, in words.
+    /// Describes a thread's pending operation.
     pub fn describe(&self, task: Task) -> String {
         let it = &self.tasks[task];
         if let Some(text) = &it.text {
@@ -286,7 +286,7 @@ impl State {
         format!("{}: {does}", it.name)
     }
 
-    /// A name for a thread that no other one has: the first keeps it as it is, later ones are numbered.
+    /// Makes a thread name unique by numbering duplicates.
     fn unique(&self, name: String) -> String {
         let taken = |name: &str| self.tasks.iter().any(|task| task.name == name);
         if !taken(&name) {
@@ -295,9 +295,8 @@ impl State {
         (2..).map(|number| format!("{name} {number}")).find(|name| !taken(name)).unwrap_or(name)
     }
 
-    /// The name of an object for the thread that uses it. Objects of the main thread go by their name, those of another thread
-    /// with its name. Of several with one name and owner the first keeps its name and later ones are numbered as they were
-    /// made: a name never changes, and does not depend on the order in which threads run.
+    /// The name of an object as seen by the thread that uses it. Objects of other threads, except the main thread, are
+    /// qualified by their owner. Duplicates are numbered in creation order, so names do not depend on the schedule.
     fn name(&self, object: u32, by: Task) -> String {
         let owner = owner_of(object);
         let Some(task) = self.tasks.get(owner) else { return "something".into() };

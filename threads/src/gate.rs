@@ -1,4 +1,4 @@
-//! The closed flag: after it is set no callback begins, and who sets it knows whether one is still under way.
+//! Rundown protection: an atomic closed flag combined with a count of running callbacks.
 
 use std::sync::atomic::Ordering;
 
@@ -7,21 +7,21 @@ use crate::sync::Threads;
 const CLOSED: usize = 1;
 const INSIDE: usize = 2;
 
-/// A gate that callbacks go through, until it is closed.
+/// Admits callbacks until it is closed.
 ///
-/// Flag and number are one word, so there is an order in which all see it change: either the callback was let in first,
-/// and whoever closes finds it inside or gone with all that it has done, or it finds the gate closed.
+/// The flag and the count share one atomic word, so their updates are totally ordered. A callback either finds the gate
+/// closed or enters first, in which case the closing thread sees it running or sees all of its effects.
 pub struct Gate<S: Threads> {
     word: S::Word,
 }
 
 impl<S: Threads> Gate<S> {
-    /// Open.
+    /// Creates an open gate.
     pub fn new() -> Self {
         Self { word: S::word("gate", 0) }
     }
 
-    /// Goes in. `false`: it is closed.
+    /// Enters the gate. Returns `false` if it is closed.
     pub fn enter(&self) -> bool {
         let before = S::fetch_add(&self.word, INSIDE, Ordering::Acquire);
         if before & CLOSED == 0 {
@@ -31,12 +31,12 @@ impl<S: Threads> Gate<S> {
         false
     }
 
-    /// Goes out again; only after it was let in.
+    /// Leaves the gate. Call this only after a successful `enter`.
     pub fn leave(&self) {
         S::fetch_sub(&self.word, INSIDE, Ordering::Release);
     }
 
-    /// Closes it, and answers whether somebody may still be inside.
+    /// Closes the gate and returns whether a callback may still be running.
     pub fn close(&self) -> bool {
         S::fetch_or(&self.word, CLOSED, Ordering::AcqRel) >= INSIDE
     }

@@ -1,4 +1,4 @@
-//! Trace files: their names and their encodings.
+//! Reads, decodes and names trace files. The text format is in `format`.
 
 use std::borrow::Cow;
 use std::fs::File;
@@ -45,7 +45,7 @@ impl Trace {
         extract::comments(&lines)
     }
 
-    /// The name of its file. `of` tells apart findings with the same name; it is empty where there is only one.
+    /// The trace's file name. `of` distinguishes findings with the same name and is otherwise empty.
     pub fn file_name(&self, of: &str) -> String {
         let of = if of.is_empty() { String::new() } else { format!("--{}", slug(of)) };
         shorten(format!("{}--{}{of}", slug(&self.scenario), slug(&self.violates))) + ".trace"

@@ -1,11 +1,11 @@
-//! Writes to one document.
+//! Single-document writes: insert, update, replace, delete and `findAndModify`.
 
 use overtake_recipes::StoreError;
 use overtake_recipes::client::stores::documents::{Op, Returning, Sort, UpdateResult};
 
-use super::change;
 use super::index::{Index, sort};
 use super::replica::Entry;
+use super::update_operators;
 use super::{Answered, At, Command, Documents, Filter, Halt, Response, Step, Value, What, Write, limits, upsert};
 use crate::names::OwnerId;
 
@@ -15,25 +15,25 @@ pub(super) struct One<'a> {
     pub sort: Option<&'a Sort>,
     pub what: What<'a>,
     pub upsert: bool,
-    /// Answers the document (find and modify).
+    /// Which version of the document `findAndModify` returns.
     pub returning: Option<Returning>,
 }
 
 impl<'a> One<'a> {
-    /// The write that an operation is.
+    /// Converts an operation into a write.
     pub fn of(op: &'a Op<crate::names::Text>) -> Result<Self, StoreError> {
         let plain = |filter, what, upsert| Self { filter, sort: None, what, upsert, returning: None };
         Ok(match op {
             Op::UpdateOne(filter, changes, upsert) => {
-                change::check(changes)?;
+                update_operators::check(changes)?;
                 plain(filter, What::Change(changes), *upsert)
             }
             Op::Replace(filter, document, upsert) | Op::LegacyUpdate(filter, document, upsert) => {
-                change::check_replacement(document)?;
+                update_operators::check_replacement(document)?;
                 plain(filter, What::Replace(document), *upsert)
             }
             Op::FindAndModify(filter, sort, changes, returning, upsert) => {
-                change::check(changes)?;
+                update_operators::check(changes)?;
                 let what = What::Change(changes);
                 Self { filter, sort: sort.as_ref(), what, upsert: *upsert, returning: Some(*returning) }
             }
@@ -65,7 +65,7 @@ fn id_of(document: &Value) -> Value {
 }
 
 impl Documents {
-    /// The first document that matches, as a search meets them or sorted.
+    /// The first matching document in scan order or sort order.
     pub(super) fn first(
         &self,
         by: Option<usize>,
@@ -80,7 +80,7 @@ impl Documents {
         Ok(found.into_iter().next())
     }
 
-    /// The document of that `_id`.
+    /// Looks up a document by `_id`.
     fn by_id(&self, by: Option<usize>, collection: &'static str, id: &Value) -> Option<Value> {
         self.visible(by, collection).into_iter().find(|document| document.at("_id") == Some(id))
     }
@@ -116,8 +116,7 @@ impl Documents {
         }
     }
 
-    /// The document that was found if it still matches; otherwise the next behind it that does. With an order the command starts
-    /// over.
+    /// Returns the candidate if it still matches, or else the next match after it. A sorted command restarts.
     fn still_matching(
         &self,
         by: Option<usize>,
@@ -129,13 +128,13 @@ impl Documents {
             let found = self.by_id(by, request.collection, id).filter(|document| self.matches(one.filter, document));
             return found.map_or_else(|| self.first(by, request, one.filter, one.sort), |found| Ok(Some(found)));
         }
-        // It stands first behind those that have been passed, unless it is gone.
+        // Unless it was deleted, the candidate directly follows the documents already scanned.
         let ahead =
             self.scan(by, request, one.filter).into_iter().skip_while(|document| passed.contains(&id_of(document)));
         Ok(ahead.into_iter().find(|document| self.matches(one.filter, document)))
     }
 
-    /// The second step that the write to a document needs in this store.
+    /// The second step of the write, if this store separates lookup from modification.
     fn taken_apart(&self, by: Option<usize>, request: &Command<'_>, one: &One<'_>, old: &Value) -> Option<At> {
         if !self.settings.looks_first || !self.sees_the_newest(by) {
             return None;
@@ -146,13 +145,13 @@ impl Documents {
         Some(At::Found(id, passed))
     }
 
-    /// Whether what is committed between two steps is seen by the second: outside of transactions, and without a snapshot.
+    /// Whether a step sees commits since the previous step, which holds unless it reads from a snapshot.
     fn sees_the_newest(&self, by: Option<usize>) -> bool {
         by.is_none_or(|at| self.open[at].snapshot.is_none())
     }
 
-    /// Whether an upsert that has found nothing inserts in a second step. With a unique index on what it looks for, the clash makes
-    /// the server start over, which is as if all were one step; a snapshot does not change in between.
+    /// Whether an upsert without a match inserts in a second step. If a unique index covers the filter, the server
+    /// retries on a conflict, which is equivalent to one atomic step. A snapshot cannot change between the steps.
     fn inserts_later(&self, by: Option<usize>, request: &Command<'_>, one: &One<'_>) -> bool {
         let is_covered = |index: &Index| match upsert::document(one.filter, &one.what, self.now()) {
             Ok(document) => index.covers(&document),
@@ -176,8 +175,8 @@ impl Documents {
                 (Some(new), modified)
             }
             What::Replace(by) => {
-                let new = change::replace(old.at("_id").cloned(), by)?;
-                let modified = change::is_modified(&old, &new, &one.what, self.now());
+                let new = update_operators::replace(old.at("_id").cloned(), by)?;
+                let modified = update_operators::is_modified(&old, &new, &one.what, self.now());
                 (Some(new), modified)
             }
             What::Delete => (None, true),
@@ -197,21 +196,21 @@ impl Documents {
         self.put(me, request, id_of(&document), None, Some(document), answer)
     }
 
-    /// Makes a document.
+    /// Inserts a document.
     pub(super) fn insert(
         &mut self,
         me: (OwnerId, Option<usize>),
         request: &Command<'_>,
         new: &Value,
     ) -> Result<Step, Halt> {
-        change::check_replacement(new)?;
+        update_operators::check_replacement(new)?;
         self.looks(me.1, request.collection, &Filter::In("_id".into(), Vec::new()));
         let document = self.identified(request.collection, new.clone());
         let id = id_of(&document);
         self.put(me, request, id.clone(), None, Some(document), Response::Inserted(id))
     }
 
-    /// Writes one document, if nobody holds it and no unique index forbids it.
+    /// Writes one document unless it is locked or violates a unique index.
     pub(super) fn put(
         &mut self,
         (caller, by): (OwnerId, Option<usize>),
@@ -236,7 +235,7 @@ impl Documents {
                 let writes = &mut self.open[at].writes;
                 let same = |before: &&mut Write| before.collection == write.collection && before.id == write.id;
                 match writes.iter_mut().rev().find(same) {
-                    // One that was taken away and is made again stands at the end.
+                    // A document that is deleted and reinserted moves to the end.
                     Some(before) if before.new.is_some() || write.new.is_none() => before.new = write.new,
                     _ => writes.push(write),
                 }

@@ -1,14 +1,14 @@
-//! Writes to many documents: one a step, the filter judged for each, so that other operations come in between.
+//! Multi-document writes. Each step re-evaluates the filter and writes one document, so other operations interleave.
 
 use overtake_recipes::StoreError;
 use overtake_recipes::client::stores::documents::{Op, UpdateResult};
 
-use super::change;
+use super::update_operators;
 use super::{At, Change, Command, Documents, Filter, Halt, Request, Response, Step, Value};
 use crate::names::OwnerId;
 
 impl Documents {
-    /// One step of a write to all documents that match: `Some(changes)` updates, `None` deletes. The last step finds no more.
+    /// Runs one step: `Some(changes)` updates and `None` deletes. The final step finds no further match.
     pub(super) fn write_many(
         &mut self,
         me: (OwnerId, Option<usize>),
@@ -17,7 +17,7 @@ impl Documents {
         at: Option<&At>,
     ) -> Result<Step, Halt> {
         if let Some(changes) = changes {
-            change::check(changes)?;
+            update_operators::check(changes)?;
         }
         let nothing = (Vec::new(), 0, 0);
         let (mut passed, mut matched, mut modified) = match at {
@@ -59,8 +59,8 @@ impl Documents {
         Ok(Step::Going(At::Many { passed, matched, modified }))
     }
 
-    /// What a call is told that was in the middle when the server stopped. The documents that an update of many has changed by then
-    /// stay changed, except in a transaction: that is aborted.
+    /// The error for a call interrupted by a server stop. Completed writes persist, except in a transaction, which
+    /// aborts.
     pub(super) fn stopped(request: &Request, at: &At) -> StoreError {
         match at {
             At::Many { modified: 1.., .. } if request.transaction.is_none() => StoreError::HalfDone,

@@ -1,5 +1,4 @@
-//! What the clients of the lock scenarios do. Where a client stands is told by marks: `wants` from the call to the grant, `holds` during
-//! the section, `gave up` when it was told that it has not got the lock.
+//! Client programs shared by the lock scenarios and their mutants. The public path is `locks::programs`.
 
 use std::time::Duration;
 
@@ -8,13 +7,13 @@ use overtake_recipes::locks::{Lock, LockError};
 use overtake_recipes::{Environment, SessionState, Watch, WatchedEvent, ZooKeeper};
 use overtake_sim::program::Context;
 
-/// The node under which the scenarios lock.
+/// The parent node of the lock.
 pub const LOCK: &str = "/lock";
 
-/// How long a call with a time-out waits. In the untimed search a time-out may come at any moment.
+/// The timeout of a timed call. In an untimed search it may fire at any point.
 pub const PATIENCE: Duration = Duration::from_secs(10);
 
-/// Completes when the client is told that its session is over.
+/// Completes when the client learns that its session has expired.
 pub async fn session_lost(ctx: &Context) {
     let mut session = ctx.zookeeper().session_events();
     while session.next().await != WatchedEvent::Session(SessionState::Expired) {}
@@ -25,7 +24,7 @@ pub async fn section(ctx: &Context) {
     select(std::pin::pin!(ctx.work("work")), std::pin::pin!(session_lost(ctx))).await;
 }
 
-/// A client whose session is over gives up: it was told, and that is all that a recipe can do.
+/// Treats a lost session as success, because a recipe can only report it.
 pub fn or_give_up(result: Result<(), LockError>) -> Result<(), LockError> {
     match result {
         Err(LockError::SessionLost) => Ok(()),
@@ -36,11 +35,11 @@ pub fn or_give_up(result: Result<(), LockError>) -> Result<(), LockError> {
 /// How a client asks for the lock.
 #[derive(Clone, Copy, Debug)]
 pub enum Call {
-    /// Waits without end.
+    /// Waits indefinitely.
     Waits,
-    /// Takes one look.
+    /// Tries once without waiting.
     Tries,
-    /// Waits until a time-out.
+    /// Waits with a timeout.
     WaitsForATime,
     /// Waits, and may be interrupted at any await.
     MayBeInterrupted,
