@@ -12,9 +12,10 @@ pub use crate::client::context::{Context, JoinHandle, SimResource};
 pub use crate::client::observation::{Obs, OpView, Unread};
 pub use crate::client::stores::{SimDocuments, SimHashTable, SimQueues, SimSearch};
 pub use crate::client::zookeeper::{SimWatch, SimZooKeeper};
+pub use crate::runner::error::ProgramError;
 pub use crate::runner::history::Naming;
+pub use crate::runner::program::{Program, ProgramResult};
 pub use crate::runner::state::{Mark, NodeKey, Outcome};
-pub use crate::runner::{Program, ProgramError, ProgramResult};
 
 /// What a host runtime, such as the one in `overtake-host`, needs from the simulator.
 pub mod machine {

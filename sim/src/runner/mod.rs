@@ -11,13 +11,13 @@
 //! This module is not part of the stable API.
 
 mod closure;
-mod error;
+pub(crate) mod error;
 mod executor;
 pub(crate) mod history;
 pub(crate) mod hosted;
 mod model;
 mod profile;
-mod program;
+pub(crate) mod program;
 mod report;
 mod request;
 mod scripted;
@@ -25,9 +25,9 @@ mod snapshot;
 pub(crate) mod state;
 mod wakers;
 
-pub use error::ProgramError;
+pub(crate) use error::ProgramError;
 pub use profile::{Cost, Identity, Profile};
-pub use program::{Program, ProgramResult};
+pub(crate) use program::{Program, ProgramResult};
 pub use report::RunReport;
 pub use request::RunRequest;
 pub(crate) use request::RunSpec;
