@@ -60,7 +60,7 @@ fn with_group_properties(scenario: Scenario) -> Scenario {
 
 async fn add_in_redis(host: Context, commands: [&str; 2]) -> RedisResult<()> {
     let mut connection = redis::Client::open(host.redis_url())?.get_multiplexed_async_connection().await?;
-    for command in commands {
+    for command in commands.iter().flat_map(|commands| commands.split("; ")) {
         let words: Vec<&str> = command.split(' ').collect();
         redis::cmd(words[0]).arg(&words[1..]).exec_async(&mut connection).await?;
     }
@@ -77,6 +77,11 @@ fn groups_are_checked_in_redis() {
         group(["SET item 1", add]).prove();
         group([add, "SET item 1"]).falsify("no key of a group without an item");
     }
+    group(["SET item 1", r#"SET group ["item"]"#]).prove();
+    group(["SELECT 2; SET item 1", "SADD group item"]).prove();
+    group(["SET item 1", "SELECT 2; SADD group item"]).falsify("no key of a group without an item");
+    let twice = group(["SET item 1; SADD group item", "SELECT 2; SADD group other"]);
+    assert!(overtake_checker::check(&twice, &Default::default()).unwrap_err().contains("in several Redis"));
     group(["SET item 1", "RPUSH group item item"]).falsify("what was added is in the group once");
 }
 

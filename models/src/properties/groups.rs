@@ -23,10 +23,9 @@ pub fn hash_table<'a>(view: &View<'a>) -> &'a HashTable {
 
 /// The members of a group; empty if the group does not exist.
 ///
-/// A group is a list in the hash table, a list, set, sorted set or hash in Redis, or a string of keys separated by
-/// commas or whitespace in either.
+/// A group is a list in the hash table, a list, set, sorted set or hash in Redis, or a string in either: a JSON array,
+/// or keys separated by commas or whitespace.
 pub fn keys_of(view: &View<'_>, group: &str) -> Vec<String> {
-    let split = |text: &str| text.replace(',', " ").split_whitespace().map(String::from).collect();
     if let Some(value) = in_table(view, group) {
         return match payload(&value) {
             list @ Value::List(_) => list.strings(),
@@ -35,7 +34,7 @@ pub fn keys_of(view: &View<'_>, group: &str) -> Vec<String> {
         };
     }
     let text = |member: &Data| member.text().into_owned();
-    match in_redis(view, group) {
+    match in_redis(view, group).map(|(_, value)| value) {
         Some(redis::Value::String(members)) => split(&members.text()),
         Some(redis::Value::List(members)) => members.iter().map(text).collect(),
         Some(redis::Value::Set(members)) => members.iter().map(text).collect(),
@@ -59,8 +58,24 @@ fn in_table(view: &View<'_>, key: &str) -> Option<Value> {
     table.items().find(|(_, item)| item.key == key).map(|(_, item)| outside(item.data.clone()))
 }
 
-fn in_redis<'a>(view: &View<'a>, key: &str) -> Option<&'a redis::Value> {
-    view.redis_item(key).map(|item| &item.value)
+/// The database and the value of a group.
+fn in_redis<'a>(view: &View<'a>, group: &str) -> Option<(usize, &'a redis::Value)> {
+    match view.redis_items(group)[..] {
+        [] => None,
+        [(database, item)] => Some((database, &item.value)),
+        _ => {
+            let evidence = format!("the group {group} exists in several Redis servers or databases");
+            Refusal::unsupported(evidence, "give each group its own name").raise()
+        }
+    }
+}
+
+/// The keys in a JSON array of strings or numbers, or between commas and whitespace.
+fn split(text: &str) -> Vec<String> {
+    match serde_json::from_str::<Vec<serde_json::Value>>(text) {
+        Ok(keys) => keys.iter().map(|key| key.as_str().map_or_else(|| key.to_string(), String::from)).collect(),
+        Err(_) => text.replace(',', " ").split_whitespace().map(String::from).collect(),
+    }
 }
 
 /// Every key that a client says it has added (mark `added`) is in the group exactly once.
@@ -99,7 +114,10 @@ pub fn nothing_leaves(group: &'static str, at_the_start: &'static [&'static str]
 /// No key of a group leads nowhere, at any moment.
 pub fn no_key_without_item(group: &'static str) -> Property {
     Property::always("no key of a group without an item", SOURCE, move |view| {
-        let is_missing = |key: &String| in_table(view, key).is_none() && in_redis(view, key).is_none();
+        // Items may be sharded over servers, but a reader stays in the group's database.
+        let database = in_redis(view, group).map(|(database, _)| database);
+        let is_in_redis = |key: &str| view.redis_items(key).iter().any(|(at, _)| database.is_none_or(|own| own == *at));
+        let is_missing = |key: &String| in_table(view, key).is_none() && !is_in_redis(key);
         match keys_of(view, group).into_iter().find(is_missing) {
             None => Ok(()),
             Some(key) => Err(format!("{group} holds {}, and there is no such item", shown(&key))),

@@ -4,7 +4,7 @@
 //! answer came). An amount is in as a whole or not at all. Where each client's amount is a decimal place of its own ([`amount_of`]), the value
 //! says who is in it how often: a change that is lost is not made up for by another that is in twice.
 
-use overtake_recipes::Value;
+use overtake_sim::stores::{StoredValue, documents};
 use overtake_sim::world::{ClientView, View};
 
 use super::{Property, Requirement};
@@ -65,10 +65,14 @@ pub fn no_duplicates(
     fields: &'static [&'static str],
 ) -> Property {
     Property::always(name, source, move |view| {
-        let values =
-            |document: &Value| fields.iter().map(|field| document.at(field).cloned()).collect::<Option<Vec<_>>>();
-        let all: Vec<_> = view.documents(collection).iter().filter_map(values).collect();
-        match all.iter().enumerate().any(|(i, values)| all[..i].contains(values)) {
+        let values = |document: &StoredValue| {
+            fields.iter().map(|field| document.at(field).cloned()).collect::<Option<_>>().map(StoredValue::List)
+        };
+        let store = view.stores().documents.as_ref().expect("the world has a document store");
+        let all: Vec<_> = store.all(collection).iter().filter_map(values).collect();
+        // As in a unique index, 1, 1i64 and 1.0 are equal.
+        match all.iter().enumerate().any(|(i, values)| all[..i].iter().any(|earlier| documents::same(earlier, values)))
+        {
             false => Ok(()),
             true => Err(format!("two documents of {collection} with the same {}", fields.join(" and "))),
         }

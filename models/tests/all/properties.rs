@@ -165,3 +165,15 @@ fn a_property_about_something_that_no_client_uses_is_not_proved() {
         assert!(matches!(&verdict, Verdict::Inconclusive(why) if why.contains(cause)), "{verdict:?}");
     }
 }
+
+#[test]
+fn equal_numbers_of_different_types_are_duplicates() {
+    use overtake_recipes::client::stores::{Value, doc};
+    let orders = |second: Value| {
+        let documents = [Value::Int(1), second].map(|number| ("orders", doc([("number", number)])));
+        let idle = scenario("orders").documents(documents).clients(1, |ctx: Context| ctx.work("work"));
+        idle.property(no_duplicates("unique", "", "orders", &["number"]))
+    };
+    orders(Value::Long(1)).falsify("unique");
+    orders(Value::Long(2)).prove();
+}

@@ -157,7 +157,8 @@ impl<'a> View<'a> {
     pub fn document(&self, collection: &str, id: impl Into<Value>) -> Option<Value> {
         let store = self.stores().documents.as_ref().expect("the world has a document store");
         let id = inside(id.into());
-        store.all(collection).iter().find(|document| document.at("_id") == Some(&id)).cloned().map(outside)
+        let is_it = |other| crate::stores::documents::same(other, &id);
+        store.all(collection).iter().find(|document| document.at("_id").is_some_and(is_it)).cloned().map(outside)
     }
 
     /// The string under a key of the (first) Redis server.
@@ -168,11 +169,11 @@ impl<'a> View<'a> {
         self.stores().redis.first().expect("the world has a Redis server").get(key)
     }
 
-    /// The item under a key in the first Redis server and database that has one.
-    pub fn redis_item(&self, key: &str) -> Option<&'a redis::Item> {
+    /// The items under a key in all Redis servers, each with the number of its database.
+    pub fn redis_items(&self, key: &str) -> Vec<(usize, &'a redis::Item)> {
         looks::key(Text::new(key));
-        let mut items = self.stores().redis.iter().flat_map(|redis| redis.items());
-        items.find(|(_, name, _)| ***name == *key.as_bytes()).map(|(_, _, item)| item)
+        let items = self.stores().redis.iter().flat_map(|redis| redis.items());
+        items.filter(|(_, name, _)| ***name == *key.as_bytes()).map(|(database, _, item)| (database, item)).collect()
     }
 
     /// The keys of the (first) Redis server that begin so.

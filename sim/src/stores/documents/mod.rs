@@ -48,6 +48,8 @@ use super::value::inside;
 use crate::base::access_log as looks;
 use crate::names::{OwnerId, Text};
 
+#[doc(hidden)]
+pub use self::filter::same;
 pub use self::filter::{Filter, matches};
 pub use self::update_operators::{Change, NOW};
 
