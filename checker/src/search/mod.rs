@@ -2,21 +2,20 @@
 
 mod behaviours;
 mod bfs;
+mod limits;
 mod liveness;
 mod shortest;
 pub mod space;
 pub mod table;
 
-use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::mpsc::{Receiver, RecvTimeoutError};
 use std::thread::{Builder, Scope};
 use std::time::{Duration, Instant};
 
-use overtake_sim::program::End;
-
 pub use behaviours::{Behaviours, behaviours};
 pub use bfs::breadth_first;
+pub use limits::{Limits, Progress};
 pub use liveness::{Lasso, Liveness, fair_liveness};
 pub use shortest::{Path, shortest};
 
@@ -26,67 +25,6 @@ const SEARCHES: &str = "overtake searches";
 /// Starts one of them.
 fn start_thread<'scope>(scope: &'scope Scope<'scope, '_>, work: impl FnOnce() + Send + 'scope) {
     Builder::new().name(SEARCHES.into()).spawn_scoped(scope, work).expect("the system has room for a thread");
-}
-
-/// Bounds of a search that are not part of the question.
-#[derive(Clone, Debug)]
-pub struct Limits {
-    /// Threads.
-    pub threads: usize,
-    /// Bytes for visited states, frontier and tables. More ends the search, honestly.
-    pub memory: usize,
-    /// Time. More ends the search, honestly.
-    pub time: Option<Duration>,
-    /// About so many distinct states. More ends the search, honestly.
-    pub states: Option<usize>,
-    /// A path may be so long. A longer one ends the search: what is done never repeats.
-    pub depth: Option<usize>,
-    /// Raised from outside (Ctrl-C) to end the search, honestly.
-    pub stop: Arc<AtomicBool>,
-    /// Where a watcher can read how far it is.
-    pub progress: Arc<Progress>,
-    /// Go on after the first violation, to find one of each property.
-    pub every_property: bool,
-}
-
-impl Default for Limits {
-    fn default() -> Self {
-        Self {
-            threads: std::thread::available_parallelism().map_or(1, usize::from),
-            memory: 4 << 30,
-            time: None,
-            states: None,
-            depth: None,
-            stop: Arc::default(),
-            progress: Arc::default(),
-            every_property: false,
-        }
-    }
-}
-
-impl Limits {
-    /// The same for what is done after others have taken their time.
-    pub(crate) fn since(&self, start: Instant) -> Self {
-        Self { time: self.time.map(|time| time.saturating_sub(start.elapsed())), ..self.clone() }
-    }
-
-    /// When programs are run no more.
-    pub(crate) fn end(&self) -> End {
-        End { at: self.time.map(|time| Instant::now() + time), stop: self.stop.clone() }
-    }
-}
-
-/// How far a search is; read while it runs.
-#[derive(Debug, Default)]
-pub struct Progress {
-    /// Distinct states.
-    pub states: AtomicUsize,
-    /// Depth, where there is one.
-    pub depth: AtomicUsize,
-    /// States found and not yet expanded.
-    pub frontier: AtomicUsize,
-    /// Bytes held.
-    pub bytes: AtomicUsize,
 }
 
 /// Calls `tell` when half a minute has passed, and then at growing distances, until the sender is gone: for those who would else look at
