@@ -24,5 +24,5 @@ pub(super) fn serve(server: &str, ports: (u16, u16), seed: u64) -> Outcome {
 
 #[cfg(not(feature = "host"))]
 pub(super) fn serve(_: &str, _: (u16, u16), _: u64) -> Outcome {
-    Err(Failure::bad_input("this build has no servers to run; `cargo install overtake --features host` has them"))
+    Err(Failure::bad_input("this build has no servers to run; build Overtake with `--features mongodb`"))
 }

@@ -39,7 +39,7 @@ fn a_program_that_holds_ends_with_0_and_a_sample_of_it_with_3() {
     assert_eq!(run(&folder, &["threads", name]).code, 0);
     for (options, why) in [
         (&["--executions", "2"][..], "the limit of 2 executions was reached"),
-        (&["--steps", "3"], "were cut off after 3 steps"),
+        (&["--steps", "3"], "was cut off after 3 steps"),
         (&["--sample", "5", "--executions", "50"], "50 schedules were tried, a sample by PCT, seed 5"),
     ] {
         let ended = run(&folder, &[&["threads", name][..], options].concat());
