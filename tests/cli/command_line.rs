@@ -293,7 +293,7 @@ fn the_timeline_shows_that_a_holder_has_looked() {
 
 #[test]
 fn only_some_builds_have_servers() {
-    let why = if cfg!(feature = "host") { "redis, zookeeper" } else { "--features host" };
+    let why = if cfg!(feature = "host") { "redis, zookeeper" } else { "--features mongodb" };
     run(&["serve", "none"]).is(5, why);
 }
 
