@@ -21,6 +21,8 @@ thread_local! {
     pub(crate) static IDLE: Cell<Option<Idle>> = const { Cell::new(None) };
     pub(crate) static IDLE_WAKER: RefCell<Option<Waker>> = const { RefCell::new(None) };
     pub(crate) static NONBLOCKING_POLLS: Cell<u32> = const { Cell::new(0) };
+    /// The descriptors that clients have closed on this thread, less the files that they have opened.
+    pub(crate) static NET_CLOSES: Cell<i32> = const { Cell::new(0) };
 }
 
 /// Routes this thread's connections to these loopback ports to [`accept`].
@@ -49,24 +51,9 @@ pub fn poll_idle(waker: &Waker) -> Option<Idle> {
     idle
 }
 
-/// The lowest free file descriptor. It rises while a client keeps a file open.
-#[cfg(unix)]
-pub fn next_descriptor() -> i32 {
-    use std::os::fd::{AsRawFd, BorrowedFd};
-    use std::sync::{Mutex, PoisonError};
-
-    internal_static! {
-        /// A concurrent caller would occupy a descriptor for a moment.
-        static PROBING: Mutex<()> = Mutex::new(());
-    }
-    let _probing = (!crate::allocator::is_forked()).then(|| PROBING.lock().unwrap_or_else(PoisonError::into_inner));
-    let stderr = std::io::stderr();
-    let any: BorrowedFd<'_> = std::os::fd::AsFd::as_fd(&stderr);
-    any.try_clone_to_owned().map_or(0, |copy| copy.as_raw_fd())
-}
-
-/// Open files are not detected on this platform.
-#[cfg(not(unix))]
-pub fn next_descriptor() -> i32 {
-    0
+/// Runs `code`, and returns whether the client on this thread closed more descriptors in it than it opened files.
+pub fn closes_older_descriptor(code: impl FnOnce()) -> bool {
+    let before = NET_CLOSES.get();
+    code();
+    NET_CLOSES.get().wrapping_sub(before) > 0
 }

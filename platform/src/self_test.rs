@@ -19,6 +19,8 @@ const MODEL_PROBES: &[Probe] = &[
     ("clock_gettime", || unix_time().as_secs() == EPOCH as u64),
     #[cfg(glibc)]
     ("getrandom", crate::interpose::random::probe),
+    #[cfg(glibc)]
+    ("close", crate::interpose::descriptors::probe),
     // No server can listen on port 0.
     ("connect", || is_refused(TcpStream::connect((Ipv4Addr::LOCALHOST, 0)))),
 ];
@@ -58,6 +60,7 @@ pub fn undetectable() -> Vec<&'static str> {
         ("the system clock", cfg!(glibc)),
         ("random numbers", cfg!(glibc)),
         ("real connections", cfg!(glibc)),
+        ("open files", cfg!(glibc)),
         ("captured values", crate::captured::is_supported()),
         ("statics", cfg!(elf)),
         ("the order of hash maps", hash_keys::locate().is_some()),

@@ -4,7 +4,7 @@ use std::ffi::CStr;
 
 use libc::{AT_FDCWD, O_LARGEFILE, c_char, c_int, mode_t};
 
-use super::refuse;
+use super::{descriptors, refuse};
 use crate::allocator::arena;
 use crate::refusal::{Cause, Refusal};
 
@@ -39,7 +39,8 @@ macro_rules! hooks {
                     }
                 }
                 // SAFETY: the system call gets the caller's arguments.
-                unsafe { libc::syscall(libc::$call, $($with),*) as c_int }
+                let result = unsafe { libc::syscall(libc::$call, $($with),*) as c_int };
+                if libc::$call == libc::SYS_openat { descriptors::opened(result) } else { result }
             }
         )*
     };

@@ -8,6 +8,7 @@
 #[cfg(host_hooks)]
 pub mod blocking;
 mod clock;
+pub mod descriptors;
 #[cfg(host_hooks)]
 mod files;
 mod network;
@@ -19,7 +20,7 @@ use crate::Refusal;
 
 /// References the hooks, so that the linker keeps them.
 pub fn link() {
-    std::hint::black_box([clock::HOOKS, network::HOOKS, random::HOOKS]);
+    std::hint::black_box([clock::HOOKS, descriptors::HOOKS, network::HOOKS, random::HOOKS]);
     #[cfg(host_hooks)]
     std::hint::black_box([blocking::HOOKS, files::HOOKS, spawn::HOOKS]);
 }

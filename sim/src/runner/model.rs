@@ -35,9 +35,7 @@ impl Runner for ModelRunner {
             || self.attempt(request),
             |first, second| first.discarded.as_ref().unwrap_or(&first.report).key != second.report.key,
         )?;
-        // Another thread may have opened and closed a file meanwhile, but hardly in most of ten runs.
-        let repeats = (0..10).filter(|_| self.attempt(request).is_ok_and(|again| again.keeps_a_file_open));
-        if keeps_a_file_open && repeats.count() >= 5 {
+        if keeps_a_file_open {
             return Err(request.refuse(&Refusal::new(
                 Cause::Unsupported,
                 "client keeps a file open",
@@ -74,8 +72,6 @@ impl ModelRunner {
 
     /// Also returns whether the client keeps a file open.
     fn execute(&self, request: &RunRequest<'_>) -> Result<(RunReport, bool), ProgramError> {
-        let next_descriptor = || sandbox::outside(io::next_descriptor);
-        let before = next_descriptor();
         let mut execution = Execution::new(request, Polling::WhenWoken, Identity::Snapshot);
         let report = execution.replay(|ctx| {
             let mut main = self.0.call(ctx.clone());
@@ -85,9 +81,7 @@ impl ModelRunner {
                 main.as_mut().poll(cx).map(Some)
             }))
         })?;
-        let quiescent = next_descriptor();
-        execution.finish();
-        // A descriptor that was closed together with the client was the client's.
-        Ok((report, before != quiescent && before == next_descriptor()))
+        // A descriptor that is closed together with the client was the client's.
+        Ok((report, io::closes_older_descriptor(|| execution.finish())))
     }
 }

@@ -221,6 +221,71 @@ fn what_is_in_a_pipe_is_no_memory() {
     assert!(caught.to_string().contains("keeps a file open"), "{caught}");
 }
 
+/// The descriptor table belongs to the process. Here another thread holds a descriptor exactly while the client lives.
+#[cfg(unix)]
+#[test]
+fn a_descriptor_of_another_thread_is_not_the_clients() {
+    use std::sync::atomic::{AtomicU8, Ordering::SeqCst};
+    const IDLE: u8 = 0;
+    const OPEN: u8 = 1;
+    const CLOSE: u8 = 2;
+    const STOP: u8 = 3;
+    static ORDER: AtomicU8 = AtomicU8::new(IDLE);
+    fn order(what: u8) {
+        ORDER.store(what, SeqCst);
+        while ORDER.load(SeqCst) != IDLE {
+            std::thread::yield_now();
+        }
+    }
+    struct Closes;
+    impl Drop for Closes {
+        fn drop(&mut self) {
+            order(CLOSE);
+        }
+    }
+    let other = std::thread::spawn(|| {
+        let mut held = Vec::new();
+        loop {
+            match ORDER.load(SeqCst) {
+                OPEN => held.push(std::fs::File::open("/dev/null").unwrap()),
+                CLOSE => held.clear(),
+                STOP => return,
+                _ => {
+                    std::thread::yield_now();
+                    continue;
+                }
+            }
+            ORDER.store(IDLE, SeqCst);
+        }
+    });
+    let world = world(1, Budget::default(), Naming::default(), |ctx: Context| async move {
+        order(OPEN);
+        let _closes = Closes;
+        ctx.work("step").await;
+    });
+    explore(&world, Reductions::NONE);
+    ORDER.store(STOP, SeqCst);
+    other.join().unwrap();
+    assert_eq!(world.error(), None);
+}
+
+#[cfg(unix)]
+#[test]
+fn a_destructor_may_read_a_file() {
+    struct Reads;
+    impl Drop for Reads {
+        fn drop(&mut self) {
+            drop(std::fs::File::open("/dev/null").unwrap());
+        }
+    }
+    let world = world(1, Budget::default(), Naming::default(), |ctx: Context| async move {
+        let _reads = Reads;
+        ctx.work("step").await;
+    });
+    explore(&world, Reductions::NONE);
+    assert_eq!(world.error(), None);
+}
+
 /// Each of them does something wrong only where it finds one of many values, or only in the first run of all.
 #[test]
 fn what_shows_in_one_way_of_many_is_caught() {
