@@ -38,7 +38,7 @@ pub mod search;
 pub mod simulation;
 pub mod story;
 
-pub use check::{Checked, Finding, Options, Verdict, check};
+pub use check::{Checked, Coverage, Finding, Options, Verdict, check};
 pub use finding::trace::Trace;
 pub use property::Property;
 pub use scenario::{Expected, Scenario, scenario};

@@ -142,10 +142,13 @@ fn names(scenario: &Scenario) -> String {
 }
 
 fn proof(scenario: &Scenario, checked: &Checked) -> String {
-    let assumptions: String = checked.assumptions().iter().map(|it| format!("\n  assumes: {it}")).collect();
+    let bounds = checked.coverage.iter().flat_map(|it| it.lines()).map(|line| format!("\n  within: {line}"));
+    let assumptions = checked.assumptions().iter().map(|it| format!("\n  assumes: {it}"));
+    let assumptions: String = bounds.chain(assumptions).collect();
     format!(
-        "{}: proved for {}: {} states, {} transitions, depth {}; hash collision probability {:.0e}{assumptions}",
+        "{}: {} for {}: {} states, {} transitions, depth {}; hash collision probability {:.0e}{assumptions}",
         scenario.name(),
+        checked.word(),
         scenario.bounds(),
         checked.seen.states,
         checked.seen.transitions,

@@ -8,6 +8,8 @@
 use std::cell::Cell;
 use std::time::Duration;
 
+use crate::seeds::extremes::Extreme;
+
 /// The Unix time of the frozen clock: the last second of 2027. The clock reads one millisecond before midnight, so any
 /// pause ends in another minute, day and year.
 pub const EPOCH: i64 = 1_830_297_599;
@@ -36,6 +38,8 @@ pub enum Perturbation {
 pub struct Usage {
     /// How often it read the clock or the process id.
     pub clock_reads: u32,
+    /// It read the wall clock, as opposed to a monotonic one.
+    pub wall_clock: bool,
     /// It created a hash map.
     pub hash_maps: bool,
     /// It evaluated a `select!` of the `futures` crate.
@@ -59,6 +63,8 @@ pub struct Entropy {
     pub seed: u64,
     /// The seed of the keys of hash maps.
     pub hash_seed: u64,
+    /// Biases the first request for a number or a generator's key.
+    pub extreme: Option<Extreme>,
 }
 
 thread_local! {
@@ -70,6 +76,8 @@ thread_local! {
     pub(crate) static ENTROPY: Cell<Option<Entropy>> = const { Cell::new(None) };
     /// Virtual time since the hosted client started.
     pub(crate) static ELAPSED: Cell<Duration> = const { Cell::new(Duration::ZERO) };
+    /// Under the shared clock: the milliseconds by which the client's wall clock is ahead of its monotonic one.
+    pub(crate) static WALL_OFFSET: Cell<Option<i64>> = const { Cell::new(None) };
 }
 
 pub(crate) fn begin(perturbation: Perturbation) {
@@ -81,7 +89,8 @@ pub(crate) fn end() {
     PERTURBATION.set(Perturbation::None);
 }
 
-pub(crate) fn usage() -> Usage {
+/// The inputs that the run on this thread has used so far.
+pub fn usage() -> Usage {
     USAGE.get().unwrap_or_default()
 }
 
@@ -107,12 +116,40 @@ pub fn is_hosted_thread() -> bool {
 
 /// How many days this thread's hosted clock is ahead of the first run's.
 pub fn days_ahead() -> i64 {
-    if matches!(perturbation(), Perturbation::All { .. }) { 100 } else { 0 }
+    if matches!(perturbation(), Perturbation::All { .. }) && WALL_OFFSET.get().is_none() { 100 } else { 0 }
 }
 
 /// Advances the clock of the hosted client on this thread.
 pub fn advance_clock(time: Duration) {
     ELAPSED.set(ELAPSED.get() + time);
+}
+
+/// The monotonic clock of the hosted client on this thread, counted from its start.
+pub fn elapsed() -> Duration {
+    ELAPSED.get() + spin_time()
+}
+
+/// A client that reads the clock very often without yielding is busy-waiting. The clock then accelerates.
+fn spin_time() -> Duration {
+    const MAX_SPINS: u32 = 1000;
+    let spins = u64::from(SPINS.get().saturating_sub(MAX_SPINS));
+    Duration::from_millis(spins * spins)
+}
+
+/// Notes that the client has yielded. The time that it spent busy-waiting stays spent.
+pub fn end_spinning() {
+    ELAPSED.set(elapsed());
+    SPINS.set(0);
+}
+
+/// Puts the hosted client on this thread under the shared clock, with its wall clock so many milliseconds ahead.
+pub fn set_wall_offset(millis: i64) {
+    WALL_OFFSET.set(Some(millis));
+}
+
+/// The source of random bytes of the hosted client on this thread.
+pub fn entropy() -> Option<Entropy> {
+    ENTROPY.get()
 }
 
 /// The word from which hash keys, and all random bytes of a model, are derived.

@@ -57,3 +57,17 @@ pub fn closes_older_descriptor(code: impl FnOnce()) -> bool {
     code();
     NET_CLOSES.get().wrapping_sub(before) > 0
 }
+
+/// How many descriptors the process may have open.
+#[allow(unsafe_code, reason = "std has no wrapper")]
+pub fn max_descriptors() -> usize {
+    #[cfg(unix)]
+    {
+        let mut limit = libc::rlimit { rlim_cur: 0, rlim_max: 0 };
+        // SAFETY: the pointer is valid for writes.
+        if unsafe { libc::getrlimit(libc::RLIMIT_NOFILE, &raw mut limit) } == 0 {
+            return usize::try_from(limit.rlim_cur).unwrap_or(usize::MAX);
+        }
+    }
+    256
+}

@@ -3,9 +3,11 @@
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Mutex, PoisonError};
+use std::thread::JoinHandle;
 
 use crate::allocator::arena::{self, Owner, SANDBOXES};
 use crate::environment::{self, Entropy, Perturbation, Usage};
+use crate::panics::Unwind;
 use crate::seeds::{futures_select, hash_keys};
 use crate::stack::{self, Stack};
 use crate::{Refusal, panics};
@@ -53,6 +55,9 @@ impl Drop for Run {
 }
 
 impl Sandbox {
+    /// Stands in for the sandbox of a hosted client, which allocates from the system and has its thread's stack.
+    pub const UNUSED: Self = Self(SANDBOXES);
+
     /// Takes the next sandbox of a fixed pool. Two users of the same sandbox take turns.
     pub fn acquire() -> Self {
         let index = NEXT.fetch_add(1, Ordering::Relaxed) % SANDBOXES;
@@ -82,34 +87,56 @@ impl Sandbox {
             }
         }
     }
+}
 
-    /// Runs production code on a new thread, so that its runtime and libraries start with fresh thread-locals.
-    pub fn run_hosted<T: Send>(
-        &self,
-        perturbation: Perturbation,
-        entropy: Entropy,
-        code: impl FnOnce() -> T + Send,
-    ) -> Result<(T, Usage), Refusal> {
-        let _exclusive = STACKS[self.0].lock().unwrap_or_else(PoisonError::into_inner);
-        let run = || {
-            let run = Run::begin(self, perturbation, (0, 0), false);
-            environment::ENTROPY.set(Some(entropy));
-            (arena::owned_by(Owner::Hosted, code), run.usage())
-        };
-        std::thread::scope(|scope| {
-            let thread = std::thread::Builder::new().stack_size(HOSTED_STACK_SIZE);
-            let thread = thread.spawn_scoped(scope, || panics::catch(run)).map_err(|error| {
-                let help = "raise the limits on threads and address space (`ulimit -u`, `ulimit -v`)";
-                Refusal::limit(format!("the client's thread could not be started: {error}"), help)
-            })?;
-            Ok(thread.join().expect("panics are caught").unwrap_or_else(|unwind| unwind.resume()))
-        })
-    }
+/// Runs production code on a new thread, so that its runtime and libraries start with fresh thread-locals.
+pub fn run_hosted<T: Send>(
+    perturbation: Perturbation,
+    entropy: Entropy,
+    code: impl FnOnce() -> T + Send,
+) -> Result<(T, Usage), Refusal> {
+    std::thread::scope(|scope| {
+        let thread = hosted_thread().spawn_scoped(scope, || as_hosted(perturbation, entropy, code));
+        let result = thread.map_err(no_thread)?.join().expect("panics are caught");
+        Ok(result.unwrap_or_else(|unwind| unwind.resume()))
+    })
+}
+
+/// The thread of a hosted client that outlives the call which started it.
+pub type HostedThread = JoinHandle<Result<((), Usage), Unwind>>;
+
+/// Like [`run_hosted`], but does not wait for the code.
+pub fn spawn_hosted(
+    perturbation: Perturbation,
+    entropy: Entropy,
+    code: impl FnOnce() + Send + 'static,
+) -> Result<HostedThread, Refusal> {
+    hosted_thread().spawn(move || as_hosted(perturbation, entropy, code)).map_err(no_thread)
+}
+
+fn hosted_thread() -> std::thread::Builder {
+    std::thread::Builder::new().stack_size(HOSTED_STACK_SIZE)
+}
+
+fn as_hosted<T>(perturbation: Perturbation, entropy: Entropy, code: impl FnOnce() -> T) -> Result<(T, Usage), Unwind> {
+    panics::catch(|| {
+        let run = Run::begin(&Sandbox::UNUSED, perturbation, (0, 0), false);
+        environment::ENTROPY.set(Some(entropy));
+        (arena::owned_by(Owner::Hosted, code), run.usage())
+    })
+}
+
+fn no_thread(error: std::io::Error) -> Refusal {
+    let help = "raise the limits on threads and address space (`ulimit -u`, `ulimit -v`)";
+    Refusal::limit(format!("the client's thread could not be started: {error}"), help)
 }
 
 /// Allocates the simulator's bookkeeping for the current run, which is not part of the client's state.
 #[inline(always)]
 pub fn simulator<T>(code: impl FnOnce() -> T) -> T {
+    if environment::is_hosted_thread() {
+        return outside(code);
+    }
     if arena::is_running() { allocating_as(Owner::Simulator, code) } else { code() }
 }
 
@@ -152,11 +179,12 @@ pub fn call<T>(code: impl FnOnce() -> T) -> std::thread::Result<T> {
     if !arena::is_running() {
         return catch_unwind(AssertUnwindSafe(code));
     }
-    environment::SPINS.set(0);
     if arena::is_hosted() {
+        environment::end_spinning();
         // The memory of a hosted client is never inspected, so stale stack bytes do not matter.
         return hash_keys::pinned(|| catch_unwind(AssertUnwindSafe(code)));
     }
+    environment::SPINS.set(0);
     futures_select::pin_order(None);
     hash_keys::pinned(|| stack::call_clean(code))
 }

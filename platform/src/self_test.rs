@@ -9,7 +9,7 @@ use std::time::{Duration, SystemTime};
 use crate::allocator::arena::{self, Pointee};
 use crate::environment::{EPOCH, Entropy, Perturbation};
 use crate::refusal::{Cause, Refusal};
-use crate::sandbox::Sandbox;
+use crate::sandbox::{self, Sandbox};
 use crate::seeds::hash_keys;
 
 /// The name of a hook, and a function that returns whether it works.
@@ -49,7 +49,7 @@ pub fn for_models() -> Result<(), Refusal> {
     MODELS.clone()
 }
 
-/// Whether [`Sandbox::run_hosted`] isolates production code. The test runs once per process.
+/// Whether [`sandbox::run_hosted`] isolates production code. The test runs once per process.
 pub fn for_hosted() -> Result<(), Refusal> {
     HOSTED.clone()
 }
@@ -67,6 +67,14 @@ pub fn undetectable() -> Vec<&'static str> {
         ("the order of select! branches", cfg!(glibc_x86_64)),
     ];
     sources.into_iter().filter(|(_, is_detected)| !is_detected).map(|(source, _)| source).collect()
+}
+
+/// Whether the order in which tokio polls ready tasks can be varied.
+pub fn reorders_tasks() -> bool {
+    #[cfg(feature = "host")]
+    return crate::seeds::tokio_tasks::can_reorder();
+    #[cfg(not(feature = "host"))]
+    false
 }
 
 fn test_models() -> Result<(), Refusal> {
@@ -102,10 +110,11 @@ fn test_hosted() -> Result<(), Refusal> {
         ));
     }
     for_models()?;
+    reorders_tasks();
     // A third-party host runtime that does without the feature `host` brings its own I/O.
     let probes = if cfg!(host_hooks) { HOST_PROBES } else { &[] };
-    let entropy = Entropy { id: None, fill: |seed, _| seed, seed: 0, hash_seed: 0 };
-    verdict(Sandbox::acquire().run_hosted(Perturbation::None, entropy, || first_failure(probes))?.0)
+    let entropy = Entropy { id: None, fill: |seed, _| seed, seed: 0, hash_seed: 0, extreme: None };
+    verdict(sandbox::run_hosted(Perturbation::None, entropy, || first_failure(probes))?.0)
 }
 
 fn first_failure(probes: &[Probe]) -> Option<&'static str> {

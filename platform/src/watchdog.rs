@@ -40,7 +40,8 @@ pub fn watched<T>(program: &Arc<str>, code: impl FnOnce() -> T) -> T {
     // A forked child has no watchdog thread; it sets an alarm.
     let _unregister = (!crate::allocator::is_forked()).then(|| {
         // If the thread cannot start, a stuck client hangs, which is not a wrong verdict.
-        START.call_once(|| _ = std::thread::Builder::new().name("overtake watchdog".into()).spawn(watch));
+        let start = || std::thread::Builder::new().name("overtake watchdog".into()).spawn(watch);
+        START.call_once(|| _ = crate::sandbox::outside(start));
         let id = NEXT_ID.fetch_add(1, Ordering::Relaxed);
         runs().push(Run { id, program: program.clone(), ticks: 0 });
         Unregister(id)

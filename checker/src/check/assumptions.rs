@@ -3,9 +3,8 @@
 use std::fmt;
 
 use overtake_platform::self_test;
+use overtake_sim::program::Program;
 use overtake_sim::world::World;
-
-use crate::scenario::Scenario;
 
 /// An assumption of a proof.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -13,12 +12,12 @@ use crate::scenario::Scenario;
 pub enum Assumption {
     /// This many client states were assumed equivalent to others.
     EquivalentStates(usize),
-    /// Random numbers were sampled from this many streams.
-    RandomStreams(usize),
-    /// No client pauses, and no reply is later than a timeout.
-    NoPauses,
     /// No key expires while its client is alive.
     NoKeyExpiries,
+    /// A key expires only when the clock reaches its deadline.
+    NoEarlyExpiries,
+    /// A client reads the wall clock, and was run on one date only.
+    StartDate,
     /// Clients share their statics, unlike real processes, and do not depend on that.
     SharedStatics,
     /// Faults never hit the named client.
@@ -35,8 +34,8 @@ impl fmt::Display for Assumption {
             Self::EquivalentStates(count) => {
                 write!(f, "a client's memory never repeats: {count} of its states were assumed equivalent to others")
             }
-            Self::RandomStreams(count) => write!(f, "{count} sampled streams of random numbers stand for all"),
-            Self::NoPauses => f.write_str("0 pauses: every reply arrives before the client's next timer fires"),
+            Self::NoEarlyExpiries => f.write_str("0 key expiries: a key expires only at the end of its TTL"),
+            Self::StartDate => f.write_str("the date does not matter: every run starts at 2027-12-31 23:59:59.999 UTC"),
             Self::NoKeyExpiries => f.write_str("0 key expiries: no key expires while its client is alive"),
             Self::SharedStatics => f.write_str("no static holds per-process state: all clients share one copy"),
             Self::Spared(client) => write!(f, "no fault hits {client}"),
@@ -48,15 +47,17 @@ impl fmt::Display for Assumption {
     }
 }
 
-pub(super) fn of_proof(scenario: &Scenario, searched: &World) -> Vec<Assumption> {
+pub(super) fn of_proof(searched: &World) -> Vec<Assumption> {
     let (automaton, setup) = (searched.automaton(), searched.setup());
-    let (equivalent, undetectable) = (automaton.taken_to_be_alike(), self_test::undetectable());
-    let has_clock = automaton.any_runner(|profile| profile.own_clock);
+    let (equivalent, mut undetectable) = (automaton.taken_to_be_alike(), self_test::undetectable());
+    let no_expiries = if searched.has_clock() { Assumption::NoEarlyExpiries } else { Assumption::NoKeyExpiries };
+    if searched.has_clock() && !self_test::reorders_tasks() {
+        undetectable.push("the order of tasks in this version of tokio");
+    }
     let general = [
         (equivalent > 0).then_some(Assumption::EquivalentStates(equivalent)),
-        scenario.draws_numbers().then(|| Assumption::RandomStreams(scenario.streams())),
-        (has_clock && setup.budget.interrupts == 0).then_some(Assumption::NoPauses),
-        (setup.budget.key_expiries == 0 && searched.ever_had_keys_that_expire()).then_some(Assumption::NoKeyExpiries),
+        (setup.budget.key_expiries == 0 && searched.ever_had_keys_that_expire()).then_some(no_expiries),
+        setup.programs.iter().any(Program::reads_wall_clock).then_some(Assumption::StartDate),
         automaton.any_runner(|profile| profile.unchecked_statics).then_some(Assumption::SharedStatics),
         (!undetectable.is_empty()).then_some(Assumption::Undetectable(undetectable)),
     ];

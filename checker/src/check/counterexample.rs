@@ -95,7 +95,7 @@ pub(super) fn lassos(
 }
 
 /// Replays a path of the searched world with the concrete clients.
-fn confirm(
+pub(super) fn confirm(
     scenario: &Scenario,
     round: &Round<'_>,
     property: &Property,
@@ -103,8 +103,11 @@ fn confirm(
     cycle: usize,
 ) -> Result<Finding, NoCounterexample> {
     let steps: Vec<String> = taken.iter().map(|step| step.text.clone()).collect();
-    let taken = replay(round.concrete, &steps).map_err(|_| NoCounterexample::Spurious)?;
-    let because = judge(round.concrete, &taken, cycle, property).ok_or(NoCounterexample::Spurious)?;
+    let (world, selection) = (round.concrete, round.concrete.selection());
+    let judged = replay(world, &steps).ok().and_then(|taken| Some((judge(world, &taken, cycle, property)?, taken)));
+    // Replaying selects the instants of the trace.
+    selection.into_iter().for_each(|selection| world.select((*selection).clone()));
+    let (because, taken) = judged.ok_or(NoCounterexample::Spurious)?;
     Ok(finding(scenario, property, because, taken, cycle))
 }
 

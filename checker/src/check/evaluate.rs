@@ -18,7 +18,7 @@ pub(super) enum Conclusion {
 }
 
 /// Why a search is not a proof.
-enum Objection {
+pub(super) enum Objection {
     Violated(Vec<Finding>),
     Undecided(Reason),
     /// The concrete clients cannot take the path to a violation.
@@ -62,7 +62,7 @@ impl Evaluation<'_> {
     fn run(&self, scope: Scope) -> Result<(), Objection> {
         self.clients_are_checkable()?;
         self.invariants_hold()?;
-        self.search_is_complete()?;
+        search_is_complete(self.round)?;
         self.liveness_holds()?;
         // A recheck follows a proof, which has passed the remaining steps.
         if scope == Scope::Usual {
@@ -74,15 +74,7 @@ impl Evaluation<'_> {
     }
 
     fn clients_are_checkable(&self) -> Result<(), Reason> {
-        match self.round.concrete.error() {
-            None => Ok(()),
-            Some(ProgramError::Stopped) => {
-                let is_interrupted = self.options.limits.stop.load(Ordering::Relaxed);
-                let limit = if is_interrupted { Stopped::Interrupted } else { Stopped::Time };
-                Err(Reason::CutOff { limit, states: self.round.seen.states, growing: None })
-            }
-            Some(error) => Err(Reason::Client(error.clone())),
-        }
+        clients_are_checkable(self.options, self.round)
     }
 
     fn invariants_hold(&self) -> Result<(), Objection> {
@@ -98,12 +90,6 @@ impl Evaluation<'_> {
             }
             findings => Err(Objection::Violated(findings?)),
         }
-    }
-
-    fn search_is_complete(&self) -> Result<(), Reason> {
-        let Some(limit) = self.round.seen.stopped else { return Ok(()) };
-        let growing = growth::unbounded_version(self.round.concrete);
-        Err(Reason::CutOff { limit, states: self.round.seen.states, growing })
     }
 
     fn liveness_holds(&self) -> Result<(), Objection> {
@@ -129,4 +115,23 @@ impl Evaluation<'_> {
         self.round.concrete.automaton().run_again();
         self.clients_are_checkable()
     }
+}
+
+pub(super) fn clients_are_checkable(options: &Options, round: &Round<'_>) -> Result<(), Reason> {
+    match round.concrete.error() {
+        None => Ok(()),
+        Some(ProgramError::Stopped) => {
+            let is_interrupted = options.limits.stop.load(Ordering::Relaxed);
+            let limit = if is_interrupted { Stopped::Interrupted } else { Stopped::Time };
+            Err(Reason::CutOff { limit, states: round.seen.states, growing: None })
+        }
+        Some(error) => Err(Reason::Client(error.clone())),
+    }
+}
+
+pub(super) fn search_is_complete(round: &Round<'_>) -> Result<(), Reason> {
+    let Some(limit) = round.seen.stopped else { return Ok(()) };
+    // Under a clock the bound on each client's steps keeps versions from growing.
+    let growing = if round.concrete.has_clock() { None } else { growth::unbounded_version(round.concrete) };
+    Err(Reason::CutOff { limit, states: round.seen.states, growing })
 }

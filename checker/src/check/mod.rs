@@ -1,15 +1,20 @@
 //! Checks a scenario: the result is a proof within its bounds, a counterexample, or the reason why there is neither.
 //!
 //! [`check`] validates the scenario, searches it once for each sampled stream of random numbers, and rechecks a small
-//! proof without shortcuts. A search consists of `rounds`, and `evaluate` decides what the last one shows.
+//! proof without shortcuts. A search of models consists of `rounds`, and `evaluate` decides what the last one shows.
+//! A search of production code is an iterative `deepening`.
 
 mod assumptions;
 mod counterexample;
+mod coverage;
+mod deepening;
 mod error;
 mod evaluate;
 mod growth;
+mod levels;
 mod reason;
 mod rounds;
+mod timed_liveness;
 mod vacuity;
 mod verdict;
 
@@ -23,6 +28,8 @@ use overtake_sim::world::Reductions;
 pub use self::assumptions::Assumption;
 pub(crate) use self::counterexample::finding;
 pub use self::counterexample::{Finding, named_faults};
+pub use self::coverage::Coverage;
+use self::deepening::Deepening;
 pub(crate) use self::error::CheckError;
 pub use self::error::guarded;
 use self::evaluate::{Conclusion, evaluate};
@@ -90,18 +97,21 @@ fn validate(scenario: &Scenario) -> Result<(), CheckError> {
 
 fn search_each_random_stream(scenario: &Scenario, options: &Options) -> Result<Checked, CheckError> {
     let start = Instant::now();
-    let mut streams = 1;
+    let mut done = Vec::new();
+    let mut stream = 0;
     loop {
+        scenario.select_stream(stream);
         let checked = search(scenario, &options.since(start), Scope::Usual)?;
         // A program revealed a source of nondeterminism, and is run accordingly from now on.
         if matches!(checked.world.error(), Some(ProgramError::LearntMore { .. })) {
             continue;
         }
-        if !matches!(checked.verdict, Verdict::Proved) || !scenario.draws_numbers() || streams >= scenario.streams() {
-            return Ok(checked);
+        done.push(stream);
+        let next = scenario.streams().into_iter().find(|stream| !done.contains(stream));
+        match next.filter(|_| matches!(checked.verdict, Verdict::Proved) && scenario.draws_numbers()) {
+            Some(next) => stream = next,
+            None => return Ok(checked),
         }
-        scenario.draws_others();
-        streams += 1;
     }
 }
 
@@ -127,11 +137,18 @@ fn search(scenario: &Scenario, options: &Options, scope: Scope) -> Result<Checke
         world.automaton().coalesce();
         world.automaton().list_in_any_order();
     }
-    let rounds = Rounds::new(&world, scenario.all_properties(), options);
-    let (seen, conclusion, classes) = rounds.run(|round| evaluate(scenario, &options.since(start), round, scope));
+    let (seen, conclusion, classes, coverage) = if world.has_clock() {
+        let streams = if scenario.draws_numbers() { scenario.streams().len() as u64 } else { 1 };
+        let (seen, conclusion, coverage) = Deepening::new(scenario, &world, options, streams).run();
+        (seen, conclusion, None, coverage)
+    } else {
+        let rounds = Rounds::new(&world, scenario.all_properties(), options);
+        let (seen, conclusion, classes) = rounds.run(|round| evaluate(scenario, &options.since(start), round, scope));
+        (seen, conclusion, classes, None)
+    };
     let searched = classes.as_ref().unwrap_or(&world);
     let (verdict, reason, assumptions) = match conclusion {
-        Conclusion::Proved => (Verdict::Proved, None, assumptions::of_proof(scenario, searched)),
+        Conclusion::Proved => (Verdict::Proved, None, assumptions::of_proof(searched)),
         Conclusion::Falsified(findings) => (Verdict::Falsified(findings), None, Vec::new()),
         Conclusion::Undecided(reason) => (reason.verdict(), Some(reason), Vec::new()),
     };
@@ -139,6 +156,7 @@ fn search(scenario: &Scenario, options: &Options, scope: Scope) -> Result<Checke
         verdict,
         reason,
         assumptions,
+        coverage,
         collision_odds: collision_odds(seen.states),
         program_runs: world.automaton().runs(),
         run_time: world.automaton().run_time(),

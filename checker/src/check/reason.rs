@@ -28,6 +28,16 @@ pub(crate) enum Reason {
     Vacuous(Vec<Vacuity>),
     /// This many client states were assumed equivalent, which the scenario does not allow.
     UnboundedClientState(usize),
+    /// The budget for production code was spent before the bounds were covered.
+    OverBudget {
+        runs: u64,
+        states: usize,
+        depth: u16,
+        /// The search without late starts and long work was complete.
+        has_covered_prompt: bool,
+    },
+    /// The scenario is strict, and holds only within these bounds.
+    NotExhaustive(Vec<String>),
     /// A violation disappeared when its state was evaluated again.
     Irreproducible,
     Client(ProgramError),
@@ -36,9 +46,12 @@ pub(crate) enum Reason {
 impl Reason {
     pub(super) fn verdict(&self) -> Verdict {
         match self {
-            Self::CutOff { .. } | Self::LivenessCutOff { .. } | Self::Vacuous(_) | Self::UnboundedClientState(_) => {
-                Verdict::Inconclusive(self.to_string())
-            }
+            Self::CutOff { .. }
+            | Self::LivenessCutOff { .. }
+            | Self::Vacuous(_)
+            | Self::UnboundedClientState(_)
+            | Self::OverBudget { .. }
+            | Self::NotExhaustive(_) => Verdict::Inconclusive(self.to_string()),
             Self::ShorteningCutOff(_) | Self::Irreproducible | Self::Client(_) => {
                 Verdict::NotCheckable(self.to_string())
             }
@@ -64,6 +77,28 @@ impl fmt::Display for Reason {
                 "client memory never repeats",
                 format!("a counter or a log keeps growing, so {count} states were assumed equivalent to others"),
                 "bound what grows, or accept the assumption with `.memory_may_grow()`",
+            ),
+            Self::OverBudget { runs, states, depth, has_covered_prompt } => {
+                let (covered, lower) = match has_covered_prompt {
+                    true => (
+                        "no violation exists while nobody starts late and work takes no time",
+                        "`.long_waits(0)`".into(),
+                    ),
+                    false => ("no search was complete", format!("`.depth({})`", depth / 2)),
+                };
+                Diagnostic::new(
+                    "search stopped: budget spent",
+                    format!("{runs} runs and {states} states did not cover {depth} steps of each client; {covered}"),
+                    format!("lower a bound: {lower}, a shorter `.longest_pause(…)`, or fewer clients or faults"),
+                )
+            }
+            Self::NotExhaustive(bounds) => Diagnostic::new(
+                "holds only within bounds",
+                format!(
+                    "no violation was found, but the scenario is strict and the search had these bounds:\n{}",
+                    bounds.join("\n")
+                ),
+                "remove `.strict()`, or rule time out with `.start_window(Duration::ZERO).longest_work(Duration::ZERO)`",
             ),
             Self::Irreproducible => Diagnostic::new(
                 "violation is not reproducible",

@@ -20,22 +20,19 @@ use crate::search::{Limits, Seen, Stopped, breadth_first};
 
 /// The numbers of states after which the first rounds stop to learn. Later rounds have no cap.
 const CAPS: &[usize] = &[250_000, 250_000];
-/// Where a run costs more than many states, larger rounds let learning end sooner.
-const CAPS_FOR_EXPENSIVE_RUNS: &[usize] = &[400_000, 5_000_000];
 /// Where the smallest state space is wanted, learning starts early.
 const CAPS_FOR_MINIMISING: &[usize] = &[500, 20_000, 500_000];
 /// The cap in [`Phase::Concrete`].
 const MAX_CONCRETE_STATES: usize = 4_000_000;
 /// A capped round also stops after replaying this many observations, because a client's state may never repeat.
 const MAX_OBSERVATIONS: u64 = 60_000;
-const MAX_EXPENSIVE_OBSERVATIONS: u64 = 2_000;
 /// An opaque client whose paths get longer than this counts as one that never repeats its behaviour.
 const MAX_OPAQUE_DEPTH: usize = 400;
 /// Learning is abandoned after this many rounds.
 const MAX_LEARNING_ROUNDS: usize = 16;
 const MAX_ROUNDS: usize = 8 * MAX_LEARNING_ROUNDS;
 
-/// Which client states may be merged. The phases follow each other in this order; opaque clients start in the last.
+/// Which client states may be merged. The phases follow each other in this order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Phase {
     /// States are merged where every observation was tried on each of them.
@@ -73,7 +70,7 @@ enum Allowance {
     Capped(usize),
     /// Only the user's limits apply.
     Unlimited,
-    /// Learning has failed for an opaque client, whose histories may never end. Reaching a cap is inconclusive.
+    /// The states of an opaque client are never merged, and its histories may never end. Reaching a cap is inconclusive.
     Final(Option<usize>),
 }
 
@@ -90,21 +87,16 @@ pub(super) struct Rounds<'a> {
 
 impl<'a> Rounds<'a> {
     pub fn new(concrete: &'a World, properties: &'a [Property], options: &'a Options) -> Self {
-        let is_expensive = concrete.automaton().any_runner(Profile::is_expensive);
-        let caps = match is_expensive {
-            _ if options.reductions.forget_gone => CAPS_FOR_MINIMISING,
-            true => CAPS_FOR_EXPENSIVE_RUNS,
-            false => CAPS,
-        };
+        let caps = if options.reductions.forget_gone { CAPS_FOR_MINIMISING } else { CAPS };
         Self {
             concrete,
             properties,
             options,
             start: Instant::now(),
-            phase: if concrete.automaton().any_runner(Profile::is_opaque) { Phase::Approximate } else { Phase::Exact },
+            phase: Phase::Exact,
             classes: None,
             caps: caps.iter(),
-            max_observations: if is_expensive { MAX_EXPENSIVE_OBSERVATIONS } else { MAX_OBSERVATIONS },
+            max_observations: MAX_OBSERVATIONS,
         }
     }
 
@@ -112,7 +104,7 @@ impl<'a> Rounds<'a> {
     ///
     /// Also returns the quotient world, if that round searched one.
     pub fn run<T>(mut self, evaluate: impl Fn(&Round<'_>) -> Option<T>) -> (Seen, T, Option<World>) {
-        let mut allowance = self.next_allowance(false);
+        let mut allowance = self.next_allowance(self.is_opaque());
         for number in 0..MAX_ROUNDS {
             match self.round_on_partial_knowledge(allowance, &evaluate) {
                 Outcome::Decided(seen, result) => return (seen, result, self.classes),
@@ -121,7 +113,7 @@ impl<'a> Rounds<'a> {
                 Outcome::Capped | Outcome::Refine => {}
             }
             self.learn(number);
-            allowance = self.next_allowance(self.is_opaque() && self.classes.is_none());
+            allowance = self.next_allowance(self.is_opaque());
         }
         Refusal::internal("a violation was found that cannot be replayed").raise()
     }
@@ -136,7 +128,11 @@ impl<'a> Rounds<'a> {
     }
 
     fn next_allowance(&mut self, is_final: bool) -> Allowance {
-        let cap = if self.phase == Phase::Concrete { Some(MAX_CONCRETE_STATES) } else { self.caps.next().copied() };
+        let cap = if self.phase == Phase::Concrete || is_final {
+            Some(MAX_CONCRETE_STATES)
+        } else {
+            self.caps.next().copied()
+        };
         let cap = cap.filter(|cap| self.options.limits.states.is_none_or(|limit| *cap < limit));
         if is_final { Allowance::Final(cap) } else { cap.map_or(Allowance::Unlimited, Allowance::Capped) }
     }
@@ -149,8 +145,7 @@ impl<'a> Rounds<'a> {
             return;
         }
         // The concrete states may still be finite, so they get as many observations as learning had.
-        let is_expensive = self.concrete.automaton().any_runner(Profile::is_expensive);
-        self.max_observations = if is_expensive { MAX_OBSERVATIONS } else { 6 * MAX_OBSERVATIONS };
+        self.max_observations = 6 * MAX_OBSERVATIONS;
         if self.phase == Phase::Exact {
             self.phase = Phase::Concrete;
         }

@@ -6,6 +6,7 @@ use overtake_sim::world::{Reductions, World};
 
 use super::assumptions::Assumption;
 use super::counterexample::Finding;
+use super::coverage::Coverage;
 use super::reason::Reason;
 use crate::search::{Limits, Seen};
 
@@ -83,6 +84,8 @@ pub struct Checked {
     /// rest on them only with [`memory_may_grow`](crate::Scenario::memory_may_grow).
     #[doc(alias = "assumed_equivalent")]
     pub taken_to_be_alike: usize,
+    /// For a pass on production code: the bounds on time, orders and depth within which it is complete.
+    pub coverage: Option<Coverage>,
     /// The quotient world, if the last search was over classes of client states.
     pub(super) classes: Option<World>,
     pub(super) assumptions: Vec<Assumption>,
@@ -94,6 +97,15 @@ impl Checked {
     /// The world of the last search, whose states [`seen`](Self::seen) counts.
     pub fn searched(&self) -> &World {
         self.classes.as_ref().unwrap_or(&self.world)
+    }
+
+    /// The name of the verdict for people. A pass that is not [exhaustive](Coverage::is_exhaustive) reads "holds".
+    pub fn word(&self) -> &'static str {
+        if self.coverage.as_ref().is_some_and(|coverage| !coverage.is_exhaustive) {
+            "holds"
+        } else {
+            self.verdict.word()
+        }
     }
 
     /// What a proof rests on besides the scenario's [bounds](crate::Scenario::bounds). Other verdicts have none.

@@ -5,7 +5,7 @@ use std::fmt;
 use rustc_hash::FxHashSet;
 
 use overtake_sim::names::Data;
-use overtake_sim::world::{Detail, Engine, NODE_FIRST, Reductions, Step, UNPOLLED, World};
+use overtake_sim::world::{Detail, Engine, NODE_FIRST, Reductions, Step, UNPOLLED, View, World};
 
 use super::trace::excerpt;
 use crate::property::{Kind, Property};
@@ -132,6 +132,7 @@ impl fmt::Display for Stale {
 
 /// Enables the kinds of steps that a search tries only where they matter, if the trace has any.
 pub(super) fn allow_rare_steps(world: &World, steps: &[String]) {
+    world.select_for_trace(steps);
     if steps.iter().any(|step| has_unusual_order(step)) {
         world.automaton().list_in_any_order();
     }
@@ -189,11 +190,18 @@ pub fn judge(world: &World, taken: &[Taken], cycle: usize, property: &Property) 
         let fair = if cycle == 0 {
             now.at_rest
         } else {
-            closes(world, start, &taken[from..]) && is_fair(&mut engine, &round, &taken[from..])
+            let repeats = || match world.has_clock() {
+                true => keeps_repeating(world, start, &taken[from..], &**goal),
+                false => closes(world, start, &taken[from..]),
+            };
+            is_fair(&mut engine, &round, &taken[from..]) && repeats()
         };
         let mut run = std::iter::once(&initial).chain(taken.iter().map(|t| &t.state));
         let missed = run.all(|state| !goal(&world.view(state)));
         return (fair && missed).then(|| match cycle {
+            0 if world.view(state).clients().any(|client| client.is_polling()) => {
+                format!("the clients only keep polling, and this was never reached: {}", property.name)
+            }
             0 => format!("nothing more can happen, and this was never reached: {}", property.name),
             1 => format!("this step can repeat forever, and this is never reached: {}", property.name),
             n => format!("these {n} steps can repeat forever, and this is never reached: {}", property.name),
@@ -233,6 +241,31 @@ fn closes(world: &World, start: &[u32], steps: &[Taken]) -> bool {
         state = round.last().expect("a round has steps").state.clone();
     }
     alike
+}
+
+/// Under a clock no state recurs. A loop counts as endless if the clients take so many of its steps.
+const REPEATED_STEPS: usize = 4096;
+
+/// Whether production code keeps taking the steps, round after round, without reaching the goal.
+fn keeps_repeating(world: &World, start: &[u32], steps: &[Taken], goal: &dyn Fn(&View<'_>) -> bool) -> bool {
+    let moving: Vec<usize> = steps.iter().filter_map(|taken| taken.step.client()).collect();
+    // A loop in which no time passes is no reason for what is due later never to happen.
+    if !steps.iter().any(|taken| taken.step.passes_time()) && world.waits_for_time(start, &moving) {
+        return false;
+    }
+    let (mut engine, mut enabled) = (Engine::new(world, LASSO), Vec::new());
+    let mut state = engine.canonical(&steps[steps.len() - 1].state);
+    (0..REPEATED_STEPS.div_ceil(steps.len())).all(|_| {
+        let mut take = |taken: &Taken| {
+            enabled.clear();
+            engine.enabled(&state, &mut enabled);
+            enabled.contains(&taken.step) && {
+                engine.take(&mut state, taken.step);
+                !goal(&world.view(&state))
+            }
+        };
+        steps.iter().all(&mut take) && world.loop_print(&state) == world.loop_print(start)
+    })
 }
 
 /// Whether every class of steps that is enabled all the way round is taken on it.

@@ -133,12 +133,23 @@ pub(crate) fn translate(scenario: &Scenario, trace: &Trace) -> Translated {
 
 /// Replays a trace within the bounds that the scenario has.
 pub(crate) fn replay_in(scenario: &Scenario, translated: &Translated) -> Result<Replay<Run>, String> {
+    let replay = replay_in_any_stream(scenario, translated)?;
+    // Releases without a clock fired timers at any moment, and their traces do not say so.
+    let has_times = translated.trace.all_steps().iter().any(|step| World::is_timed_step(step));
+    if replay.reproduced || has_times || !scenario.has_clock() {
+        return Ok(replay);
+    }
+    let clockless = replay_in_any_stream(&scenario.without_clock(), translated)?;
+    Ok(if clockless.reproduced { clockless } else { replay })
+}
+
+fn replay_in_any_stream(scenario: &Scenario, translated: &Translated) -> Result<Replay<Run>, String> {
     let first = replay_in_stream(scenario, translated)?;
     if first.reproduced || matches!(first.outcome, Replayed::NotCheckable(_)) {
         return Ok(first);
     }
     // A search tries several streams of random numbers, and a trace does not say in which one it was found.
-    for other in (0..scenario.streams()).map_while(|stream| scenario.with_stream(stream)) {
+    for other in scenario.streams().into_iter().map_while(|stream| scenario.with_stream(stream)) {
         let replay = replay_in_stream(&other, translated)?;
         if replay.reproduced {
             return Ok(replay);
@@ -153,6 +164,10 @@ fn replay_in_stream(scenario: &Scenario, translated: &Translated) -> Result<Repl
         let world = scenario.world()?;
         let matched = match_steps(&world, translated, property);
         let because = matched.as_ref().ok().and_then(|run| judge(&world, &run.taken, run.cycle, property));
+        if let Some(run) = matched.as_ref().ok().filter(|_| world.has_clock()) {
+            world.verify_run(std::iter::once(world.initial()).chain(run.taken.iter().map(|taken| &taken.state[..])));
+            world.automaton().unpark();
+        }
         let outcome = match (world.error(), matched, because) {
             (Some(ProgramError::LearntMore { .. }), ..) => continue,
             (Some(error), ..) => Replayed::NotCheckable(error.to_string()),

@@ -42,5 +42,14 @@ pub fn no_program_panics() -> Property {
 /// Everybody is done, somewhere. Part of every scenario that says nothing else of what must happen in it.
 pub fn everybody_is_done() -> Property {
     let done = |view: &View<'_>| view.everybody_is_done() && !view.clients().any(|client| client.is_crashed());
-    Property::sometimes("everybody is done", done).symmetric()
+    Property::sometimes(EVERYBODY_IS_DONE, done).symmetric()
+}
+
+const EVERYBODY_IS_DONE: &str = "everybody is done";
+
+impl Property {
+    /// Whether this is [`everybody_is_done`].
+    pub(crate) fn is_default_goal(&self) -> bool {
+        self.is_sometimes() && self.name == EVERYBODY_IS_DONE
+    }
 }

@@ -43,6 +43,9 @@ pub(super) enum Mistake {
         faults: &'static str,
         lack: Lack,
     },
+    /// This method states a bound on time, and the clients are models.
+    NoClock(&'static str),
+    TimeTooLong(&'static str),
     NoProperty,
     InapplicableProperty {
         property: &'static str,
@@ -97,6 +100,13 @@ impl fmt::Display for ScenarioError {
                 &format!("allows {count} {faults}, and the maximum is {}", Budget::MOST),
                 &format!("allow fewer, starting with `.{}(1)`", method(faults)),
             ),
+            Mistake::NoClock(method) => invalid(
+                &format!("calls `.{method}(…)`, but its clients are models, whose steps may take any time"),
+                &format!("remove `.{method}(…)`, or run production code with `.redis()` or another server"),
+            ),
+            Mistake::TimeTooLong(method) => {
+                invalid(&format!("passes more than a year to `.{method}(…)`"), "pass a shorter time")
+            }
             Mistake::NoProperty => {
                 invalid("has no property to check", "add one with `.property(…)`, `.always(…)` or `.at_rest(…)`")
             }

@@ -2,8 +2,8 @@
 
 use overtake_sim::world::{Budget, Fault};
 
-use super::Scenario;
 use super::error::{Lack, Mistake};
+use super::{Scenario, TimeSettings};
 
 /// The builder's calls about faults. [`Scenario::budget`] resolves them.
 #[derive(Clone, Debug, Default)]
@@ -63,7 +63,9 @@ impl Scenario {
         let applies =
             |fault| if fault == Fault::Disconnect { self.stores.has_zookeeper() } else { self.stores.resolve().any() };
         let losses = self.faults.connection_losses.iter().filter(|(fault, _)| applies(*fault));
-        losses.fold(self.faults.budget, |budget, &(fault, count)| budget.with(fault, count))
+        let implies_a_pause = self.time.pause.is_some_and(|pause| !pause.is_zero()) && !self.faults.pauses_stated;
+        let interrupts = self.faults.budget.interrupts.max(implies_a_pause.into());
+        losses.fold(Budget { interrupts, ..self.faults.budget }, |budget, &(fault, count)| budget.with(fault, count))
     }
 
     /// Sets the number of faults of every kind.
@@ -154,8 +156,8 @@ impl Scenario {
         Some(Mistake::ImpossibleFault { faults: self.fault_names(fault).1, lack })
     }
 
-    /// The maximum number of key expiries, each possible at any point. Required, even if 0, when programs set expiring
-    /// keys in Redis.
+    /// The maximum number of keys that expire at any point, whatever their TTL. This is how fencing is checked. For
+    /// production code, a key also expires when the clock reaches its deadline, which needs no budget.
     pub fn key_expiries(mut self, most: u8) -> Self {
         self.faults.key_expiries_stated = true;
         self.faults.budget.key_expiries = most;
@@ -171,30 +173,18 @@ impl Scenario {
         self
     }
 
-    /// The maximum number of process pauses. At any point a process may stall for two minutes, as in a full GC, or wait
-    /// that long for a reply, so that its timeouts fire. Required, even if 0, when production code awaits replies with
-    /// a timer running.
+    /// The maximum number of process pauses. At any point a process may stall, as in a full GC, for up to
+    /// [`longest_pause`](Self::longest_pause). Its requests and replies are delayed, and its timeouts and leases run.
     pub fn pauses(mut self, most: u8) -> Self {
         self.faults.pauses_stated = true;
         self.interrupts(most)
     }
 
-    /// Whether processes may stand still, for all that was said.
-    pub(crate) fn leaves_pauses_open(&self) -> bool {
-        !self.faults.pauses_stated && self.budget().interrupts == 0
-    }
-
-    /// Whether keys in Redis may expire, for all that was said.
+    /// Whether the scenario rules pauses out but leaves key expiries open. Released tests expect that to be refused.
     pub(crate) fn leaves_key_expiries_open(&self) -> bool {
-        self.counts_pauses() && !self.faults.key_expiries_stated && self.budget().key_expiries == 0
-    }
-
-    /// Whether processes may stand still for longer than any key in Redis is allowed to take.
-    pub(crate) fn pauses_without_expiries(&self) -> bool {
-        self.counts_pauses()
-            && self.budget().interrupts > 0
-            && self.faults.key_expiries_stated
-            && self.budget().key_expiries == 0
+        let states_no_pauses = self.counts_pauses() && self.faults.pauses_stated && self.budget().interrupts == 0;
+        let states_no_time = self.time == TimeSettings::default();
+        states_no_pauses && states_no_time && !self.faults.key_expiries_stated && self.budget().key_expiries == 0
     }
 
     /// Whether [`pauses`](Self::pauses) count as faults. Without machines, any client can already stall at any point.

@@ -5,6 +5,7 @@ mod faults;
 mod requirements;
 mod runners;
 mod stores;
+mod time;
 mod validate;
 mod world;
 
@@ -20,6 +21,7 @@ use self::error::Mistake;
 pub(crate) use self::error::ScenarioError;
 use self::faults::FaultSettings;
 use self::stores::StoreSettings;
+pub(crate) use self::time::TimeSettings;
 use crate::property::{Property, no_program_fails, no_program_panics};
 
 /// Starts a scenario. Without more, it has no clients, no faults and no properties.
@@ -84,6 +86,10 @@ pub struct Scenario {
     groups: Vec<Group>,
     tree: Vec<(String, CreateMode, Option<i32>)>,
     faults: FaultSettings,
+    time: TimeSettings,
+    is_strict: bool,
+    /// Production code runs without the shared clock.
+    is_clockless: bool,
     naming: Naming,
     calls_are_steps: bool,
     zxids: bool,

@@ -9,8 +9,6 @@ use super::{Group, Scenario};
 
 impl Scenario {
     /// Runs the clients' closures as production code on this host runtime.
-    ///
-    /// The state of such code never repeats, so this implies [`memory_may_grow`](Self::memory_may_grow).
     pub fn on_machines(mut self, machine: Machine) -> Self {
         self.host_runtime = Some(machine);
         self.memory_may_grow()

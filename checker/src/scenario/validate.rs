@@ -20,6 +20,7 @@ impl Scenario {
         self.reject(self.stores.invalid_count())?;
         self.reject(self.invalid_node())?;
         self.reject(self.excessive_fault())?;
+        self.reject(self.invalid_time())?;
         self.reject(self.inapplicable_property())
     }
 

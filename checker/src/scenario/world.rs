@@ -34,22 +34,25 @@ impl Scenario {
         self.groups.iter().any(|group| group.program.draws_numbers())
     }
 
-    /// The number of random streams under which the scenario must hold. They also determine hash map iteration order,
-    /// which may coincide for two clients under a single stream.
-    pub(crate) fn streams(&self) -> usize {
-        if self.groups.iter().any(|group| group.program.orders_maps()) { 6 } else { 3 }
+    /// The streams of random numbers under which the scenario must hold. They also determine the order of hash maps.
+    pub(crate) fn streams(&self) -> Vec<u64> {
+        let drawing = self.groups.iter().filter(|group| group.program.draws_numbers() || group.program.has_drawn());
+        let mut streams: Vec<u64> = drawing.flat_map(|group| group.program.streams()).chain([0]).collect();
+        streams.sort_unstable();
+        streams.dedup();
+        streams
     }
 
-    /// The programs draw other random numbers from now on.
-    pub(crate) fn draws_others(&self) {
-        self.groups.iter().for_each(|group| group.program.draw_others());
+    /// The programs draw from this stream from now on.
+    pub(crate) fn select_stream(&self, stream: u64) {
+        self.groups.iter().for_each(|group| group.program.select_stream(stream));
     }
 
     /// A copy whose programs draw from this stream of random numbers; `None` if no program has drawn any.
-    pub(crate) fn with_stream(&self, stream: usize) -> Option<Self> {
+    pub(crate) fn with_stream(&self, stream: u64) -> Option<Self> {
         let mut copy = None;
         for (at, group) in self.groups.iter().enumerate() {
-            if let Some(program) = group.program.with_stream(stream as u64) {
+            if let Some(program) = group.program.with_stream(stream) {
                 copy.get_or_insert_with(|| self.clone()).groups[at].program = program;
             }
         }
@@ -114,7 +117,7 @@ impl Scenario {
                 clients.push(ClientSetup { name, program: programs.len() as u16 - 1, ..group.setup });
             }
         }
-        Ok(World::new(Setup {
+        let setup = Setup {
             zookeeper,
             followers: self.servers - 1,
             quirks: self.quirks,
@@ -126,6 +129,7 @@ impl Scenario {
             naming,
             calls_are_steps: self.calls_are_steps,
             zxids,
-        }))
+        };
+        Ok(if self.has_clock() { World::with_clock(setup, self.time.bounds()) } else { World::new(setup) })
     }
 }

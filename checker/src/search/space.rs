@@ -280,7 +280,7 @@ impl Worker for WorldWorker<'_> {
         let (world, [services, clients]) = (self.engine.world(), &mut self.outlines);
         let service = *services.entry(row[1]).or_insert_with(|| world.service_outline(row[1]));
         let client = |cid: &u32| *clients.entry(*cid).or_insert_with(|| world.client_outline(*cid));
-        let clients: Vec<u64> = row[2..].iter().map(client).collect();
+        let clients: Vec<u64> = row[2..2 + world.setup().clients.len()].iter().map(client).collect();
         FxBuildHasher.hash_one((row[0], service, clients))
     }
 
@@ -314,7 +314,7 @@ impl Worker for WorldWorker<'_> {
         }
         self.states += 1;
         // Afterwards in a few states, the fewer the more arrangements each has.
-        let arrangements: u64 = (1..=row.len() as u64 - 2).product();
+        let arrangements: u64 = (1..=world.setup().clients.len() as u64).product();
         let is_trusted = self.states > TRIED / arrangements && !self.outline(row).is_multiple_of(16 * arrangements);
         let engine = &mut self.engine;
         for Judged { id, marks, guarded, property, looks } in &mut self.judged {

@@ -11,7 +11,7 @@ pub fn nobody_waits_forever() -> Property {
     Property::at_rest("nobody waits forever", "ZooKeeper recipes: Locks, steps 4 and 5", |view| {
         let stuck: Vec<String> = view
             .clients()
-            .filter(|c| !c.is_crashed() && !c.is_over())
+            .filter(|c| !c.is_crashed() && !c.is_over() && !c.is_polling())
             .map(|c| {
                 let waits = c.waits_for();
                 match waits.is_empty() {

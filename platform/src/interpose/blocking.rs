@@ -6,9 +6,10 @@ use std::time::Duration;
 use libc::{c_int, timespec};
 
 use crate::allocator::arena::is_hosted;
-use crate::environment::advance_clock;
+use crate::environment::{advance_clock, end_spinning};
 use crate::io::{IDLE, IDLE_WAKER, Idle, NONBLOCKING_POLLS};
 use crate::refusal::{Cause, Refusal};
+use crate::seeds::tokio_tasks;
 
 pub const HOOKS: &[*const ()] = &[epoll_wait as _, clock_nanosleep as _, nanosleep as _, recv as _];
 
@@ -24,6 +25,10 @@ unsafe extern "C" fn epoll_wait(
     // SAFETY: the system call gets the caller's arguments and no signal mask.
     let ready =
         unsafe { libc::syscall(libc::SYS_epoll_pwait, epoll, events, capacity, wait, null::<u8>(), 8) } as c_int;
+    if is_hosted() {
+        end_spinning();
+        tokio_tasks::reorder();
+    }
     if is_hosted() && timeout == 0 {
         NONBLOCKING_POLLS.set(NONBLOCKING_POLLS.get() + 1);
     } else if is_hosted() && ready == 0 {

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use crate::allocator::arena;
-use crate::environment::{self, ELAPSED, EPOCH, Perturbation, SPINS};
+use crate::environment::{self, EPOCH, Perturbation, SPINS, WALL_OFFSET};
 
 pub const HOOKS: &[*const ()] = &[clock_gettime as _, getpid as _];
 
@@ -12,8 +12,6 @@ const DAY: i64 = 24 * 60 * 60;
 const SHORT_STEPS: u16 = 60;
 /// In this variant the wall clock steps back between two reads.
 const STEPS_BACK: u16 = SHORT_STEPS + 8;
-/// A client that reads the clock this often in one poll is busy-waiting. The clock then accelerates.
-const MAX_SPINS: u32 = 1000;
 
 #[unsafe(no_mangle)]
 unsafe extern "C" fn clock_gettime(clock: libc::clockid_t, time: *mut libc::timespec) -> libc::c_int {
@@ -27,17 +25,22 @@ unsafe extern "C" fn clock_gettime(clock: libc::clockid_t, time: *mut libc::time
 }
 
 fn now(clock: libc::clockid_t) -> libc::timespec {
-    environment::record(|usage| usage.clock_reads += 1);
+    let is_wall = matches!(clock, libc::CLOCK_REALTIME | libc::CLOCK_REALTIME_COARSE);
+    environment::record(|usage| {
+        usage.clock_reads = usage.clock_reads.saturating_add(1);
+        usage.wall_clock |= is_wall;
+    });
     SPINS.set(SPINS.get().saturating_add(1));
-    let spins = u64::from(SPINS.get().saturating_sub(MAX_SPINS));
     let (days, seconds) = match environment::perturbation() {
         Perturbation::All { .. } if arena::is_hosted() => (environment::days_ahead(), 0),
         Perturbation::All { variant, .. } => jump(variant, clock, environment::usage().clock_reads.into()),
         _ => (0, 0),
     };
     let nanos = (999_000_000 + seconds.unsigned_abs() * 7_654_321) % 1_000_000_000;
-    let elapsed = ELAPSED.get() + Duration::from_millis(spins * spins) + Duration::from_nanos(nanos);
-    let tv_sec = EPOCH + days * DAY + seconds + elapsed.as_secs() as i64;
+    let offset = WALL_OFFSET.get().filter(|_| is_wall).unwrap_or(0);
+    let elapsed =
+        environment::elapsed() + Duration::from_nanos(nanos) + Duration::from_millis(offset.rem_euclid(1000) as u64);
+    let tv_sec = EPOCH + days * DAY + seconds + offset.div_euclid(1000) + elapsed.as_secs() as i64;
     libc::timespec { tv_sec, tv_nsec: elapsed.subsec_nanos().into() }
 }
 

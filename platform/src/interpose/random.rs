@@ -32,8 +32,10 @@ fn draw(entropy: Entropy, bytes: &mut [u8]) {
             return bytes.copy_from_slice(&id);
         }
     }
-    environment::record(|usage| usage.random_numbers = true);
-    ENTROPY.set(Some(Entropy { seed: (entropy.fill)(entropy.seed, bytes), ..entropy }));
+    let (seed, is_id) = ((entropy.fill)(entropy.seed, bytes), bytes.len() == 16);
+    environment::record(|usage| usage.random_numbers |= !is_id);
+    let extreme = entropy.extreme.filter(|extreme| !extreme.bias(bytes));
+    ENTROPY.set(Some(Entropy { seed, extreme, ..entropy }));
 }
 
 /// Whether a model's call reaches the hook.

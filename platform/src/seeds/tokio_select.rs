@@ -2,6 +2,7 @@
 //! reseeds.
 #![allow(unsafe_code, reason = "tokio has no stable API for seeding its generator")]
 
+use std::ops::RangeInclusive;
 use std::sync::OnceLock;
 
 use super::thread_locals::ThreadLocals;
@@ -12,12 +13,32 @@ internal_static! {
     static OFFSET: OnceLock<Option<usize>> = OnceLock::new();
 }
 
-/// Makes the next `select!`s start with their first branch or, with `last`, with one in their second half.
-///
-/// Call this inside a runtime.
-pub fn pin(last: bool) {
+/// The branch with which a `select!` starts.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Branch {
+    /// The first.
+    First,
+    /// The second of three or four.
+    Middle,
+    /// The last of up to six.
+    Last,
+    /// One in the second half.
+    Late,
+}
+
+/// Makes the next `select!`s start with that branch. Call this inside a runtime.
+pub fn pin(branch: Branch) {
+    const SIXTH: u32 = u32::MAX / 6;
+    internal_static! {
+        static STATES: [OnceLock<[u32; 2]>; 3] = [const { OnceLock::new() }; 3];
+    }
     if let Some(place) = *OFFSET.get_or_init(find) {
-        let state = if last { late() } else { [0, 0] };
+        let state = match branch {
+            Branch::First => [0, 0],
+            Branch::Middle => *STATES[0].get_or_init(|| state_with(7, 2 * SIXTH + 2..=3 * SIXTH)),
+            Branch::Last => *STATES[1].get_or_init(|| state_with(7, 5 * SIXTH + 5..=u32::MAX)),
+            Branch::Late => *STATES[2].get_or_init(|| state_with(12, u32::MAX / 2 + 1..=u32::MAX)),
+        };
         // SAFETY: `find` verified this offset. The state is thread-local and is not borrowed now.
         unsafe { ThreadLocals::set(place, state) };
     }
@@ -30,18 +51,17 @@ fn draw([one, two]: [u32; 2]) -> (u32, [u32; 2]) {
     (two.wrapping_add(next), [two, next])
 }
 
-/// A state whose next twelve outputs are in the upper half of the range.
-fn late() -> [u32; 2] {
-    static LATE: OnceLock<[u32; 2]> = OnceLock::new();
-    let is_late = |one: &u32| {
+/// A state whose next `count` outputs are in the range.
+fn state_with(count: usize, range: RangeInclusive<u32>) -> [u32; 2] {
+    let fits = |one: &u32| {
         let mut state = [*one, !one];
-        (0..12).all(|_| {
+        (0..count).all(|_| {
             let drawn;
             (drawn, state) = draw(state);
-            drawn > u32::MAX / 2
+            range.contains(&drawn)
         })
     };
-    *LATE.get_or_init(|| (1..).find(is_late).map_or([1, 2], |one| [one, !one]))
+    (1..u32::MAX).find(fits).map_or([1, 2], |one| [one, !one])
 }
 
 fn find() -> Option<usize> {
@@ -71,10 +91,11 @@ mod tests {
     fn select_starts_with_the_pinned_branch() {
         let runtime = tokio::runtime::Builder::new_current_thread().build().unwrap();
         runtime.block_on(async {
-            for last in [false, true, false] {
-                pin(last);
-                let first = tokio::select! { _ = std::future::ready(()) => true, _ = std::future::ready(()) => false };
-                assert_eq!(first, !last);
+            for (branch, expected) in [(Branch::First, 0), (Branch::Last, 2), (Branch::Middle, 1), (Branch::First, 0)] {
+                pin(branch);
+                let ready = || std::future::ready(());
+                let taken = tokio::select! { () = ready() => 0, () = ready() => 1, () = ready() => 2 };
+                assert_eq!(taken, expected);
             }
         });
     }

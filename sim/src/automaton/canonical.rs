@@ -25,15 +25,31 @@ pub(super) struct Landing {
 pub(super) type Numbers<'a> = (&'a [i64], &'a [i64], &'a [u16]);
 
 /// Canonicalises a report. `Err` holds an id that the client was never given.
-pub(super) fn landing(
+pub(super) fn landing(naming: Naming, end: RunReport, slot: usize, known: Numbers<'_>) -> Result<Landing, String> {
+    land(naming, end, slot, known, (&[], &[], &[]))
+}
+
+/// Like [`landing`], for a client that may remember every id that it was given.
+pub(super) fn landing_with_all(
+    naming: Naming,
+    end: RunReport,
+    slot: usize,
+    known: Numbers<'_>,
+) -> Result<Landing, String> {
+    land(naming, end, slot, known, known)
+}
+
+fn land(
     naming: Naming,
     end: RunReport,
     slot: usize,
     (seq, zxid, slots): Numbers<'_>,
+    kept: Numbers<'_>,
 ) -> Result<Landing, String> {
     let RunReport { mut key, sent, made, .. } = end;
-    let (mut seqs, mut zxids) = (BTreeSet::new(), BTreeSet::new());
-    let mut whos: Vec<u16> = Vec::new();
+    let (mut seqs, mut zxids) =
+        (BTreeSet::from_iter(kept.0.iter().copied()), BTreeSet::from_iter(kept.1.iter().copied()));
+    let mut whos = kept.2.to_vec();
     key.names(&mut |name| match name {
         Id::Sequence(v) => drop(seqs.insert(i64::from(*v))),
         Id::Zxid(v) if *v != 0 => drop(zxids.insert(i64::from(*v))),

@@ -5,6 +5,7 @@
 pub mod bind;
 mod canonical;
 pub mod classes;
+mod clock;
 pub mod table;
 
 use std::sync::Arc;
@@ -60,6 +61,10 @@ impl Automaton {
 
     /// The quotient automaton, in which equivalent states are merged. Returns `None` if learning fails.
     pub fn learnt(&self, effort: Effort, assumes_equivalence: bool) -> Option<Self> {
+        // States that are known only by their histories are never merged.
+        if self.has_machines() {
+            return None;
+        }
         let classes = Classes::learn(&self.table, effort, assumes_equivalence)?;
         Some(Self { table: self.table.clone(), classes: Some(classes) })
     }
@@ -171,7 +176,10 @@ impl Automaton {
 
     /// Whether a client had a timer running while it waited for a reply.
     pub fn has_hurried(&self) -> bool {
-        self.table.has_hurried()
+        let is_call = |op: &OpView| matches!(op, OpView::Request(..) | OpView::Call(..));
+        let hurries =
+            |key: &NodeKey| key.ops.iter().any(is_call) && key.ops.iter().any(|op| matches!(op, OpView::Timer(_)));
+        self.has_machines() && (0..self.len() as NodeId).any(|id| hurries(self.node(id)))
     }
 
     /// The naming in use.

@@ -6,6 +6,7 @@ mod nondeterminism;
 mod shared_state;
 mod start;
 mod substitution;
+mod tree;
 
 use std::hash::BuildHasher;
 use std::sync::atomic::{AtomicBool, AtomicU8, AtomicU64, AtomicUsize, Ordering};
@@ -20,6 +21,8 @@ use smallvec::SmallVec;
 
 use self::coalesced_wakeups::Coalesced;
 pub use self::deadline::End;
+pub(crate) use self::tree::Launch;
+use self::tree::{Place, Tree};
 use crate::automaton::bind::{Bind, Item, Merged};
 use crate::automaton::canonical::{Landing, landing, restore, same_marks};
 use crate::client::observation::Obs;
@@ -72,6 +75,8 @@ pub(super) struct Node {
     pub print: u64,
     pub history: History,
     pub known: Mutex<Vec<Known>>,
+    /// Set for a living client under the shared clock. The history then holds only the ids.
+    pub place: Option<Place>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -99,10 +104,20 @@ pub(super) struct Edge {
     pub made: u8,
     /// Whether the marks and the outcome are unchanged.
     pub silent: bool,
+    /// Under the shared clock: the local time at which the client handles the observation.
+    pub woke: u64,
     /// The origins of the next node's ids, among those of this node and the observation.
     pub seq: SmallVec<[u8; 6]>,
     pub zxid: SmallVec<[u8; 2]>,
     pub who: SmallVec<[u8; 2]>,
+}
+
+impl Edge {
+    /// An edge to a node without ids, on which nothing happens.
+    fn stay(to: NodeId) -> Self {
+        let (sent, seq, zxid, who) = Default::default();
+        Self { repeated: AtomicBool::new(true), to, sent, made: 0, silent: true, woke: 0, seq, zxid, who }
+    }
 }
 
 /// Upper bounds on the faults that one client can observe.
@@ -128,6 +143,8 @@ pub(super) struct Table {
     pub names_return: AtomicBool,
     /// The sites at which a client behaves differently if two observations share a wake-up.
     pub coalesced: Coalesced,
+    /// Set if the clients share a clock.
+    pub tree: Option<Tree>,
     programs: Vec<Program>,
     /// A snapshot of the statics from before the first run.
     statics: Statics,
@@ -163,6 +180,7 @@ impl Table {
             orders_of_lists: AtomicU8::new(1),
             names_return: AtomicBool::new(false),
             coalesced: Coalesced::default(),
+            tree: None,
             restarts,
             statics: Statics::snapshot(),
             programs,
@@ -178,6 +196,11 @@ impl Table {
             bytes: AtomicUsize::new(0),
             stats: AutomatonStats::default(),
         }
+    }
+
+    /// Puts the clients under the shared clock.
+    pub fn with_shared_clock(self) -> Self {
+        Self { tree: Some(Tree::new(&self.programs)), ..self }
     }
 
     /// The first client error. All results after it are invalid.
@@ -245,12 +268,17 @@ impl Table {
                 Replay::SelectOrder(variant) => Perturbation::SelectOrder(variant),
                 Replay::HashKeys(variant) => Perturbation::HashKeys(variant),
             },
+            wall_offset: None,
         }
     }
 
     /// The initial node of a program, with its binding and the requests sent. `born` is the index of the first session,
     /// which is higher after a restart.
     pub fn start(&self, program: u16, slot: usize, born: u8) -> (NodeId, Bind, SmallVec<[u8; 2]>) {
+        if self.tree.is_some() {
+            let (node, sent) = self.launch(Launch { program, slot, born, wall_offset: 0, reordering: None });
+            return (node, Bind::default(), sent);
+        }
         let slot = if self.naming.literal_owners { slot } else { 0 };
         let mut starts = self.starts.lock().expect("starts");
         let (node, sent) = starts.entry((program, slot, born)).or_insert_with(|| self.run_start(program, slot, born));
@@ -327,19 +355,11 @@ impl Table {
             }
             return edge;
         }
-        let edge = self.compute(node, &key, verify).unwrap_or_else(|error| {
+        let edge = if self.tree.is_some() { self.grow(key.node, &key) } else { self.compute(node, &key, verify) };
+        let edge = edge.unwrap_or_else(|error| {
             self.fail(error);
             // A placeholder until the search notices the error.
-            Edge {
-                repeated: AtomicBool::new(true),
-                to: self.broken(node.key.program),
-                sent: SmallVec::new(),
-                made: 0,
-                silent: true,
-                seq: SmallVec::new(),
-                zxid: SmallVec::new(),
-                who: SmallVec::new(),
-            }
+            Edge::stay(self.broken(node.key.program))
         });
         self.bytes.fetch_add(2 * size_of::<EdgeKey>() + size_of::<Edge>(), Ordering::Relaxed);
         let mut edges = self.edges.write().expect("edge table");
@@ -370,7 +390,8 @@ impl Table {
             && to.outcome == node.key.outcome
             && (to.marks.is_empty() || same_marks(&node.key, &to, &who, &moved));
         history.keep(&seq, &zxid, &who);
-        Ok(Edge { repeated: AtomicBool::new(verify), to: self.intern(to, history), sent, made, silent, seq, zxid, who })
+        let to = self.intern(to, history);
+        Ok(Edge { repeated: AtomicBool::new(verify), to, sent, made, silent, woke: 0, seq, zxid, who })
     }
 
     /// Canonicalises the final state of a run.
@@ -392,19 +413,25 @@ impl Table {
         Ok(landed)
     }
 
-    /// Appends the edge's observation to a history, and picks concrete values for its new ids.
     fn extended(&self, history: &History, key: &EdgeKey) -> History {
-        let naming = self.naming;
         let mut history = history.clone();
+        self.extend(&mut history, key);
+        history
+    }
+
+    /// Appends the edge's observation to a history, and picks concrete values for its new ids. Returns whether the old
+    /// ids had to be renumbered to make room.
+    fn extend(&self, history: &mut History, key: &EdgeKey) -> bool {
+        let (naming, mut is_renumbered) = (self.naming, false);
         if !naming.literal_numbers {
             let assign = |h: &History| {
                 let seq = place_numbers(&h.seq, &key.seq, key.new_seq, FIRST_SEQ.into(), &h.met.seq)?;
                 let zxid = place_numbers(&h.zxid, &key.zxid, key.new_zxid, FIRST_ZXID.into(), &h.met.zxid)?;
                 Some((seq, zxid))
             };
-            (history.seq, history.zxid) = assign(&history).unwrap_or_else(|| {
-                history = history.spread(naming);
-                assign(&history).expect("there is room after spreading")
+            (history.seq, history.zxid) = assign(history).unwrap_or_else(|| {
+                (*history, is_renumbered) = (history.spread(naming), true);
+                assign(history).expect("there is room after spreading")
             });
         }
         if !naming.literal_owners {
@@ -423,7 +450,7 @@ impl Table {
             _ => {}
         });
         history.push(obs);
-        history
+        is_renumbered
     }
 
     /// Runs the node's program through a history.
@@ -448,7 +475,7 @@ impl Table {
             return id;
         }
         let print = FxBuildHasher.hash_one(key.seen());
-        let id = self.nodes.push(Node { print, key, history, known: Mutex::default() }) as NodeId;
+        let id = self.nodes.push(Node { print, key, history, known: Mutex::default(), place: None }) as NodeId;
         bucket.push(id);
         id
     }

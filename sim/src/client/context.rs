@@ -183,6 +183,8 @@ impl Environment for Context {
             return crate::names::unique_id(many_ids(inner.slot, inner.drawn - 1));
         }
         if inner.drawn >= inner.ids_end {
+            // Random UUIDs need no names: the search restarts, and gives each client its own stream of them.
+            inner.learnt.iter().filter(|_| inner.clock.is_some()).for_each(|learnt| learnt.learn_many_ids());
             Refusal::limit("the client draws more unique ids than a world can name", "bound the loop that draws them")
                 .raise();
         }

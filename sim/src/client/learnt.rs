@@ -3,6 +3,9 @@
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
+/// See [`Learnt::setup`].
+pub(crate) type Setup = (bool, bool, bool, usize);
+
 /// The facts known about one program.
 #[derive(Debug, Default)]
 pub(crate) struct Learnt {
@@ -10,8 +13,11 @@ pub(crate) struct Learnt {
     starts: AtomicBool,
     /// Whether the client has drawn random numbers other than ids.
     has_drawn: AtomicBool,
-    /// Whether the client had a timer running while it waited for a reply.
-    has_hurried: AtomicBool,
+    /// Whether the client draws more UUIDs than a world can name.
+    has_many_ids: AtomicBool,
+    reads_wall_clock: AtomicBool,
+    /// Whether a client behaves differently while another one is parked.
+    shares_statics: AtomicBool,
     /// Whether a write was pending when only background tasks were left.
     pub writes_late: AtomicBool,
     /// Whether the once-per-process initialisation has run.
@@ -43,13 +49,36 @@ impl Learnt {
         self.has_drawn.load(Ordering::Relaxed)
     }
 
-    /// Whether the client had a timer running while it waited for a reply.
-    pub fn has_hurried(&self) -> bool {
-        self.has_hurried.load(Ordering::Relaxed)
+    /// The facts that decide how a run is set up. Runs from before a change are not comparable with later ones.
+    pub fn setup(&self) -> Setup {
+        (self.draws(), self.reads_wall_clock(), self.shares_statics(), self.constants())
     }
 
-    pub fn note_hurry(&self) {
-        self.has_hurried.store(true, Ordering::Relaxed);
+    /// Whether the client has its own stream only to draw many UUIDs from it.
+    pub fn draws_only_ids(&self) -> bool {
+        self.has_many_ids.load(Ordering::Relaxed) && !self.has_drawn() && !self.has_turned()
+    }
+
+    pub fn learn_many_ids(&self) {
+        self.has_many_ids.fetch_or(!self.draws(), Ordering::Relaxed);
+        self.learn_draws();
+    }
+
+    /// Whether the client's behaviour may depend on when it starts.
+    pub fn reads_wall_clock(&self) -> bool {
+        self.reads_wall_clock.load(Ordering::Relaxed)
+    }
+
+    pub fn learn_wall_clock(&self) {
+        self.reads_wall_clock.store(true, Ordering::Relaxed);
+    }
+
+    pub fn shares_statics(&self) -> bool {
+        self.shares_statics.load(Ordering::Relaxed)
+    }
+
+    pub fn learn_shared_statics(&self) {
+        self.shares_statics.store(true, Ordering::Relaxed);
     }
 
     pub fn note_drawn(&self) {

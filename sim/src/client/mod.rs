@@ -1,5 +1,6 @@
 //! The interface that client code sees: the `Context`, its handles, and the operations behind them.
 
+pub(crate) mod clock;
 pub mod context;
 pub mod current;
 pub mod learnt;

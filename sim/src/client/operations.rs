@@ -9,6 +9,7 @@ use overtake_platform::Refusal;
 use overtake_platform::sandbox;
 use overtake_recipes::{SessionState, ZkError};
 
+use super::clock::{self, SharedClock};
 use super::learnt::Learnt;
 use super::observation::{Obs, OpView, Unread};
 use super::real_servers::RealServers;
@@ -17,6 +18,7 @@ use crate::base::fenced_write::Effect;
 use crate::names::{OwnerId, Text};
 use crate::stores::deployment::Deployment;
 use crate::stores::{Call, HashTable};
+use crate::time::duration::MILLISECOND;
 use crate::zookeeper::{Request, Response, WatchTable};
 
 /// The future of a task. Only the main task returns a result.
@@ -35,7 +37,7 @@ pub(crate) struct Task {
 pub(crate) enum Kind {
     Request(Request),
     Watch(Option<WatchTable>, Text),
-    /// The duration is in nanoseconds.
+    /// The duration in nanoseconds. Under the shared clock it counts from the client's start.
     Timer(u64),
     Work(&'static str),
     Choice(u8),
@@ -63,6 +65,8 @@ pub(crate) struct OpState {
     pub held: bool,
     /// The position in creation order.
     pub made: usize,
+    /// Under the shared clock: the local time of its creation, in milliseconds.
+    pub began: u64,
     /// Whether a background task created the operation.
     pub background: bool,
     /// The task that waits for the result or the next event.
@@ -114,6 +118,8 @@ pub(crate) struct Inner {
     pub disguise: Disguise,
     /// Timers keep their durations.
     pub timed: bool,
+    /// Set if the client runs under the shared clock.
+    pub clock: Option<SharedClock>,
     /// Requests made since the last observation.
     pub sent: Vec<usize>,
     /// Number of operations made.
@@ -148,6 +154,7 @@ impl Inner {
                 dropped: false,
                 held: true,
                 made: 0,
+                began: 0,
                 background: false,
                 waker: None,
             }),
@@ -155,6 +162,12 @@ impl Inner {
         let op = &mut self.ops[id];
         (op.held, op.made, op.background) = (true, self.made, self.in_background);
         self.made += 1;
+        if self.clock.is_some() {
+            op.began = clock::now();
+            if let Kind::Timer(nanos) = &mut op.kind {
+                *nanos = nanos.saturating_add(op.began.saturating_mul(MILLISECOND));
+            }
+        }
         if self.real.is_some() {
             // Without a scheduler, local operations complete immediately.
             match op.kind {

@@ -33,11 +33,8 @@ impl Context {
         self.inner.borrow().starts
     }
 
-    /// Records that a timer is running while the client waits for a reply. The scenario must then say whether replies
-    /// can be that late.
-    pub fn hurries(&self) {
-        self.inner.borrow().learnt.iter().for_each(|learnt| learnt.note_hurry());
-    }
+    /// Has no effect. A timer that runs while the client waits for a reply needs no special treatment.
+    pub fn hurries(&self) {}
 
     /// Whether timers honour their durations. Otherwise a timer may fire at any moment.
     pub fn has_clock(&self) -> bool {

@@ -37,6 +37,12 @@ impl Closure {
         (self.body)(ctx)
     }
 
+    /// Calls `run`, and also returns whether that has certainly changed a value that the closure has captured.
+    pub fn watching_captures<T>(&self, run: impl FnOnce() -> T) -> (T, bool) {
+        let before = self.captured.now();
+        (run(), matches!(self.captured.change_since(&before), Some(Change::Certain)))
+    }
+
     /// Calls `run`, and fails if that changes a value that the closure has captured.
     ///
     /// Where the changed value may not be the closure's, `run` is called again and `differ` decides.

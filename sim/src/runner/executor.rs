@@ -13,6 +13,7 @@ use overtake_platform::{Refusal, sandbox};
 use super::snapshot::{self, Image, Known};
 use super::state::{NodeKey, Outcome, Unpolled};
 use super::{Identity, ProgramError, RunReport, RunRequest, wakers};
+use crate::client::clock::SharedClock;
 use crate::client::context::Context;
 use crate::client::observation::Obs;
 use crate::client::operations::{Code, Inner, Kind, Task};
@@ -53,7 +54,7 @@ impl<'a> Execution<'a> {
                 ring: hash_table.map_or(0, |table| table.ring_version()),
                 table: hash_table.cloned(),
                 deployment: program.deployment,
-                starts: program.learnt.starts(),
+                starts: program.learnt.starts() && spec.wall_offset.is_none(),
                 drawn: usize::from(spec.born - 1) * IDS_PER_INCARNATION,
                 ids_end: match spec.restarts {
                     true => (usize::from(spec.born) * IDS_PER_INCARNATION).min(PER_CLIENT.into()),
@@ -62,6 +63,7 @@ impl<'a> Execution<'a> {
                 dead: !program.starts_connected(),
                 disguise: spec.disguise,
                 timed: spec.naming.timed,
+                clock: spec.wall_offset.map(|_| SharedClock::default()),
                 ..Inner::default()
             }))
         });
@@ -72,7 +74,6 @@ impl<'a> Execution<'a> {
     pub fn replay(&mut self, main: impl FnOnce(Context) -> Pin<Box<Code>>) -> Result<RunReport, ProgramError> {
         self.start(main)?;
         let observations = self.request.observations();
-        let mut marks = self.inner.borrow().marks.clone();
         let mut pending = Vec::new();
         for (at, obs) in observations.iter().enumerate() {
             self.deliver(obs)?;
@@ -82,12 +83,7 @@ impl<'a> Execution<'a> {
             if matches!(obs, Obs::Unpolled(_)) {
                 continue;
             }
-            self.run_until_quiescent()?;
-            let mut inner = self.inner.borrow_mut();
-            if inner.marks != marks {
-                inner.since = 0;
-                marks = inner.marks.clone();
-            }
+            self.react()?;
         }
         let mut report = self.report();
         let inner = self.inner.borrow();
@@ -101,7 +97,18 @@ impl<'a> Execution<'a> {
         Ok(report)
     }
 
-    fn start(&mut self, main: impl FnOnce(Context) -> Pin<Box<Code>>) -> Result<(), ProgramError> {
+    /// Runs the client after an observation.
+    pub fn react(&mut self) -> Result<(), ProgramError> {
+        let marks = self.inner.borrow().marks.clone();
+        self.run_until_quiescent()?;
+        let mut inner = self.inner.borrow_mut();
+        if inner.marks != marks {
+            inner.since = 0;
+        }
+        Ok(())
+    }
+
+    pub fn start(&mut self, main: impl FnOnce(Context) -> Pin<Box<Code>>) -> Result<(), ProgramError> {
         let ctx = Context::new(self.inner.clone());
         match sandbox::call(|| Box::new(Task { code: main(ctx), background: false })) {
             Ok(main) => self.tasks = vec![Some(main)],
@@ -112,7 +119,7 @@ impl<'a> Execution<'a> {
         self.run_until_quiescent()
     }
 
-    fn deliver(&self, obs: &Obs) -> Result<(), ProgramError> {
+    pub fn deliver(&self, obs: &Obs) -> Result<(), ProgramError> {
         if !self.inner.borrow().waits_for(obs) {
             return Err(ProgramError::NotDeterministic {
                 program: self.name(),
@@ -213,7 +220,7 @@ impl<'a> Execution<'a> {
             });
             let sent = inner.sent.iter().filter_map(|id| open.iter().position(|op| op == id).map(position));
             let report = RunReport::new(self.key(&inner, &open), sent.collect(), position(started.count()));
-            RunReport { logged: inner.logged.clone(), ..report }
+            RunReport { logged: inner.logged.clone(), time: inner.local_time(), ..report }
         })
     }
 
@@ -228,7 +235,7 @@ impl<'a> Execution<'a> {
             born: spec.born,
             history: if memory.is_some() || ended { Vec::new() } else { self.request.observations().to_vec() },
             memory,
-            ops: open.iter().map(|&op| inner.ops[op].view(spec.naming.timed)).collect(),
+            ops: open.iter().map(|&op| inner.ops[op].view(inner.timed || inner.clock.is_some())).collect(),
             marks: inner.marks.iter().map(|(name, value)| (*name, *value)).collect(),
             outcome: self.outcome.clone(),
             idle: self.tasks.iter().flatten().all(|task| task.background) && inner.is_idle(),

@@ -6,18 +6,21 @@ use std::pin::Pin;
 use std::sync::atomic::Ordering;
 
 use overtake_platform::environment::{Entropy, Perturbation};
-use overtake_platform::{panics, self_test, watchdog};
+use overtake_platform::seeds::extremes::{Extreme, SEEDS};
+use overtake_platform::{panics, self_test};
 
 use super::closure::Closure;
 use super::executor::{Execution, Polling};
-use super::{Cost, Identity, Profile, ProgramError, RunReport, RunRequest, Runner};
+use super::parked::Parked;
+use super::{Cost, Identity, Process, Profile, ProgramError, RunReport, RunRequest, Runner, clockless};
 use crate::client::context::Context;
 use crate::client::current::{Running, unique_bytes};
-use crate::client::observation::{IDLE_TIMER, Obs, OpView};
+use crate::client::operations;
 use crate::time::Rng;
 
-/// A timer that fires this often without a visible effect counts as a heartbeat.
-const HEARTBEATS: usize = 3;
+/// The streams, and variants of a perturbation, in which a client's first random number is extreme.
+pub(crate) const LOW_STREAM: u64 = 100;
+pub(crate) const HIGH_STREAM: u64 = 101;
 
 /// The future of a whole program.
 pub type Ends = Pin<Box<dyn Future<Output = Result<(), String>>>>;
@@ -33,6 +36,7 @@ pub fn take_panic() -> Option<String> {
     panics::take_hosted()
 }
 
+#[derive(Clone)]
 pub(super) struct HostedRunner {
     pub closure: Closure,
     pub runtime: Machine,
@@ -44,6 +48,7 @@ impl Runner for HostedRunner {
             identity: Identity::History,
             cost: Cost::Expensive,
             own_clock: true,
+            shared_clock: true,
             own_randomness: true,
             wire_protocols: true,
             coalesces_wakeups: false,
@@ -55,59 +60,50 @@ impl Runner for HostedRunner {
 
     fn run(&self, request: &RunRequest<'_>) -> Result<RunReport, ProgramError> {
         self_test::for_hosted().map_err(|refusal| request.refuse(&refusal))?;
-        let learnt = &request.program.learnt;
-        let run = || {
-            let report = self.attempt(request);
-            // The very first run also draws whatever libraries draw once per process.
-            if learnt.begins() { self.attempt(request) } else { report }
-        };
-        let report = self.closure.guarding_captures(request, run, |first, second| first.key != second.key)?;
-        if report.usage.random_numbers {
-            learnt.note_drawn();
-        }
-        Ok(report)
+        clockless::run(self, request)
+    }
+
+    fn spawn(&self, request: &RunRequest<'_>) -> Result<Box<dyn Process>, ProgramError> {
+        self_test::for_hosted().map_err(|refusal| request.refuse(&refusal))?;
+        Ok(Box::new(Parked::spawn(self, request)?))
     }
 }
 
 impl HostedRunner {
-    fn attempt(&self, request: &RunRequest<'_>) -> Result<RunReport, ProgramError> {
-        let (seed, draws) = (seed(request), request.program.learnt.draws());
-        let id = (!draws).then_some(unique_bytes as fn() -> _);
-        let entropy = Entropy { id, fill, seed, hash_seed: if draws { seed } else { 0 } };
-        let run = || request.sandbox.run_hosted(request.spec.perturbation, entropy, || self.execute(request, seed));
-        let (report, usage) = watchdog::watched(&request.program.name, run).map_err(|why| request.refuse(&why))?;
-        Ok(RunReport { usage, ..report? })
+    /// Prepares a run on the client's thread.
+    pub fn execution<'a>(&self, request: &'a RunRequest<'a>) -> (Execution<'a>, Running) {
+        let execution = Execution::new(request, Polling::Always, Identity::History);
+        execution.inner.borrow_mut().learnt = Some(request.program.learnt.clone());
+        execution.inner.borrow_mut().numbers = seed(request);
+        let running = Running::new(execution.inner.clone());
+        (execution, running)
     }
 
-    fn execute(&self, request: &RunRequest<'_>, seed: u64) -> Result<RunReport, ProgramError> {
-        let mut execution = Execution::new(request, Polling::Always, Identity::History);
-        execution.inner.borrow_mut().learnt = Some(request.program.learnt.clone());
-        execution.inner.borrow_mut().numbers = seed;
-        let _running = Running::new(execution.inner.clone());
-        let mut report = execution.replay(|ctx| {
-            let closure = self.closure.clone();
-            let main = (self.runtime)(ctx, Box::new(move |ctx| closure.call(ctx)));
-            Box::pin(async move { Some(main.await) })
-        })?;
-        mark_heartbeats(&mut execution, &mut report)?;
-        execution.finish();
-        Ok(report)
+    /// The main task: the client's closure on its host runtime.
+    pub fn main(&self, ctx: Context) -> Pin<Box<operations::Code>> {
+        let closure = self.closure.clone();
+        let main = (self.runtime)(ctx, Box::new(move |ctx| closure.call(ctx)));
+        Box::pin(async move { Some(main.await) })
     }
 }
 
-/// Fires the client's timer a few times. If nothing visible happens, the search does not need to fire it.
-fn mark_heartbeats(execution: &mut Execution<'_>, report: &mut RunReport) -> Result<(), ProgramError> {
-    let is_timer = |op: &OpView| matches!(op, OpView::Timer(_));
-    let Some(timer) = report.key.ops.iter().position(is_timer) else { return Ok(()) };
-    for _ in 0..HEARTBEATS {
-        execution.inner.borrow_mut().observe(&Obs::Fire(timer as u8));
-        execution.run_until_quiescent()?;
-        if execution.report().key.seen() != report.key.seen() {
-            return Ok(());
-        }
+/// The random bytes of a run.
+pub(super) fn entropy(request: &RunRequest<'_>) -> Entropy {
+    let (learnt, spec) = (&request.program.learnt, request.spec);
+    let (seed, draws) = (seed(request), learnt.draws());
+    let stream = match spec.perturbation {
+        Perturbation::All { variant, .. } if !draws => variant.into(),
+        _ => learnt.stream.load(Ordering::Relaxed),
+    };
+    let index = usize::from(spec.program);
+    let is_extreme = matches!(stream, LOW_STREAM | HIGH_STREAM) && index < SEEDS && spec.born == 1;
+    Entropy {
+        id: (!draws).then_some(unique_bytes as fn() -> _),
+        fill,
+        seed,
+        hash_seed: if draws { seed } else { 0 },
+        extreme: is_extreme.then_some(Extreme { is_high: stream == HIGH_STREAM, index }),
     }
-    report.key.ops.iter_mut().filter(|op| is_timer(op)).for_each(|timer| *timer = OpView::Timer(IDLE_TIMER));
-    Ok(())
 }
 
 /// A perturbed run gets other random numbers, unless the program is already known to depend on them.

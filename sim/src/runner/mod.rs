@@ -10,12 +10,15 @@
 //!
 //! This module is not part of the stable API.
 
+mod clockless;
 mod closure;
 pub(crate) mod error;
 mod executor;
 pub(crate) mod history;
 pub(crate) mod hosted;
 mod model;
+mod parked;
+pub(crate) mod process;
 mod profile;
 pub(crate) mod program;
 mod report;
@@ -26,6 +29,7 @@ pub(crate) mod state;
 mod wakers;
 
 pub(crate) use error::ProgramError;
+pub use process::{Input, Process, Reordering};
 pub use profile::{Cost, Identity, Profile};
 pub(crate) use program::{Program, ProgramResult};
 pub use report::RunReport;
@@ -46,4 +50,12 @@ pub trait Runner: Send + Sync {
     /// # Errors
     /// When the client, or this platform, cannot be checked. A client that fails or panics is not an error here.
     fn run(&self, request: &RunRequest<'_>) -> Result<RunReport, ProgramError>;
+
+    /// Creates a client that runs under the shared clock and stays alive between inputs. The request has no history.
+    ///
+    /// # Errors
+    /// As [`run`](Self::run), and unless the [profile](Profile::shared_clock) promises it.
+    fn spawn(&self, request: &RunRequest<'_>) -> Result<Box<dyn Process>, ProgramError> {
+        Err(request.refuse(&overtake_platform::Refusal::internal("this runner has no shared clock")))
+    }
 }

@@ -28,6 +28,8 @@ pub struct Profile {
     pub cost: Cost,
     /// The client has a clock and timers of its own. It may store timestamps, and an interrupt is a pause.
     pub own_clock: bool,
+    /// The runner can [spawn](super::Runner::spawn) clients whose clock the search sets.
+    pub shared_clock: bool,
     /// The runner gives each client its own stream of random numbers and its own hash keys.
     pub own_randomness: bool,
     /// The client uses real client libraries over connections, which close when it exits.
@@ -48,6 +50,7 @@ impl Profile {
         identity: Identity::History,
         cost: Cost::Cheap,
         own_clock: false,
+        shared_clock: false,
         own_randomness: false,
         wire_protocols: false,
         coalesces_wakeups: false,

@@ -5,7 +5,7 @@ use std::future::Future;
 use std::sync::Arc;
 
 use super::closure::Closure;
-use super::hosted::{HostedRunner, Machine};
+use super::hosted::{HIGH_STREAM, HostedRunner, LOW_STREAM, Machine};
 use super::model::ModelRunner;
 use super::{Profile, Runner};
 use crate::client::context::Context;
@@ -106,6 +106,37 @@ impl Program {
     /// program, because their streams differ.
     pub fn draws_numbers(&self) -> bool {
         self.learnt.draws()
+    }
+
+    /// The streams of random numbers under which the program is checked.
+    #[doc(hidden)]
+    pub fn streams(&self) -> Vec<u64> {
+        let sampled = match () {
+            () if self.learnt.draws_only_ids() => 1,
+            // Two clients may have the same order of a hash map under one stream.
+            () if self.learnt.has_turned() => 6,
+            () => 3,
+        };
+        let extremes = self.learnt.has_drawn().then_some([LOW_STREAM, HIGH_STREAM]);
+        (0..sampled).chain(extremes.into_iter().flatten()).collect()
+    }
+
+    /// Switches the program to this stream of random numbers.
+    #[doc(hidden)]
+    pub fn select_stream(&self, stream: u64) {
+        self.learnt.stream.store(stream, std::sync::atomic::Ordering::Relaxed);
+    }
+
+    /// Whether the program has drawn random numbers other than ids.
+    #[doc(hidden)]
+    pub fn has_drawn(&self) -> bool {
+        self.learnt.has_drawn()
+    }
+
+    /// Whether the program has read the wall clock.
+    #[doc(hidden)]
+    pub fn reads_wall_clock(&self) -> bool {
+        self.learnt.reads_wall_clock()
     }
 
     /// Switches the program to another stream of random numbers.

@@ -4,6 +4,7 @@ use overtake_platform::environment::Usage;
 use smallvec::SmallVec;
 
 use super::history::History;
+use super::process::LocalTime;
 use super::snapshot::Value;
 use super::state::NodeKey;
 use crate::names::who;
@@ -22,11 +23,20 @@ pub struct RunReport {
     pub(crate) places: Vec<Option<u8>>,
     /// The inputs that the client used besides its observations.
     pub(crate) usage: Usage,
+    pub(crate) time: LocalTime,
 }
 
 impl RunReport {
     pub(super) fn new(key: NodeKey, sent: SmallVec<[u8; 2]>, made: u8) -> Self {
-        Self { key, sent, made, logged: Vec::new(), places: Vec::new(), usage: Usage::default() }
+        Self {
+            key,
+            sent,
+            made,
+            logged: Vec::new(),
+            places: Vec::new(),
+            usage: Usage::default(),
+            time: LocalTime::default(),
+        }
     }
 
     /// Adds every id that the client may know by now, whether or not it was found in the snapshot.

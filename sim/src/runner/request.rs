@@ -24,6 +24,8 @@ pub(crate) struct RunSpec {
     pub naming: Naming,
     pub disguise: Disguise,
     pub perturbation: Perturbation,
+    /// Under the shared clock: the milliseconds by which the client's wall clock is ahead at its start.
+    pub wall_offset: Option<i64>,
 }
 
 /// Asks a runner for one run.

@@ -5,6 +5,7 @@
 //! (an item expires, a replica catches up) is an *inner step*; some of them are faults, with a budget.
 
 mod call_log;
+pub(crate) mod clock;
 mod contents;
 #[doc(hidden)]
 pub mod deployment;
@@ -19,6 +20,7 @@ mod value;
 
 use std::fmt;
 use std::hash::{Hash, Hasher};
+use std::mem::discriminant;
 
 use overtake_recipes::StoreError;
 use overtake_recipes::client::stores::Texts;
@@ -198,6 +200,11 @@ impl Stores {
         self.redis.iter_mut().for_each(|redis| redis.retain(keep));
     }
 
+    /// Changes at random what is stored and is no [`Value`].
+    pub(crate) fn shuffle(&mut self, rng: &mut crate::time::Rng) {
+        self.redis.iter_mut().for_each(|redis| redis.shuffle(rng));
+    }
+
     /// Restores the order of everything inside after names were changed.
     pub fn normalise(&mut self) {
         self.dht.iter_mut().for_each(Service::normalise);
@@ -348,6 +355,22 @@ impl Call {
                 *self = Self::Search(Text::new(""));
             }
         }
+    }
+
+    /// Hashes which operation it is, without its arguments.
+    pub(crate) fn hash_operation(&self, hasher: &mut impl Hasher) {
+        match self {
+            Self::HashTable(request) => discriminant(request).hash(hasher),
+            Self::Redis(redis::Request { ask: redis::Ask::Commands(commands), .. }) => {
+                commands.iter().for_each(|command| command.first().hash(hasher));
+            }
+            other => (discriminant(other), other.outlives_its_caller()).hash(hasher),
+        }
+    }
+
+    /// Whether the server may keep the caller waiting for as long as nothing happens.
+    pub(crate) fn may_block(&self) -> bool {
+        matches!(self, Self::Redis(_) | Self::Queues(_))
     }
 
     /// Whether release 95dcd2ce served the call without a step, so that its traces do not mention it.

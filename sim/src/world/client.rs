@@ -151,11 +151,23 @@ pub struct Moved {
 impl Client {
     /// A client at the start of its program, with its first session open.
     pub fn start(automaton: &Automaton, program: u16, slot: usize, session: u8, lives: u8, server: u8) -> Self {
+        Self::launch(automaton, program, slot, (session, lives), server, |born| automaton.start(program, slot, born))
+    }
+
+    /// Like [`start`](Self::start), at the initial node that `start` returns for an incarnation.
+    pub(super) fn launch(
+        automaton: &Automaton,
+        program: u16,
+        slot: usize,
+        (session, lives): (u8, u8),
+        server: u8,
+        start: impl FnOnce(u8) -> (NodeId, Bind, SmallVec<[u8; 2]>),
+    ) -> Self {
         let literal = automaton.naming().literal_owners;
         let connected = automaton.starts_connected(program);
         // Without a session it is the life that keeps the ids of one from those of the next.
         let born = if connected { session } else { session.max(lives + 1) };
-        let (node, bind, sent) = automaton.start(program, slot, born);
+        let (node, bind, sent) = start(born);
         let own = if literal { slot } else { OWN };
         let mut client = Self {
             node,

@@ -6,6 +6,7 @@ use std::fmt;
 use overtake_recipes::{EventKind, SessionState, StoreError};
 
 use super::client::Flight;
+use super::clock::ClockEvent;
 use super::serve::LATE;
 use super::{Frame, Services, Step, StepKind, World};
 use crate::names::{OwnerId, PER_CLIENT, slot_of};
@@ -115,6 +116,9 @@ pub enum Unanswered {
 impl World {
     /// The step in full.
     pub fn detail(&self, words: &[u32], step: Step) -> Detail {
+        if let Some(event) = ClockEvent::of(step) {
+            return self.clock_detail(words, step, event);
+        }
         let plain = step.usual_way();
         let mut action = match plain.kind.is_of_servers() {
             true => self.action_of_servers(self.services.get(words[1]), plain),
@@ -183,7 +187,9 @@ impl World {
                 match &key.ops[at] {
                     OpView::Work(label) => Action::Work(label),
                     OpView::Choice(_) => Action::Choice(step.arg >> 8),
-                    OpView::Interrupt if self.automaton.profile(key.program).own_clock => Action::Pause,
+                    OpView::Interrupt if self.automaton.profile(key.program).own_clock && !self.has_clock() => {
+                        Action::Pause
+                    }
                     OpView::Interrupt => Action::Interrupt(nth),
                     _ => Action::Timer(nth),
                 }

@@ -9,6 +9,11 @@ impl World {
     /// of the client anew: a time-out may strike forever before the work is done that it cuts short.
     pub fn takes(&self, class: u16, before: &[u32], step: Step, after: &[u32]) -> bool {
         let slot = class >> 8;
+        if self.has_clock() && class & 0xFF == OF_WORK {
+            let work = |row: &[u32]| self.automaton.local_time(self.clients.get(row[2 + usize::from(slot)]).node);
+            return step.fair_class() == Some(class)
+                || work(before).map(|it| it.work_since) != work(after).map(|it| it.work_since);
+        }
         step.fair_class() == Some(class)
             || class & 0xFF == OF_WORK
                 && step.client() == Some(slot.into())
@@ -22,7 +27,7 @@ impl World {
 
     /// How many keys of Redis have an expiration in the state. In a run that goes on for ever each of them is renewed, or gone some time.
     pub fn expirations(&self, words: &[u32]) -> usize {
-        self.services.get(words[1]).stores.expiring_keys().len()
+        if self.has_clock() { 0 } else { self.services.get(words[1]).stores.expiring_keys().len() }
     }
 
     /// Whether the step, which leads from `before` to `after`, renews a key, or it is gone then. `nth`: of those with an expiration in `start`.

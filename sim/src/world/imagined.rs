@@ -41,7 +41,8 @@ impl<'w> Imagined<'w> {
             };
             node(client) == CRASHED || program(client) == program(first)
         };
-        let clients = world.initial[2..].iter().map(|&first| known.clone().filter(|&c| is_like(c, first)).collect());
+        let clients = world.initial[2..world.width()].iter();
+        let clients = clients.map(|&first| known.clone().filter(|&c| is_like(c, first)).collect());
         let (clients, services) = (clients.collect(), world.services.len() as u64);
         let mut values = vec![Value::Int(-1), Value::Int(0), Value::Int(1000)];
         let mut rng = Rng::new(0);
@@ -102,10 +103,13 @@ impl Iterator for Imagined<'_> {
                 *value = changed_some(std::mem::take(value), values, same, rng);
                 !rng.chance(0.1)
             });
+            changed.stores.shuffle(rng);
             drawn = world.services.intern(changed);
         }
         let mut state = vec![world.initial[0], drawn];
         state.extend(clients.iter().map(|like| like[rng.below(like.len() as u64) as usize]));
+        let clocks = world.timekeeping.as_ref().map(|timekeeping| timekeeping.clocks.len() as u64);
+        state.extend(clocks.map(|clocks| rng.below(clocks) as u32));
         Some(state)
     }
 }

@@ -6,6 +6,7 @@
 mod arrival;
 mod calls;
 mod client;
+mod clock;
 mod detail;
 mod engine;
 mod fairness;
@@ -25,6 +26,8 @@ use overtake_platform::Refusal;
 pub use crate::base::access_log as looks;
 pub use crate::base::fault::{Budget, Fault};
 pub use client::{CRASHED, Client, Flight, Frame, LateCall, Link};
+#[doc(hidden)]
+pub use clock::{Cuts, Selection, TimeBounds, seconds};
 pub use detail::{Action, Detail, NODE_FIRST, UNPOLLED, Unanswered, server_name};
 pub use engine::{Engine, EngineStats, StepFacts};
 pub use imagined::Imagined;
@@ -179,6 +182,8 @@ pub struct World {
     frames: Interner<Frame>,
     outcomes: intern::Shared<engine::SharedOutcome>,
     initial: Vec<u32>,
+    /// Set if clients and servers share a clock.
+    timekeeping: Option<clock::Timekeeping>,
 }
 
 impl World {
@@ -188,6 +193,20 @@ impl World {
     /// When there are more than [`MOST_CLIENTS`] clients or none, or when faults that break a connection are
     /// allowed in a world without zxids.
     pub fn new(setup: Setup) -> Self {
+        Self::build(setup, None)
+    }
+
+    /// Like [`new`](Self::new), with one clock for clients and servers. Every program's runner must support that.
+    #[doc(hidden)]
+    pub fn with_clock(mut setup: Setup, bounds: TimeBounds) -> Self {
+        setup.stores.start_clocks(clock::START);
+        let mut world = Self::build(setup, Some(bounds));
+        let start = clock::Clock::new(world.setup.clients.len());
+        world.initial.push(world.timekeeping().clocks.intern(start));
+        world
+    }
+
+    fn build(setup: Setup, bounds: Option<TimeBounds>) -> Self {
         assert!(
             (1..=MOST_CLIENTS).contains(&setup.clients.len()),
             "a world has 1 to {MOST_CLIENTS} clients, this one has {}",
@@ -211,8 +230,9 @@ impl World {
         let repeats = setup.budget.timeouts + setup.budget.duplicates + setup.budget.node_losses > 0;
         let programs =
             setup.programs.iter().map(|it| it.clone().with_stores(&setup.stores, repeats, duplicates)).collect();
-        let automaton = Automaton::new(programs, setup.naming, restarts, dht, faults);
-        Self::with(setup, automaton)
+        let new = if bounds.is_some() { Automaton::with_shared_clock } else { Automaton::new };
+        let automaton = new(programs, setup.naming, restarts, dht, faults);
+        Self { timekeeping: bounds.map(clock::Timekeeping::new), ..Self::with(setup, automaton) }
     }
 
     /// The same world, with states of programs that are known to go on in the same way taken for one. `None` when it could
@@ -256,7 +276,8 @@ impl World {
         let stores = setup.stores.clone();
         let mut initial = vec![budget, services.intern(Services { ensemble, resource, stores, faults })];
         initial.extend(words);
-        Self { setup, automaton, services, clients, frames: Interner::default(), outcomes: Default::default(), initial }
+        let (frames, outcomes) = Default::default();
+        Self { setup, automaton, services, clients, frames, outcomes, initial, timekeeping: None }
     }
 
     /// Whether some state had a key in a store that may expire.

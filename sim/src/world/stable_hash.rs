@@ -1,13 +1,14 @@
 //! Hashes of values that are the same in every run and on every machine: the numbers of a row are not, since they count
 //! what a process has met so far.
 
-use std::hash::BuildHasher;
+use std::hash::{BuildHasher, Hash, Hasher};
+use std::mem::discriminant;
 
-use rustc_hash::FxBuildHasher;
+use rustc_hash::{FxBuildHasher, FxHasher};
 
 use super::{CRASHED, World};
 use crate::names::{Id, VisitIds};
-use crate::program::Bind;
+use crate::program::{Bind, NodeKey, OpView};
 
 /// A value without its names: which they are depends on what a program remembers, and shows in what comes later.
 fn without_names<T: VisitIds>(mut value: T) -> T {
@@ -17,6 +18,22 @@ fn without_names<T: VisitIds>(mut value: T) -> T {
         Id::Owner(w) => *w = (*w).min(1),
     });
     value
+}
+
+/// A hash of a client's marks and of the kinds of operations that it waits for, without ids, values and times.
+fn shape(key: &NodeKey) -> u64 {
+    let mut hasher = FxHasher::default();
+    key.marks.iter().for_each(|(name, _)| name.hash(&mut hasher));
+    for op in &key.ops {
+        discriminant(op).hash(&mut hasher);
+        match op {
+            OpView::Request(request, _) => discriminant(request).hash(&mut hasher),
+            OpView::Work(label) => label.hash(&mut hasher),
+            OpView::Call(call, _) => call.hash_operation(&mut hasher),
+            _ => {}
+        }
+    }
+    hasher.finish()
 }
 
 impl World {
@@ -37,6 +54,36 @@ impl World {
     /// A hash of what can be seen of the service, whoever made what is there.
     pub fn service_outline(&self, zid: u32) -> u64 {
         FxBuildHasher.hash_one(without_names(self.services.get(zid).clone()))
+    }
+
+    /// For a world with a clock: a hash that is the same in each round of a loop, although time passes, ids are drawn
+    /// and clients count.
+    #[doc(hidden)]
+    pub fn loop_print(&self, row: &[u32]) -> u64 {
+        let clients = row[2..self.width()].iter().map(|client| self.clients.get(*client)).map(|client| {
+            let flights: Vec<_> = client.flights.iter().map(discriminant).collect();
+            let shape = client.key(&self.automaton).map(shape);
+            (shape, flights, client.out.len(), client.incoming.len(), client.link)
+        });
+        let services = self.services.get(row[1]);
+        let paths: Vec<_> = services.zookeeper().nodes().map(|(path, _)| without_names(path)).collect();
+        let data = without_names(services.stores.clone()).data_print();
+        FxBuildHasher.hash_one((row[0], services.faults, paths, data, clients.collect::<Vec<_>>()))
+    }
+
+    /// Whether something waits for time to pass: a client's timer or `work()`, a TTL, or the session of a dead client.
+    /// Timers of the clients in `but` do not count.
+    #[doc(hidden)]
+    pub fn waits_for_time(&self, row: &[u32], but: &[usize]) -> bool {
+        let is_timed = |op: &OpView| matches!(op, OpView::Timer(_) | OpView::Work(_));
+        let view = self.view(row);
+        let mut others = view.clients().filter(|client| !but.contains(&client.slot()));
+        others.any(|client| client.key().is_some_and(|key| key.ops.iter().any(is_timed)))
+            || self.clock(row).is_some_and(|clock| {
+                let mut clients = clock.clients.iter().enumerate();
+                clients.any(|(slot, client)| !but.contains(&slot) && !client.sessions.is_empty())
+            })
+            || !view.stores().deadlines().is_empty()
     }
 
     /// A hash of what can be seen of the client: what it waits for and is marked with, and what is on its way.

@@ -17,6 +17,7 @@ impl World {
     pub fn made(&self, words: &[u32], step: Step) -> Option<usize> {
         let slot = usize::from(step.slot);
         let moves = match step.kind {
+            _ if step.is_of_clock() => false,
             StepKind::Deliver | StepKind::Local | StepKind::Interrupt | StepKind::Receipt => true,
             StepKind::Write => step.way() == 0 && pos_of(step) < LATE,
             StepKind::Answer | StepKind::NoAnswer | StepKind::Ring => true,

@@ -9,6 +9,7 @@ use smallvec::SmallVec;
 
 use super::Services;
 use super::client::{CRASHED, Client};
+use super::clock::Clock;
 use super::engine::{Engine, WORDS, Words};
 use super::{MOST_CLIENTS, World};
 use crate::names::{GONE, Id, VisitIds, slot_of, who};
@@ -205,6 +206,10 @@ impl Engine<'_> {
         }
         // Otherwise identical clients may differ in which clients refer to them.
         order.iter_mut().zip(mentioned).for_each(|(place, sum)| place.2 = place.2.wrapping_add(sum));
+        for (place, clock) in order.iter_mut().zip(self.world.clock(next).into_iter().flat_map(|clock| &clock.clients))
+        {
+            place.2 = place.2.wrapping_add(FxBuildHasher.hash_one(clock));
+        }
         order.sort_by_key(|o| (o.0, o.1, o.2));
         let alike = |a: &Place, b: &Place| (a.0, a.1, a.2) == (b.0, b.1, b.2);
         let slots: Slots = order.iter().map(|o| o.3).collect();
@@ -250,6 +255,10 @@ impl Engine<'_> {
                 zid
             }
         };
+        if let Some(clock) = world.clock(next) {
+            let clients = order.iter().map(|slot| clock.clients[usize::from(*slot)].clone()).collect();
+            next[self.width] = world.timekeeping().clocks.intern(Clock { clients, ..clock.clone() });
+        }
         let before = *next;
         for (at, slot) in order.iter().enumerate() {
             let mut cid = before[2 + *slot as usize];
@@ -275,13 +284,13 @@ impl Engine<'_> {
         if visit(state) {
             return true;
         }
-        let clients = state.len() - 2;
+        let clients = self.width - 2;
         if !self.reductions.symmetry || (1..clients).all(|slot| self.groups[slot - 1] != self.groups[slot]) {
             return false;
         }
         let mut words: Words = [0; WORDS];
         words[..state.len()].copy_from_slice(state);
-        let foreign = state[2..].iter().any(|cid| self.client(*cid).foreign != 0);
+        let foreign = state[2..self.width].iter().any(|cid| self.client(*cid).foreign != 0);
         let mut ranges: SmallVec<[(usize, usize); 2]> = SmallVec::new();
         for slot in 0..clients {
             match ranges.last_mut() {

@@ -1,7 +1,10 @@
 //! A state as values, for properties and stories.
 
+use std::time::Duration;
+
 use overtake_recipes::Value;
 
+use super::clock::Phase;
 use super::services::Services;
 use super::{Budget, CRASHED, Client, Fault, Flight, Frame, LateCall, Link, World};
 use crate::names::{OwnerId, Text};
@@ -92,6 +95,7 @@ pub struct ClientView<'a> {
     world: &'a World,
     client: &'a Client,
     slot: usize,
+    words: &'a [u32],
 }
 
 impl<'a> View<'a> {
@@ -198,6 +202,11 @@ impl<'a> View<'a> {
         self.world.services.get(self.words[1])
     }
 
+    /// The time since the start of the run. It stays zero for models, which have no clock.
+    pub fn now(&self) -> Duration {
+        Duration::from_millis(self.world.clock(self.words).map_or(0, |clock| clock.now))
+    }
+
     /// The faults still allowed.
     pub fn budget(&self) -> Budget {
         Budget::unpack((self.words[0], self.services().faults))
@@ -205,15 +214,16 @@ impl<'a> View<'a> {
 
     /// The clients, by slot.
     pub fn clients(&self) -> impl Iterator<Item = ClientView<'a>> + use<'a> {
-        let (world, words) = (self.world, self.words);
-        (0..words.len() - 2).map(move |slot| ClientView { world, client: world.clients.get(words[2 + slot]), slot })
+        let view = *self;
+        (0..self.world.setup.clients.len()).map(move |slot| view.client(slot))
     }
 
     /// The client at the slot.
     pub fn client(&self, slot: usize) -> ClientView<'a> {
-        let (wanted, clients) = (slot + 1, self.words.len() - 2);
+        let (wanted, clients) = (slot + 1, self.world.setup.clients.len());
         assert!(wanted <= clients, "a property asks for client {wanted} of {clients}: add clients");
-        ClientView { world: self.world, client: self.world.clients.get(self.words[2 + slot]), slot }
+        let (world, client) = (self.world, self.world.clients.get(self.words[2 + slot]));
+        ClientView { world, client, slot, words: self.words }
     }
 
     /// Whether every program is over and nothing is on the wires but what nobody waits for.
@@ -236,6 +246,18 @@ impl<'a> ClientView<'a> {
     /// Whether its process is dead.
     pub fn is_crashed(&self) -> bool {
         self.client.node == CRASHED
+    }
+
+    /// For how long production code has been running in this process; zero before its start and after its end.
+    pub fn running_for(&self) -> Duration {
+        let clock = self.world.clock(self.words).filter(|_| !self.is_over());
+        let started = clock.filter(|clock| clock.clients[self.slot].phase != Phase::Unstarted);
+        Duration::from_millis(started.map_or(0, |clock| clock.now - clock.clients[self.slot].origin))
+    }
+
+    /// Whether production code repeats requests forever, without changing anything.
+    pub fn is_polling(&self) -> bool {
+        self.world.clock(self.words).is_some_and(|clock| clock.is_stalled && clock.clients[self.slot].has_polled)
     }
 
     /// Whether its program is over and waits for nothing.
@@ -332,6 +354,8 @@ impl<'a> ClientView<'a> {
                 OpView::Watch(Some(_), path, _) => format!("an event on {}", path.short()),
                 OpView::Watch(None, ..) | OpView::Interrupt => return None,
                 OpView::Ready(_) => "nothing (an answer is there)".into(),
+                // A client that has stalled with a timer only sends heartbeats.
+                OpView::Timer(_) if self.world.clock(self.words).is_some_and(|clock| clock.is_stalled) => return None,
                 OpView::Timer(_) => "a timer".into(),
                 OpView::Work(label) => format!("its own work ({label})"),
                 OpView::Choice(_) => "a choice".into(),

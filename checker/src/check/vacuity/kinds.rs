@@ -16,9 +16,7 @@ pub(crate) enum Vacuity {
         singular: &'static str,
         plural: &'static str,
     },
-    PausesWithoutKeyExpiries,
     KeyExpiriesNotStated,
-    PausesNotStated,
     /// Every run ends with an error, such as this one.
     AlwaysFails(String),
     HitWhileNeverMarked {
@@ -70,20 +68,10 @@ impl Vacuity {
                 format!("the bounds allow {plural}, but no {singular} could affect a client in any run"),
                 format!("remove it from the bounds with `.{}(0)`", plural.replace(['-', ' '], "_")),
             ),
-            Self::PausesWithoutKeyExpiries => Diagnostic::new(
-                "pause without key expiry",
-                "a client may pause for two minutes, but none of its keys may expire meanwhile",
-                "allow as many key expiries as pauses, as in `.key_expiries(1)`",
-            ),
             Self::KeyExpiriesNotStated => Diagnostic::new(
                 "key expiry not configured",
-                "a client sets a TTL or leaves a stream entry pending, and the scenario does not say if it may expire",
-                "add `.key_expiries(1)`, or `.key_expiries(0)` to rule it out while the client is alive",
-            ),
-            Self::PausesNotStated => Diagnostic::new(
-                "timeouts not configured",
-                "a client waits for a reply with a timer running, and in every run the reply came first",
-                "add `.pauses(1)` to let the timer fire first, or `.pauses(0)` to rule that out",
+                "the scenario rules pauses out with `.pauses(0)`, and does not say whether a key may expire early",
+                "add `.key_expiries(1)`, or `.key_expiries(0)` to let keys expire only by the clock",
             ),
             Self::AlwaysFails(error) => Diagnostic::new(
                 "every run fails",

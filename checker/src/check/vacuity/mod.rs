@@ -37,15 +37,8 @@ fn unused_faults(scenario: &Scenario, world: &World, space: &WorldSpace<'_>) -> 
     names.map(|(singular, plural)| Vacuity::UnusedFault { singular, plural }).collect()
 }
 
-fn unstated_bounds(scenario: &Scenario, world: &World) -> impl Iterator<Item = Vacuity> {
-    let has_ttls = || world.ever_had_keys_that_expire();
-    [
-        (scenario.pauses_without_expiries() && has_ttls()).then_some(Vacuity::PausesWithoutKeyExpiries),
-        (scenario.leaves_key_expiries_open() && has_ttls()).then_some(Vacuity::KeyExpiriesNotStated),
-        (scenario.leaves_pauses_open() && world.automaton().has_hurried()).then_some(Vacuity::PausesNotStated),
-    ]
-    .into_iter()
-    .flatten()
+fn unstated_bounds(scenario: &Scenario, world: &World) -> Option<Vacuity> {
+    (scenario.leaves_key_expiries_open() && world.ever_had_keys_that_expire()).then_some(Vacuity::KeyExpiriesNotStated)
 }
 
 fn always_fails(world: &World) -> Option<Vacuity> {

@@ -138,7 +138,10 @@ pub(super) fn counter(word: &str, error: &'static str) -> Outcome<i64> {
 }
 
 pub(super) fn expiration(word: &str, error: &'static str) -> Outcome<Expiration> {
-    let now = SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |now| now.as_secs() as i64);
     // Memcached truncates the time to 32 bits.
-    Ok(exptime((number::<i64>(word, error)? as i32).into(), now))
+    let time = i64::from(number::<i64>(word, error)? as i32);
+    // In a check this is the client's clock. Reading it needlessly would make the client's start time matter.
+    let is_absolute = exptime(time, 0) != exptime(time, 1);
+    let now = || SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |now| now.as_secs() as i64);
+    Ok(exptime(time, if is_absolute { now() } else { 0 }))
 }

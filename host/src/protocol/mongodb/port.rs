@@ -119,6 +119,6 @@ impl port::Server for Server {
 
     fn set_time(&mut self, now: i64) {
         self.store.now.set(now);
-        self.store.documents.borrow_mut().set_time(now);
+        self.store.documents.borrow_mut().advance_to(now);
     }
 }

@@ -12,9 +12,6 @@ use super::reply;
 use super::wire::{self, Ask, Connect, Frame, Invalid};
 use crate::transport::port::{self, Line, catch_limit};
 
-/// The shortest and the longest time-out of a session in milliseconds, as a server has them whose ticks are 2 s.
-const TIMEOUTS: (i32, i32) = (4_000, 40_000);
-
 /// How often containers are deleted that have become empty, in milliseconds.
 const SWEEP: i64 = 60_000;
 
@@ -118,7 +115,7 @@ impl Server {
                 .filter(|id| self.zk.reconnect(*id, &[], connect.zxid as u32, &mut events).is_ok())
         };
         self.tell(events);
-        let timeout = connect.timeout.clamp(TIMEOUTS.0, TIMEOUTS.1);
+        let timeout = connect.negotiated_timeout();
         let password = wire::password(session.unwrap_or(0));
         line.socket.send(&Connect::answer(timeout, session.map_or(0, session_number), &password));
         match session {

@@ -22,12 +22,14 @@ use super::{access, reply};
 use crate::transport::peer::{Acceptor, Incoming, Peer};
 use crate::transport::socket::Socket;
 
-/// The time-out of each session, in milliseconds. Libraries send heartbeats after a fraction of it, and give a server up after another: so long
-/// that neither comes before the other timers of a program. That a session expires is for the search to decide.
-const TIMEOUT: i32 = i32::MAX;
+/// The session timeout without the shared clock, in milliseconds: so long that no heartbeat precedes another timer.
+const ENDLESS_TIMEOUT: i32 = i32::MAX;
 
 /// What the connections of a program have in common.
 struct Client {
+    ctx: Context,
+    /// The negotiated session timeout in milliseconds.
+    timeout: i32,
     zk: SimZooKeeper,
     /// Tells of the connection in the world.
     changes: SimWatch,
@@ -83,7 +85,16 @@ impl Client {
         let zk = ctx.zookeeper();
         let state = if zk.session_id() == 0 { SessionState::Expired } else { SessionState::Connected };
         let changes = zk.session_events();
-        Self { zk, changes, state, broken: 0, session: 0, watches: Vec::new() }
+        Self {
+            ctx: ctx.clone(),
+            timeout: ENDLESS_TIMEOUT,
+            zk,
+            changes,
+            state,
+            broken: 0,
+            session: 0,
+            watches: Vec::new(),
+        }
     }
 
     /// Looks what has become of the connection in the world.
@@ -259,11 +270,15 @@ impl Connection {
                 let mut client = self.client.borrow_mut();
                 let Some(greeting) = client.greet(connect, opens) else { return Ok(false) };
                 let Ok(session) = greeting else { return Err(Invalid::Malformed) };
+                if client.ctx.shares_clock() {
+                    client.timeout = connect.negotiated_timeout();
+                }
                 if session != 0 {
+                    client.ctx.renew_session(client.timeout as u64, session != client.session);
                     client.session = session;
                 }
                 self.stage = Stage::Open(client.broken);
-                self.socket.send(&Connect::answer(TIMEOUT, session, &wire::password(0)));
+                self.socket.send(&Connect::answer(client.timeout, session, &wire::password(0)));
                 drop(client);
                 if session == 0 {
                     self.close();
@@ -272,6 +287,7 @@ impl Connection {
             Stage::Open(_) => {
                 let Some(mut frame) = wire::next_frame(&mut self.socket.input)? else { return Ok(false) };
                 let mut client = self.client.borrow_mut();
+                client.ctx.renew_session(client.timeout as u64, false);
                 inside(&mut frame);
                 let frame = Frame::read(&frame)?;
                 if !matches!(frame.ask, Ask::Auth(..) | Ask::SetWatches(..)) {

@@ -130,6 +130,11 @@ pub fn password(number: u16) -> [u8; 16] {
 }
 
 impl Connect {
+    /// The session timeout that a server with ticks of 2 s grants, in milliseconds.
+    pub fn negotiated_timeout(&self) -> i32 {
+        self.timeout.clamp(4_000, 40_000)
+    }
+
     pub fn read(mut r: &[u8]) -> Read<Self> {
         let (_version, zxid) = (r.try_get_i32()?, r.try_get_i64()?);
         let (timeout, session) = (r.try_get_i32()?, r.try_get_i64()?);

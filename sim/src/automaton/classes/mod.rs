@@ -1,11 +1,10 @@
 //! The quotient of the table under behavioural equivalence: equivalent nodes are one state to the world.
 //!
-//! [`Learner`] finds the classes by partition refinement or state merging. This module maps between nodes and classes
+//! [`Learner`] finds the classes by partition refinement. This module maps between nodes and classes
 //! during a search. An id of a node is *live* if it can affect behaviour, and *dead* otherwise. See `ARCHITECTURE.md`
 //! for the soundness argument.
 
 mod label;
-mod merge;
 mod placements;
 mod refine;
 

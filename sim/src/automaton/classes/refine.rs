@@ -11,7 +11,6 @@ use overtake_recipes::{SessionState, StoreError};
 use smallvec::SmallVec;
 
 use super::label::{Label, Output, add, differing, project};
-use super::merge::merge;
 use super::placements::placements;
 use super::{Classes, Effort, Live, Member, key_of};
 use crate::automaton::table::{Faults, Known, Node, NodeId, Table};
@@ -231,14 +230,6 @@ impl<'t> Learner<'t> {
             self.shape[node] = Some(*shape);
         }
         self.class = self.shape.iter().map(|shape| shape.expect("each has one")).collect();
-        if self.table.any_runner(Profile::is_opaque) {
-            let edges = |node: usize| self.edges[node].iter().map(|seen| (seen.label, (seen.output, seen.to), seen.at));
-            let merged = merge(&self.class, edges);
-            return merged
-                .map(|classes| self.class = classes)
-                .map_err(|(node, one, two)| self.distinguish(node, one, two))
-                .is_ok();
-        }
         let mut count = self.shapes.len() as u32;
         while self.visits <= MAX_VISITS {
             let mut parts: FxHashMap<u32, Vec<Part>> = FxHashMap::default();

@@ -5,8 +5,6 @@
 use std::sync::atomic::Ordering;
 
 use overtake_platform::environment::Usage;
-use overtake_platform::refusal::{Cause, Refusal};
-use rustc_hash::FxHashSet;
 
 use super::substitution::equal_up_to_strings;
 use super::{Edge, Node, NodeId, Replay, Table};
@@ -18,11 +16,6 @@ use crate::runner::history::History;
 use crate::runner::state::NodeKey;
 
 impl Table {
-    /// Whether a client had a timer running while it waited for a reply.
-    pub fn has_hurried(&self) -> bool {
-        self.programs.iter().any(|program| program.learnt.has_hurried())
-    }
-
     /// The perturbation variants to replay before a proof is reported.
     ///
     /// The count depends on what the client used: two hash map entries keep their order in every second variant, and a
@@ -174,6 +167,9 @@ impl Table {
 
     /// The lines that a hosted client logs between two nodes, or at its start if `from` is `None`.
     pub fn logged(&self, from: Option<NodeId>, to: NodeId) -> Vec<String> {
+        if self.tree.is_some() {
+            return self.logged_in_tree(from, to);
+        }
         let node = &self.nodes[from.unwrap_or(to) as usize];
         let history = match from {
             None => Some(node.history.clone()),
@@ -189,6 +185,9 @@ impl Table {
     /// Replays the explored edges, newest first. All clients have run by now, so state that they share outside the
     /// world has had its effect.
     pub fn run_again(&self) {
+        if self.tree.is_some() {
+            return self.verify_leaves();
+        }
         // The budget of runs for additional variants.
         let mut spare = 500usize;
         for (_, node) in self.nodes.iter().collect::<Vec<_>>().into_iter().rev() {
@@ -216,54 +215,7 @@ impl Table {
             }
         }
         self.coalesce();
-        self.pump_loops();
         self.check_shared_state();
-    }
-
-    /// Pumps the loops of hosted clients, to find a timeout or retry limit beyond the explored iterations. This is
-    /// skipped if pauses are allowed, because a pause triggers a timeout in the first iteration.
-    fn pump_loops(&self) {
-        const ROUNDS: usize = 1_000;
-        const MAX_LOOPS: usize = 8;
-        let mut tried = FxHashSet::default();
-        // Only unexplored leaves need this.
-        let is_left = |node: &Node| !node.key.ended && node.known.lock().expect("known edges").is_empty();
-        for (_, node) in self.nodes.iter().filter(|(_, node)| is_left(node)) {
-            let program = &self.programs[usize::from(node.key.program)];
-            let (met, len) = (&node.history.observations, node.history.observations.len());
-            let again = (1..=len / 2).find(|round| met[len - round..] == met[len - 2 * round..len - round]);
-            let Some(round) = again.filter(|_| program.profile().is_opaque()) else { continue };
-            let round = &met[len - round..];
-            if tried.len() == MAX_LOOPS || self.faults.interrupted > 0 || self.ensure_running().is_err() {
-                return;
-            }
-            if !tried.insert((node.print, round.to_vec())) {
-                continue;
-            }
-            let (mut short, mut long) = (node.history.clone(), node.history.clone());
-            short.observations.truncate(len - round.len());
-            (0..ROUNDS).for_each(|_| long.observations.extend_from_slice(round));
-            let [before, once, often] =
-                [&short, &node.history, &long].map(|history| self.follow(node, history, Replay::Exact));
-            let (Ok(before), Ok(once)) = (before, once) else { continue };
-            if before.seen().key != once.seen().key {
-                continue;
-            }
-            let second = match &often {
-                Ok(often) if once.seen().key == often.seen().key => continue,
-                Ok(often) => often.key.describe(),
-                Err(ProgramError::NotDeterministic { second, .. }) => second.clone(),
-                Err(_) => continue,
-            };
-            let evidence = format!(
-                "in each explored iteration, after {}, the client {}\nafter many more rounds, it {second}",
-                node.history.describe_last(),
-                once.key.describe()
-            );
-            let help = "add `.pauses(1)` if a timeout ends the loop, or lower the retry limit for the test";
-            let refusal = Refusal::new(Cause::Limit, "loop exit not explored", evidence, help);
-            return self.fail(ProgramError::refused(program.name(), &refusal));
-        }
     }
 
     /// The observable state of an edge's target.

@@ -4,6 +4,7 @@
 //! be told from that. A node that is lost answers no call and keeps what it has; one that starts again has nothing, and its versions
 //! start again.
 
+mod deadlines;
 mod holders;
 #[doc(hidden)]
 pub mod memcached;
@@ -19,6 +20,7 @@ use overtake_recipes::StoreError;
 use overtake_recipes::client::stores::dht::{self as wire, Expiration, Node};
 use overtake_recipes::client::stores::{self as plain, Texts};
 
+use self::deadlines::Deadlines;
 use self::holders::Holders;
 pub use self::node::{Item, NodeState};
 pub use self::ring::{Ring, RingVersion};
@@ -70,6 +72,8 @@ pub struct HashTable {
     calls: Vec<(OwnerId, u8)>,
     /// Tracked only on request, because holders distinguish otherwise equal states.
     holders: Option<Box<Holders>>,
+    /// Only under the shared clock.
+    deadlines: Option<Box<Deadlines>>,
     pub(super) call_log: Option<super::CallLog>,
 }
 
@@ -78,6 +82,7 @@ impl Hash for HashTable {
     fn hash<H: Hasher>(&self, state: &mut H) {
         (&self.nodes, &self.calls).hash(state);
         self.holders.iter().for_each(|holders| holders.hash(state));
+        self.deadlines.iter().for_each(|deadlines| deadlines.hash(state));
         self.call_log.iter().for_each(|log| log.hash(state));
     }
 }
@@ -129,6 +134,7 @@ impl HashTable {
             nodes: vec![NodeState::default(); nodes.into()],
             calls: Vec::new(),
             holders: None,
+            deadlines: None,
             call_log: None,
         }
     }
@@ -290,6 +296,9 @@ impl Service for HashTable {
                 if let (Some(holders), Ok(reply)) = (&mut self.holders, &reply) {
                     holders.record(caller, request, reply, node);
                 }
+                if let (Some(deadlines), Ok(reply)) = (&mut self.deadlines, &reply) {
+                    deadlines.record(caller, request, reply, &self.nodes);
+                }
                 Served::Done(reply)
             }
         }
@@ -299,6 +308,7 @@ impl Service for HashTable {
         self.nodes.iter_mut().for_each(NodeState::normalise);
         self.calls.sort_unstable();
         self.holders.iter_mut().for_each(|holders| holders.normalise());
+        self.deadlines.iter_mut().for_each(|deadlines| deadlines.normalise());
     }
 
     fn inner(&self) -> Vec<Inner> {
@@ -348,6 +358,7 @@ impl Service for HashTable {
             Inner::StartsAgain(_) => *node = NodeState::default(),
         }
         self.holders.iter_mut().for_each(|holders| holders.forget_missing(&self.nodes));
+        self.deadlines.iter_mut().for_each(|deadlines| deadlines.forget_missing(&self.nodes));
     }
 
     fn describe(&self, inner: &Inner) -> String {
@@ -366,6 +377,7 @@ impl VisitIds for HashTable {
     fn names(&mut self, visit: &mut dyn FnMut(Id<'_>)) {
         self.nodes.names(visit);
         self.holders.iter_mut().for_each(|holders| holders.names(visit));
+        self.deadlines.iter_mut().for_each(|deadlines| deadlines.names(visit));
         for (who, _) in &mut self.calls {
             visit(Id::Owner(who));
         }

@@ -27,6 +27,7 @@ mod retries;
 mod service;
 mod stamps;
 mod transactions;
+mod ttl;
 mod unique;
 mod update_operators;
 mod upsert;
@@ -51,6 +52,7 @@ use crate::names::{OwnerId, Text};
 #[doc(hidden)]
 pub use self::filter::same;
 pub use self::filter::{Filter, matches};
+pub(crate) use self::ttl::TTL_MONITOR_PERIOD;
 pub use self::update_operators::{Change, NOW};
 
 /// A request.

@@ -46,6 +46,7 @@ pub use super::seized::Seized;
 use crate::base::access_log as looks;
 use crate::heap::STILL;
 use crate::names::{Data, OwnerId, Text};
+use crate::time::Rng;
 
 /// A command with its arguments.
 pub type Command = Vec<Data>;
@@ -86,7 +87,7 @@ pub struct Redis {
     first_config: BTreeMap<Data, Data>,
     /// Scripts that it has seen, by their hashes.
     scripts: BTreeSet<[u8; 20]>,
-    /// Milliseconds since 1970. They stand still in worlds that are searched.
+    /// Milliseconds since 1970. They stand still in a world without the shared clock.
     now: i64,
     /// What it draws random numbers from; 0 for a server that always takes the first.
     seed: u64,
@@ -185,6 +186,22 @@ impl Redis {
     pub fn advance_to(&mut self, now: i64) {
         self.now = now;
         self.expire_due_keys();
+        self.set_time(now);
+    }
+
+    pub(super) fn follow_clock(&mut self) {
+        self.transient.follows_clock = true;
+    }
+
+    /// When the next blocking command times out.
+    pub(super) fn next_timeout(&self) -> Option<i64> {
+        let waiting = self.connections.iter().filter(|connection| self.waiting.contains(&connection.of));
+        waiting.filter_map(|connection| connection.waits.as_ref()?.until).min()
+    }
+
+    /// Like [`advance_to`](Self::advance_to), but leaves the keys that are due.
+    pub(super) fn set_time(&mut self, now: i64) {
+        self.now = now;
         for of in self.waiting.clone() {
             let until = self.connection(of).and_then(|connection| connection.waits.as_ref()?.until);
             if until.is_some_and(|until| until <= now) {
@@ -227,6 +244,29 @@ impl Redis {
             }
             is_kept
         });
+    }
+
+    /// Changes what [`retain`](Self::retain) leaves alone: whether keys expire, and how many elements they have.
+    pub(super) fn shuffle(&mut self, rng: &mut Rng) {
+        self.transient.deadlines = None;
+        for item in self.databases.iter_mut().flat_map(BTreeMap::values_mut) {
+            if rng.chance(0.25) {
+                item.deadline = if item.deadline.is_some() { None } else { Some(self.now + 60_000) };
+            }
+            let other = |data: &Data| Data::from([&data[..], b"-2"].concat());
+            match &mut item.value {
+                _ if rng.chance(0.5) => {}
+                Value::List(items) => items.extend(items.clone()),
+                Value::Set(members) => members.extend(members.iter().map(other).collect::<Vec<_>>()),
+                Value::Hash(fields) if rng.chance(0.5) => fields.values_mut().for_each(|it| *it = (-1i64).into()),
+                Value::Hash(fields) => fields.extend(fields.clone().into_iter().map(|(name, it)| (other(&name), it))),
+                Value::Sorted(set) => {
+                    let members: Vec<_> = set.iter().map(|(score, member)| (other(member), score)).collect();
+                    members.into_iter().for_each(|(member, score)| _ = set.insert(member, score));
+                }
+                Value::String(_) | Value::Stream(_) => {}
+            }
+        }
     }
 
     /// Sets what a key holds. Who watches it is not told.

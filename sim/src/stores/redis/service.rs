@@ -111,12 +111,12 @@ impl Service for Redis {
         if waits {
             match (self.answer(of), self.waits(of)) {
                 (Some(reply), _) => replies.push(reply),
-                // The time may run out at any moment.
-                (None, Some(true)) => {
+                // Without a clock the time may run out at any moment.
+                (None, Some(true)) if !self.transient.follows_clock => {
                     self.time_out(of);
                     replies.extend(self.answer(of));
                 }
-                (None, Some(false)) => return Served::Waits,
+                (None, Some(_)) => return Served::Waits,
                 // The connection was closed.
                 (None, None) => return Served::Done(Ok(replies)),
             }
@@ -152,7 +152,7 @@ impl Service for Redis {
     fn inner(&self) -> Vec<Inner> {
         let inner = self.items().flat_map(|(db, key, item)| {
             let is_left = item.holder.is_some_and(|holder| self.dead.contains(&holder));
-            let kind = if is_left { Inner::Lapses } else { Inner::Expires };
+            let kind = if is_left && !self.transient.follows_clock { Inner::Lapses } else { Inner::Expires };
             let expires = item.deadline.map(|_| kind(db as u8, key.clone()));
             let idles = item.value.is_pending().then(|| Inner::Idles(db as u8, key.clone()));
             expires.into_iter().chain(idles)

@@ -12,6 +12,8 @@ use crate::stores::unsupported::Unsupported;
 pub(super) struct Transient {
     /// See [`Redis::unsupported`].
     pub unsupported: Option<Unsupported>,
+    /// Whether a world's shared clock sets the time. That is the same in all of its states.
+    pub follows_clock: bool,
     /// Keys by deadline, built when the clock first moves. An entry is stale if its key was renewed or removed since.
     pub deadlines: Option<BTreeSet<(i64, Data)>>,
 }

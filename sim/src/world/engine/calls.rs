@@ -279,7 +279,7 @@ impl Engine<'_> {
 
     /// Tells the stores if a hosted client has exited since `before`.
     #[inline]
-    fn notice_end(&mut self, next: &mut Words, slot: usize, before: u32) {
+    pub(super) fn notice_end(&mut self, next: &mut Words, slot: usize, before: u32) {
         let client = next[2 + slot];
         let has_ended = |engine: &mut Self, client| {
             let hot = engine.hot_client(client);

@@ -377,7 +377,7 @@ impl Engine<'_> {
                 prefetch(hot);
             }
             let expires = row[0] & 15 != 0;
-            for (slot, &cid) in row[2..].iter().enumerate() {
+            for (slot, &cid) in row[2..self.width].iter().enumerate() {
                 let hot = self.hot_client(cid);
                 if hot.outgoing {
                     self.serve.prefetch(serve_key(row[1], cid, slot));

@@ -9,7 +9,11 @@ mod outcomes;
 mod partial_order;
 mod record;
 mod steps;
+mod timed_effects;
+mod timed_steps;
 mod unpolled;
+
+use std::sync::Arc;
 
 use overtake_platform::Refusal;
 use rustc_hash::FxHashMap;
@@ -19,6 +23,7 @@ use self::calls::Called;
 use self::info::{ClientInfo, HotClient, HotService, ServiceInfo};
 pub(in crate::world) use self::outcomes::SharedOutcome;
 use self::outcomes::{Events, Outcome};
+use super::clock::{Advance, Selection};
 use super::intern::Memo;
 use super::step::Step;
 use super::symmetry_and_renumbering::Masks;
@@ -27,7 +32,7 @@ use crate::names::OwnerId;
 use crate::zookeeper::counter_was_deleted;
 
 const UNKNOWN: u32 = u32::MAX;
-pub(super) const WORDS: usize = 2 + MOST_CLIENTS;
+pub(super) const WORDS: usize = 3 + MOST_CLIENTS;
 /// Where a state counts what may befall processes.
 const PROCESS_FAULTS: u32 = Fault::Disconnect.mask() | Fault::Crash.mask() | Fault::Restart.mask();
 /// Where a state counts what may befall servers.
@@ -35,6 +40,13 @@ const SERVER_FAULTS: u32 = Fault::Election.mask() | Fault::Resync.mask();
 
 /// A state with room for the largest world.
 pub(super) type Words = [u32; WORDS];
+
+#[inline]
+fn words(row: &[u32]) -> Words {
+    let mut words = [0; WORDS];
+    words[..row.len()].copy_from_slice(row);
+    words
+}
 
 #[inline]
 fn serve_key(zid: u32, cid: u32, slot: usize) -> u64 {
@@ -94,7 +106,13 @@ pub struct Engine<'w> {
     records: bool,
     /// Some program goes on differently when it is polled only once for two things that have come.
     coalesces: bool,
-    width: usize,
+    /// The words of a row, without that of the clock.
+    pub(super) width: usize,
+    /// Set in a world with a clock.
+    selection: Option<Arc<Selection>>,
+    /// The last state in which time could pass, and the result.
+    advanced: Option<(Words, Advance)>,
+    data_prints: FxHashMap<u32, u64>,
     push: Memo,
     calls: Memo<Called>,
     answers: Memo,
@@ -120,7 +138,8 @@ impl<'w> Engine<'w> {
         // A history names clients by slot and depends on when replies are delivered.
         let records = world.setup.stores.recorded_calls().is_some();
         reductions.symmetry &= !records;
-        reductions.deliver_first &= !records;
+        // Under a clock a delivery can be held back by a pause.
+        reductions.deliver_first &= !records && !world.has_clock();
         let literal = world.automaton.names_return();
         reductions.forget_gone &= reductions.renumber && world.setup.calls_are_steps && !literal;
         let mut kinds = Vec::new();
@@ -155,8 +174,11 @@ impl<'w> Engine<'w> {
             shares: false,
             stores: world.setup.stores.any(),
             records,
-            coalesces: world.automaton.coalesces_somewhere(),
-            width: world.initial.len(),
+            coalesces: world.automaton.coalesces_somewhere() && !world.has_clock(),
+            width: world.width(),
+            selection: world.selection(),
+            advanced: None,
+            data_prints: FxHashMap::default(),
             push: Memo::default(),
             calls: Memo::default(),
             answers: Memo::default(),
@@ -210,9 +232,8 @@ impl<'w> Engine<'w> {
 
     /// The form of a state that stands for it under the reductions in force.
     pub fn canonical(&mut self, state: &[u32]) -> Vec<u32> {
-        let mut words = [0; WORDS];
-        words[..state.len()].copy_from_slice(state);
-        self.settle(&mut words, state.len());
+        let mut words = words(state);
+        self.settle(&mut words, self.width);
         words[..state.len()].to_vec()
     }
 
@@ -234,7 +255,7 @@ impl<'w> Engine<'w> {
     #[inline]
     pub fn marked(&mut self, words: &[u32], bits: u32) -> usize {
         let mut count = 0;
-        for &cid in &words[2..] {
+        for &cid in &words[2..self.width] {
             count += usize::from(self.hot_client(cid).marks & bits != 0);
         }
         count
@@ -243,17 +264,25 @@ impl<'w> Engine<'w> {
     /// Calls `emit` for every step that is enabled in the state, with the state it leads to. Answers how many of
     /// them are more than faults: a state without any is at rest.
     pub fn successors(&mut self, row: &[u32], mut emit: impl FnMut(&mut Self, StepFacts, &[u32])) -> usize {
-        let n = row.len();
-        let mut words = [0u32; WORDS];
-        words[..n].copy_from_slice(row);
-        let words = &words;
+        let (n, words) = (self.width, &words(row));
         _ = counter_was_deleted();
-        let steps = self.each_step(words, n, &mut |engine, step| {
-            let mut next = *words;
-            let notified = engine.take_step(&mut next, step);
-            engine.settle(&mut next, n);
-            emit(engine, StepFacts { step, notified }, &next[..n]);
-        });
+        let steps = if self.selection.is_some() {
+            let timed = self.timed_steps(words);
+            for &(step, _) in &timed.steps {
+                let mut next = *words;
+                let notified = self.take_timed(&mut next, step);
+                self.settle(&mut next, n);
+                emit(self, StepFacts { step, notified }, &next[..=n]);
+            }
+            timed.forced()
+        } else {
+            self.each_step(words, n, &mut |engine, step| {
+                let mut next = *words;
+                let notified = engine.take_step(&mut next, step);
+                engine.settle(&mut next, n);
+                emit(engine, StepFacts { step, notified }, &next[..n]);
+            })
+        };
         if counter_was_deleted() {
             self.world.automaton.let_names_return();
         }

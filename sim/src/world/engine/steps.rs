@@ -15,17 +15,21 @@ impl Engine<'_> {
     /// The steps that are enabled in the state, in the order in which the searches take them, without what they lead to.
     /// Answers how many of them are more than faults: a state without any is at rest.
     pub fn enabled(&mut self, row: &[u32], steps: &mut Vec<Step>) -> usize {
-        let mut words = [0; super::WORDS];
-        words[..row.len()].copy_from_slice(row);
+        let words = super::words(row);
+        if self.selection.is_some() {
+            let timed = self.timed_steps(&words);
+            steps.extend(timed.steps.iter().map(|(step, _)| step));
+            return timed.forced();
+        }
         self.each_step(&words, row.len(), &mut |_, step| steps.push(step))
     }
 
     /// Takes a step that is enabled in the state; answers how many watch events it sent if it took nodes away.
     pub fn take(&mut self, row: &mut [u32], step: Step) -> u8 {
-        let mut words = [0; super::WORDS];
-        words[..row.len()].copy_from_slice(row);
-        let notified = self.take_step(&mut words, step);
-        self.settle(&mut words, row.len());
+        let mut words = super::words(row);
+        let take = if self.selection.is_some() { Self::take_timed } else { Self::take_step };
+        let notified = take(self, &mut words, step);
+        self.settle(&mut words, self.width);
         row.copy_from_slice(&words[..row.len()]);
         notified
     }

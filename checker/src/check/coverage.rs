@@ -1,0 +1,145 @@
+//! The bounds within which a check of production code is complete.
+
+use std::time::Duration;
+
+use overtake_platform::self_test;
+use overtake_sim::world::{Cuts, Selection, World, seconds};
+
+use crate::scenario::Scenario;
+
+/// What a pass on production code covers, besides the scenario's clients and faults.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Coverage {
+    /// No run was cut, and no time, order or random number was selected. The verdict then reads "proved" instead of
+    /// "holds".
+    pub is_exhaustive: bool,
+    /// The pauses in one run.
+    pub pauses: u8,
+    /// The longest of them.
+    pub longest_pause: Duration,
+    /// The longest `work()`, if that is stated or if it was too expensive to follow until the end of the lease.
+    pub longest_work: Option<Duration>,
+    /// The longest `work()` that ended with its client's lease.
+    pub leased_work: Option<Duration>,
+    /// The stated start window. Otherwise a client starts while another is still running.
+    pub start_window: Option<Duration>,
+    /// How many clients start late in one run, and how many `work()` steps take time.
+    pub long_waits: u8,
+    /// Whether a run with a pause has those too.
+    pub waits_beside_pauses: bool,
+    /// By how much one client's wall clock is ahead or behind.
+    pub clock_skew: Duration,
+    /// The reorderings of ready tasks or `select!` branches in one run.
+    pub reorderings: u8,
+    /// The sampled streams of random numbers; 0 if no client draws any.
+    pub random_streams: usize,
+    /// The observations after which a client was not followed, if one had more.
+    pub depth: Option<u16>,
+    /// The earliest time at which a run was cut.
+    pub horizon: Option<Duration>,
+    /// The earliest time after which idle clients were taken to stay idle forever.
+    pub idle_after: Option<Duration>,
+    lines: Vec<String>,
+}
+
+impl Coverage {
+    pub(super) fn new(scenario: &Scenario, world: &World, selection: &Selection, cuts: &Cuts) -> Self {
+        let (bounds, setup, millis) = (selection.bounds, world.setup(), Duration::from_millis);
+        let random_streams = match setup.programs.iter().any(|program| program.has_drawn() || program.draws_numbers()) {
+            true if scenario.draws_numbers() => scenario.streams().len(),
+            // The extremes were tried on each history, and made no difference.
+            true => 3,
+            false => 0,
+        };
+        let reads_wall_clock = setup.programs.iter().any(|program| program.reads_wall_clock());
+        let may_start_late = setup.clients.len() > 1 && bounds.start_window != Some(0);
+        let selects = cuts.has_selected
+            || cuts.long_waits
+            || may_start_late && (selection.long_waits == 0 || reads_wall_clock || world.ever_had_keys_that_expire())
+            || bounds.skew > 0 && reads_wall_clock
+            || random_streams > 0
+            || world.automaton().reordering_sites() > 0
+            || !self_test::reorders_tasks();
+        let mut coverage = Self {
+            is_exhaustive: !selects && cuts.horizon.is_none() && cuts.stalled.is_none(),
+            pauses: setup.budget.interrupts,
+            longest_pause: millis(if setup.budget.interrupts == 0 { 0 } else { bounds.longest_pause() }),
+            longest_work: bounds.work.or(cuts.capped_work).map(millis),
+            leased_work: cuts.leased_work.filter(|_| bounds.work.is_none()).map(millis),
+            start_window: bounds.start_window.map(millis),
+            long_waits: selection.long_waits,
+            waits_beside_pauses: selection.waits_beside_pauses,
+            clock_skew: millis(bounds.skew),
+            reorderings: selection.reorderings,
+            random_streams,
+            depth: cuts.depth.then_some(selection.depth),
+            horizon: cuts.horizon.map(millis),
+            idle_after: cuts.stalled.map(millis),
+            lines: Vec::new(),
+        };
+        coverage.lines = coverage.describe(setup.clients.len(), selection, cuts);
+        coverage
+    }
+
+    /// The bounds in words, one for each line.
+    pub fn lines(&self) -> &[String] {
+        &self.lines
+    }
+
+    fn describe(&self, clients: usize, selection: &Selection, cuts: &Cuts) -> Vec<String> {
+        let time = |time: Duration| seconds(time.as_millis() as u64);
+        let count = |count: usize, noun: &str| format!("{count} {noun}{}", if count == 1 { "" } else { "s" });
+        let pauses = match self.pauses {
+            0 => "0 pauses: requests and replies take no time".into(),
+            pauses => {
+                let alone = if self.waits_beside_pauses { "" } else { ", in runs without late starts and long work" };
+                format!("{} of up to {}{alone}", count(pauses.into(), "pause"), time(self.longest_pause))
+            }
+        };
+        let work = cuts.has_work.then(|| {
+            let length = match (self.longest_work, self.leased_work) {
+                _ if self.long_waits == 0 => "0 s".into(),
+                (Some(stated), _) if selection.bounds.work.is_some() => format!("up to {}", time(stated)),
+                (Some(capped), _) => format!("up to {}, and never longer than its client's lease", time(capped)),
+                (None, Some(lease)) if cuts.unleased_work => {
+                    format!("up to {}, its client's lease; without one, up to 60 s or any timer", time(lease))
+                }
+                (None, Some(lease)) => format!("up to {}, its client's lease", time(lease)),
+                (None, None) => "up to 60 s or until any timer, and never longer than its client's lease".into(),
+            };
+            match cuts.long_waits && self.long_waits > 0 {
+                true => {
+                    format!("work() of {length}; in one run, {} can take time", count(self.long_waits.into(), "step"))
+                }
+                false => format!("work() of {length}"),
+            }
+        });
+        let late = usize::from(self.long_waits).min(clients - 1);
+        let starts = (clients > 1).then(|| match self.start_window {
+            _ if late == 0 => "0 late starts".into(),
+            Some(Duration::ZERO) => "0 late starts".into(),
+            Some(window) => format!("{} within {}", count(late, "late start"), time(window)),
+            None => format!("{} while another client is running", count(late, "late start")),
+        });
+        let others = [
+            format!("clock skew of {}", time(self.clock_skew)),
+            format!("{} of tasks or select! branches", count(self.reorderings.into(), "reordering")),
+            format!("{} of random numbers", count(self.random_streams, "sampled stream")),
+        ];
+        let cut = self.horizon.map(|horizon| match self.depth {
+            Some(depth) => format!("the first {depth} steps of each client; some runs go on beyond that"),
+            None => format!("the first {}; some runs go on beyond that", time(horizon)),
+        });
+        let horizon = selection.bounds.horizon.filter(|_| self.depth.is_some());
+        let horizon = horizon.map(|horizon| format!("the first {}", seconds(horizon)));
+        let idle = self
+            .idle_after
+            .map(|after| format!("clients that still only poll or wait after {} stay idle", time(after)));
+        let selected = cuts.has_selected.then(|| "starts, work and pauses end at selected instants".into());
+        [Some(pauses), work, starts, Some(others.join(", ")), cut, horizon, idle, selected]
+            .into_iter()
+            .flatten()
+            .collect()
+    }
+}

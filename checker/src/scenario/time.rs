@@ -1,0 +1,163 @@
+//! The bounds on time and on the depth of a search, for production code.
+
+use std::time::Duration;
+
+use overtake_sim::world::TimeBounds;
+
+use super::Scenario;
+use super::error::Mistake;
+use crate::property::Property;
+
+/// The longest time that a bound can state. Servers add it to their clocks.
+const MAX_TIME: Duration = Duration::from_secs(365 * 24 * 3600);
+
+/// The builder's calls about time. `None` selects a default.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) struct TimeSettings {
+    pub pause: Option<Duration>,
+    pub work: Option<Duration>,
+    pub start_window: Option<Duration>,
+    pub skew: Option<Duration>,
+    pub horizon: Option<Duration>,
+    pub ends_within: Option<Duration>,
+    pub long_waits: Option<u8>,
+    pub reorderings: Option<u8>,
+    pub depth: Option<u16>,
+}
+
+impl TimeSettings {
+    /// The times in milliseconds, rounded up.
+    pub fn bounds(&self) -> TimeBounds {
+        let millis = |time: Option<Duration>| time.map(|time| time.as_nanos().div_ceil(1_000_000) as u64);
+        let mut bounds = TimeBounds::default();
+        (bounds.pause, bounds.work) = (millis(self.pause), millis(self.work));
+        (bounds.start_window, bounds.skew) = (millis(self.start_window), millis(self.skew).unwrap_or_default());
+        (bounds.horizon, bounds.ends_within) = (millis(self.horizon), millis(self.ends_within));
+        bounds
+    }
+
+    fn times(&self) -> [(&'static str, Option<Duration>); 6] {
+        [
+            ("longest_pause", self.pause),
+            ("longest_work", self.work),
+            ("start_window", self.start_window),
+            ("clock_skew", self.skew),
+            ("horizon", self.horizon),
+            ("ends_within", self.ends_within),
+        ]
+    }
+
+    /// The name of a method that was called.
+    fn first_stated(&self) -> Option<&'static str> {
+        let counts = [
+            ("long_waits", self.long_waits.is_some()),
+            ("reorderings", self.reorderings.is_some()),
+            ("depth", self.depth.is_some()),
+        ];
+        let all = self.times().into_iter().map(|(method, time)| (method, time.is_some())).chain(counts);
+        all.filter(|(_, is_stated)| *is_stated).map(|(method, _)| method).next()
+    }
+}
+
+/// Production code runs under one clock, which drives its timers, the TTLs of its keys and its ZooKeeper session. These
+/// methods replace the default bounds, which a verdict prints. Times are rounded up to milliseconds.
+impl Scenario {
+    /// The longest [pause](Self::pauses) of a client, or delay of its requests and replies. The default is two minutes.
+    ///
+    /// This allows one pause, unless the scenario states their number.
+    pub fn longest_pause(mut self, longest: Duration) -> Self {
+        self.time.pause = Some(longest);
+        self
+    }
+
+    /// The longest that a `work()` step takes. By default it takes any time that does not outlast its client's lease.
+    pub fn longest_work(mut self, longest: Duration) -> Self {
+        self.time.work = Some(longest);
+        self
+    }
+
+    /// Clients start within this time of each other. By default a client starts while another is still running.
+    pub fn start_window(mut self, window: Duration) -> Self {
+        self.time.start_window = Some(window);
+        self
+    }
+
+    /// One client's wall clock may be ahead or behind by this much. By default all clocks agree.
+    pub fn clock_skew(mut self, skew: Duration) -> Self {
+        self.time.skew = Some(skew);
+        self
+    }
+
+    /// Follows each run for this long. By default a run is followed until it ends, or is idle for long.
+    pub fn horizon(mut self, horizon: Duration) -> Self {
+        self.time.horizon = Some(horizon);
+        self
+    }
+
+    /// Adds the property "everybody ends in time": each client returns or dies within this time of its start.
+    pub fn ends_within(mut self, limit: Duration) -> Self {
+        const NAME: &str = "everybody ends in time";
+        self.time.ends_within = Some(limit);
+        self.properties.retain(|property| property.name != NAME);
+        let in_time = Property::always(NAME, "", move |view| {
+            let late = view.clients().find(|client| client.running_for() > limit);
+            late.map_or(Ok(()), |client| Err(format!("{} is still running after {limit:?}", client.name())))
+        });
+        self.property(in_time.seen_to_fail().symmetric())
+    }
+
+    /// In one run, so many clients may start late, and so many `work()` steps may take time; the others take none.
+    ///
+    /// By default this is 1, and more if that is cheap.
+    pub fn long_waits(mut self, most: u8) -> Self {
+        self.time.long_waits = Some(most);
+        self
+    }
+
+    /// In one run, a client may so often poll its ready tasks, or the branches of a `select!`, in another order. The
+    /// default is 1.
+    pub fn reorderings(mut self, most: u8) -> Self {
+        self.time.reorderings = Some(most);
+        self
+    }
+
+    /// Follows each client for so many replies, events and timers, apart from idle polls and heartbeats.
+    ///
+    /// By default this is 16, and more until every client has ended or that becomes expensive.
+    pub fn depth(mut self, steps: u16) -> Self {
+        self.time.depth = Some(steps);
+        self
+    }
+
+    /// Accepts only a proof in which no run was cut and no time, order or random number was selected. Anything less is
+    /// inconclusive.
+    pub fn strict(mut self) -> Self {
+        self.is_strict = true;
+        self
+    }
+
+    pub(crate) fn is_strict(&self) -> bool {
+        self.is_strict
+    }
+
+    pub(crate) fn time(&self) -> TimeSettings {
+        self.time
+    }
+
+    /// Whether clients and servers share a clock, as they do for production code.
+    pub fn has_clock(&self) -> bool {
+        !self.is_clockless && !self.groups.is_empty() && !self.any_runner(|profile| !profile.shared_clock)
+    }
+
+    /// The same scenario as releases without a clock ran it: a timer fires at any moment, and TTLs do not run.
+    pub(crate) fn without_clock(&self) -> Self {
+        Self { is_clockless: true, ..self.clone() }
+    }
+
+    pub(super) fn invalid_time(&self) -> Option<Mistake> {
+        if let Some((method, _)) = self.time.times().into_iter().find(|(_, time)| *time > Some(MAX_TIME)) {
+            return Some(Mistake::TimeTooLong(method));
+        }
+        self.time.first_stated().filter(|_| !self.has_clock() && !self.is_clockless).map(Mistake::NoClock)
+    }
+}

@@ -1,0 +1,193 @@
+//! Controls which ready task a current-thread tokio runtime polls next, by reordering its run queue.
+//!
+//! The queue is a `VecDeque` of task pointers in the scheduler's heap-allocated core. Its place is found by watching a
+//! throw-away runtime, and is used only if reordering that runtime's tasks has the expected effect.
+#![allow(unsafe_code, reason = "tokio has no stable API for choosing the next task")]
+
+use std::cell::Cell;
+use std::collections::VecDeque;
+use std::marker::PhantomData;
+use std::ptr::NonNull;
+use std::sync::{Arc, Mutex, OnceLock};
+
+use tokio::runtime::{Builder, Runtime};
+
+use crate::memory::{CAN_READ_PADDING, copy_words};
+
+type Queue = VecDeque<NonNull<()>>;
+
+/// The capacity with which tokio creates the queue.
+const CAPACITY: usize = 64;
+/// How much of the core is searched for the queue.
+const MAX_CORE_WORDS: usize = 128;
+
+/// Which of several ready tasks runs first.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Pick {
+    /// The one that became ready last.
+    Newest,
+    /// The one that would run second.
+    Second,
+}
+
+#[derive(Clone, Copy)]
+struct Layout {
+    /// The word of a `Runtime` that points to the core.
+    core: usize,
+    /// The word of the core at which the queue starts.
+    queue: usize,
+}
+
+#[derive(Clone, Copy)]
+struct Active {
+    queue: *mut Queue,
+    pick: Pick,
+    /// The length and the first task that the last reordering left. The queue is reordered once for each change.
+    last: (usize, Option<NonNull<()>>),
+}
+
+internal_static! {
+    static LAYOUT: OnceLock<Option<Layout>> = OnceLock::new();
+}
+
+thread_local! {
+    static ACTIVE: Cell<Option<Active>> = const { Cell::new(None) };
+}
+
+/// Whether tasks can be reordered with this version of tokio. The first call must not come from a run.
+pub fn can_reorder() -> bool {
+    let find = || std::thread::Builder::new().spawn(find).ok()?.join().ok()?;
+    LAYOUT.get_or_init(find).is_some()
+}
+
+/// While it exists, [`reorder`] acts on a runtime's queue.
+#[derive(Debug)]
+pub struct Reordering<'a>(PhantomData<(&'a Runtime, *const ())>);
+
+impl<'a> Reordering<'a> {
+    /// Starts to reorder the tasks of a current-thread runtime that only this thread drives, and that is not running.
+    pub fn begin(runtime: &'a Runtime, pick: Pick) -> Option<Self> {
+        let layout = (*LAYOUT.get()?)?;
+        let is_current_thread = runtime.handle().runtime_flavor() == tokio::runtime::RuntimeFlavor::CurrentThread;
+        let core = Some(words_of(runtime)[layout.core]).filter(|core| is_current_thread && *core != 0)?;
+        let queue = (core as *mut u64).wrapping_add(layout.queue).cast();
+        ACTIVE.set(Some(Active { queue, pick, last: (0, None) }));
+        Some(Self(PhantomData))
+    }
+}
+
+impl Drop for Reordering<'_> {
+    fn drop(&mut self) {
+        ACTIVE.set(None);
+    }
+}
+
+/// Moves the picked task to the front of the queue, and returns the number of ready tasks.
+///
+/// The runtime may call this from a task, from a callback, or while it waits for I/O.
+pub fn reorder() -> usize {
+    let Some(mut active) = ACTIVE.get() else { return 0 };
+    // SAFETY: the core is boxed and lives as long as the runtime, which the `Reordering` borrows. Only this thread
+    // drives it, and tokio holds a reference to the queue only while it pushes or pops. The elements are plain
+    // pointers, and are only permuted.
+    let queue = unsafe { &mut *active.queue };
+    if queue.len() > 1 && active.last != (queue.len(), queue.front().copied()) {
+        match active.pick {
+            Pick::Newest => queue.rotate_right(1),
+            Pick::Second => queue.swap(0, 1),
+        }
+    }
+    active.last = (queue.len(), queue.front().copied());
+    ACTIVE.set(Some(active));
+    queue.len()
+}
+
+fn words_of<T>(value: &T) -> Vec<u64> {
+    let mut words = vec![0; size_of::<T>() / 8];
+    // SAFETY: every `T` used here is aligned to a word, and `copy_words` may read padding.
+    unsafe { copy_words(std::ptr::from_ref(value).cast(), words.as_mut_ptr(), words.len()) };
+    words
+}
+
+/// Reads as many words as are mapped at an address. The kernel copies them, so a wrong address is an error.
+#[cfg(unix)]
+fn peek(address: u64) -> Option<Vec<u64>> {
+    use std::os::fd::AsRawFd;
+
+    let (from, to) = std::os::unix::net::UnixStream::pair().ok()?;
+    // SAFETY: the kernel checks the address.
+    let is_sent = |word: &usize| unsafe { libc::write(from.as_raw_fd(), (address as usize + 8 * word) as _, 8) } == 8;
+    let read = |_| {
+        let mut word = [0; 8];
+        std::io::Read::read_exact(&mut &to, &mut word).ok().map(|()| u64::from_ne_bytes(word))
+    };
+    (0..MAX_CORE_WORDS).take_while(is_sent).map(read).collect()
+}
+
+#[cfg(not(unix))]
+fn peek(_: u64) -> Option<Vec<u64>> {
+    None
+}
+
+fn find() -> Option<Layout> {
+    const TASKS: usize = 3;
+    if !CAN_READ_PADDING {
+        return None;
+    }
+    let mut sample = Queue::with_capacity(CAPACITY);
+    sample.extend([NonNull::dangling(); TASKS]);
+    let place_of = |value: usize| words_of(&sample).iter().position(|word| *word == value as u64);
+    let (capacity, len) = (place_of(CAPACITY)?, place_of(TASKS)?);
+
+    let runtime = Builder::new_current_thread().build().ok()?;
+    let resting = words_of(&runtime);
+    let order = Arc::new(Mutex::new(Vec::new()));
+    runtime.block_on(async {
+        // `block_on` takes the core out of the runtime.
+        let core = words_of(&runtime).iter().zip(&resting).position(|(now, before)| *now == 0 && *before != 0)?;
+        let empty = peek(resting[core])?;
+        let tasks = [0, 1, 2].map(|task| {
+            let order = order.clone();
+            tokio::spawn(async move { order.lock().map(|mut order| order.push(task)).is_ok() })
+        });
+        let full = peek(resting[core])?;
+        let is_queue =
+            |at: &usize| (full[at + capacity], empty[at + len], full[at + len]) == (CAPACITY as u64, 0, TASKS as u64);
+        let queue = (0..full.len().min(empty.len()).checked_sub(size_of::<Queue>() / 8)?).find(is_queue)?;
+        let queue_at = (resting[core] as *mut u64).wrapping_add(queue).cast();
+        ACTIVE.set(Some(Active { queue: queue_at, pick: Pick::Newest, last: (0, None) }));
+        reorder();
+        ACTIVE.set(None);
+        for task in tasks {
+            task.await.ok()?;
+        }
+        (*order.lock().ok()? == [2, 0, 1]).then_some(Layout { core, queue })
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_picked_task_runs_first() {
+        assert!(can_reorder());
+        for (pick, expected) in [(None, [0, 1, 2]), (Some(Pick::Newest), [2, 0, 1]), (Some(Pick::Second), [1, 0, 2])] {
+            let runtime = Builder::new_current_thread().build().unwrap();
+            let _reordering = pick.map(|pick| Reordering::begin(&runtime, pick).unwrap());
+            let order = Arc::new(Mutex::new(Vec::new()));
+            runtime.block_on(async {
+                let tasks = [0, 1, 2].map(|task| {
+                    let order = order.clone();
+                    tokio::spawn(async move { order.lock().unwrap().push(task) })
+                });
+                reorder();
+                reorder();
+                for task in tasks {
+                    task.await.unwrap();
+                }
+            });
+            assert_eq!(*order.lock().unwrap(), expected);
+        }
+    }
+}

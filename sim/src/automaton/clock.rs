@@ -1,0 +1,85 @@
+//! The automaton of clients under the shared clock. All times are milliseconds since a client's start.
+
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+
+use super::bind::Bind;
+use super::table::{Faults, Launch, NodeId, Table};
+use super::{Automaton, Step};
+use crate::client::observation::Obs;
+use crate::runner::history::Naming;
+use crate::runner::process::LocalTime;
+use crate::runner::{Program, Reordering};
+use crate::stores::HashTable;
+
+impl Automaton {
+    /// Like [`new`](Self::new), but its nodes are the exact tree of each client's histories.
+    pub(crate) fn with_shared_clock(
+        programs: Vec<Program>,
+        naming: Naming,
+        restarts: bool,
+        dht: Option<HashTable>,
+        faults: Faults,
+    ) -> Self {
+        let table = Table::new(programs, naming, restarts, dht.map(Arc::new), faults).with_shared_clock();
+        Self { table: Arc::new(table), classes: None }
+    }
+
+    /// The transition into the initial node of a client.
+    pub(crate) fn launch(&self, launch: Launch) -> Step {
+        let (to, sent) = self.table.launch(launch);
+        Step { to, bind: Bind::default(), sent, made: 0, silent: false }
+    }
+
+    /// The node of the same client before its start.
+    pub(crate) fn unstarted(&self, node: NodeId) -> NodeId {
+        self.table.unstarted(self.node(node).program, self.node(node).slot)
+    }
+
+    /// `None` unless the client is alive.
+    pub(crate) fn local_time(&self, node: NodeId) -> Option<LocalTime> {
+        Some(self.table.nodes.get(node as usize)?.place?.time)
+    }
+
+    /// The same state, whose next observation comes at that time and is handled in that order.
+    pub(crate) fn prepare(&self, node: NodeId, at: u64, reordering: Option<Reordering>) -> NodeId {
+        self.table.prepare(node, at, reordering)
+    }
+
+    /// When the timer at this index really fires, if nothing else happens before. This runs the client ahead.
+    pub(crate) fn fire_time(&self, node: NodeId, bind: &Bind, timer: u8) -> u64 {
+        self.table.step(self.prepare(node, 0, None), bind, Obs::Fire(timer), true).1.1.woke
+    }
+
+    /// Whether the reordering was seen to matter for the next input of a client at this node.
+    pub(crate) fn is_reordering_site(&self, node: NodeId, reordering: Reordering) -> bool {
+        self.table.is_reordering_site(node, reordering)
+    }
+
+    /// Sets how many reorderings a run may have. Verification looks for sites only in histories with fewer.
+    pub(crate) fn allow_reorderings(&self, most: u8) {
+        self.table.tree.iter().for_each(|tree| tree.max_reorderings.store(most.into(), Ordering::Relaxed));
+    }
+
+    /// The number of reorderings that were seen to matter.
+    #[doc(hidden)]
+    pub fn reordering_sites(&self) -> usize {
+        self.table.tree.as_ref().map_or(0, |tree| tree.sites())
+    }
+
+    /// Adds to [`observed`](Self::observed), for work that does not run a client.
+    pub(crate) fn charge(&self, observations: u64) {
+        self.table.charge(observations, 0);
+    }
+
+    /// Replays the histories behind these transitions, as [`run_again`](Self::run_again) does for all.
+    pub(crate) fn verify(&self, transitions: impl Iterator<Item = (Option<NodeId>, NodeId)>) {
+        self.table.verify_transitions(transitions);
+    }
+
+    /// Ends the clients that are parked.
+    #[doc(hidden)]
+    pub fn unpark(&self) {
+        self.table.tree.iter().for_each(|tree| tree.unpark());
+    }
+}

@@ -1,0 +1,442 @@
+//! The exact tree of each client's histories, for clients under the shared clock.
+//!
+//! Two histories are never the same state, so nothing about a client is guessed. A client is parked where its history
+//! ends: the first child of a node costs one observation, and every further child costs a replay.
+
+mod verify;
+
+use std::hash::BuildHasher;
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
+use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::time::Instant;
+
+use overtake_platform::io;
+use rustc_hash::{FxBuildHasher, FxHashMap, FxHashSet};
+use smallvec::SmallVec;
+
+use super::{Edge, EdgeKey, Node, NodeId, Replay, Start, Table};
+use crate::automaton::canonical::{Landing, landing, landing_with_all};
+use crate::client::learnt::Setup;
+use crate::runner::history::History;
+use crate::runner::process::LocalTime;
+use crate::runner::state::NodeKey;
+use crate::runner::{Input, Process, Program, ProgramError, Reordering, RunReport, RunSpec};
+
+/// What starting a client costs, in observations.
+const START_COST: u64 = 16;
+/// The descriptors that a parked client is assumed to keep open.
+const DESCRIPTORS: usize = 16;
+const MAX_PARKED: usize = 256;
+
+overtake_platform::internal_static! {
+    /// The parked clients of all searches in this process.
+    static PARKED: AtomicUsize = AtomicUsize::new(0);
+}
+
+type VertexId = u32;
+
+/// How a client starts.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub(crate) struct Launch {
+    pub program: u16,
+    pub slot: usize,
+    pub born: u8,
+    /// The milliseconds by which its wall clock is ahead of that of a client which starts at once.
+    pub wall_offset: i64,
+    pub reordering: Option<Reordering>,
+}
+
+/// A node's place in the tree, and the conditions of its next observation.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub(in crate::automaton) struct Place {
+    vertex: VertexId,
+    pub time: LocalTime,
+    at: u64,
+    reordering: Option<Reordering>,
+}
+
+/// An input whose reordering was seen to matter.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+enum Site {
+    /// The start of a program.
+    Start(u16, Reordering),
+    /// An observation after a history, at a local time.
+    After(VertexId, u64, Reordering),
+}
+
+/// The last input of a history.
+struct Vertex {
+    launch: Launch,
+    /// The history before it, and the observation. A root has neither.
+    parent: Option<(VertexId, EdgeKey)>,
+    at: u64,
+    reordering: Option<Reordering>,
+    node: NodeId,
+    /// A hash of the canonical report.
+    report: u64,
+    depth: u32,
+    has_child: bool,
+    is_verified: bool,
+    logged: Vec<String>,
+}
+
+struct Parked {
+    vertex: VertexId,
+    history: History,
+    process: Box<dyn Process>,
+    _counted: Counted,
+}
+
+struct Counted;
+
+impl Counted {
+    fn new() -> Self {
+        PARKED.fetch_add(1, Ordering::Relaxed);
+        Self
+    }
+}
+
+impl Drop for Counted {
+    fn drop(&mut self) {
+        PARKED.fetch_sub(1, Ordering::Relaxed);
+    }
+}
+
+#[derive(Default)]
+struct Growth {
+    vertices: Vec<Vertex>,
+    roots: FxHashMap<Launch, Start>,
+    /// Nodes that differ from another only in the conditions of their next observation.
+    prepared: FxHashMap<(VertexId, u64, Option<Reordering>), NodeId>,
+    /// The vertex behind a transition into a node that all clients with the same end share.
+    ends: FxHashMap<(Option<VertexId>, NodeId), VertexId>,
+    /// The least recently used comes first.
+    parked: Vec<Parked>,
+    /// How many replays are left for rarely needed variants.
+    extra_replays: usize,
+}
+
+pub(in crate::automaton) struct Tree {
+    /// Clients run one at a time, because they share the statics of the process.
+    growth: Mutex<Growth>,
+    sites: Mutex<FxHashSet<Site>>,
+    setups: Vec<Setup>,
+    max_parked: usize,
+    /// How many reorderings a run may have.
+    pub max_reorderings: AtomicUsize,
+}
+
+impl Tree {
+    pub(super) fn new(programs: &[Program]) -> Self {
+        let shares_statics = programs.iter().any(|program| program.learnt.shares_statics());
+        Self {
+            growth: Mutex::new(Growth { extra_replays: verify::EXTRA_REPLAYS, ..Growth::default() }),
+            sites: Mutex::default(),
+            max_reorderings: AtomicUsize::new(1),
+            setups: programs.iter().map(|program| program.learnt.setup()).collect(),
+            max_parked: if shares_statics { 0 } else { (io::max_descriptors() / 2 / DESCRIPTORS).min(MAX_PARKED) },
+        }
+    }
+
+    fn growth(&self) -> MutexGuard<'_, Growth> {
+        self.growth.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn is_site(&self, site: Site) -> bool {
+        self.sites.lock().expect("sites").contains(&site)
+    }
+
+    pub fn sites(&self) -> usize {
+        self.sites.lock().expect("sites").len()
+    }
+
+    /// Ends the parked clients.
+    pub fn unpark(&self) {
+        self.growth().parked.clear();
+    }
+}
+
+impl Vertex {
+    fn site(&self, reordering: Reordering) -> Site {
+        let after = |(parent, _): &(VertexId, _)| Site::After(*parent, self.at, reordering);
+        self.parent.as_ref().map_or(Site::Start(self.launch.program, reordering), after)
+    }
+}
+
+impl Growth {
+    /// The vertices from the root to this one.
+    fn path(&self, last: VertexId) -> Vec<&Vertex> {
+        let parent = |vertex: &&Vertex| vertex.parent.as_ref().map(|(parent, _)| &self.vertices[*parent as usize]);
+        let mut path: Vec<_> = std::iter::successors(Some(&self.vertices[last as usize]), parent).collect();
+        path.reverse();
+        path
+    }
+
+    /// Ends the oldest parked clients until there is room for one more. A search always gets one.
+    fn make_room(&mut self, max_parked: usize) {
+        while !self.parked.is_empty() && PARKED.load(Ordering::Relaxed) >= max_parked {
+            self.parked.remove(0);
+        }
+    }
+}
+
+/// The inputs that lead along a path.
+fn inputs(path: &[&Vertex], history: &History) -> Vec<Input> {
+    let observations = std::iter::once(None).chain(history.observations.iter().cloned().map(Some));
+    path.iter()
+        .zip(observations)
+        .map(|(vertex, obs)| Input { obs, at: vertex.at, reordering: vertex.reordering })
+        .collect()
+}
+
+fn fingerprint(landing: &Landing, time: LocalTime) -> u64 {
+    FxBuildHasher.hash_one((&landing.key, &landing.sent, time))
+}
+
+impl Table {
+    fn tree(&self) -> &Tree {
+        self.tree.as_ref().expect("the clients share a clock")
+    }
+
+    /// The initial node of a client that starts in this way.
+    pub fn launch(&self, mut launch: Launch) -> Start {
+        launch.slot = if self.naming.literal_owners { launch.slot } else { 0 };
+        let learnt = &self.programs[usize::from(launch.program)].learnt;
+        // Histories hold local time. The start time enters them only through the wall clock.
+        launch.wall_offset = if learnt.reads_wall_clock() { launch.wall_offset } else { 0 };
+        let mut growth = self.tree().growth();
+        if let Some(start) = growth.roots.get(&launch) {
+            return start.clone();
+        }
+        let start = match self.plant(&mut growth, launch) {
+            Ok(edge) => (edge.to, edge.sent),
+            Err(error) => {
+                self.fail(error);
+                (self.broken(launch.program), SmallVec::new())
+            }
+        };
+        growth.roots.insert(launch, start.clone());
+        start
+    }
+
+    fn plant(&self, growth: &mut Growth, launch: Launch) -> Result<Edge, ProgramError> {
+        self.ensure_running()?;
+        growth.make_room(self.tree().max_parked);
+        let start = || vec![Input { obs: None, at: 0, reordering: launch.reordering }];
+        let history = History::default();
+        // The very first run also draws whatever libraries draw once per process.
+        if self.programs[usize::from(launch.program)].learnt.begins() {
+            self.last_report(launch, &mut *self.spawn(launch, &history, Replay::Exact)?, start())?;
+        }
+        let mut process = self.spawn(launch, &history, Replay::Exact)?;
+        let report = self.last_report(launch, &mut *process, start())?;
+        self.charge(START_COST, 1);
+        self.add_vertex(growth, launch, None, (0, launch.reordering), (history, process), report)
+    }
+
+    /// Computes an edge by giving one more input to the node's client.
+    pub(super) fn grow(&self, from: NodeId, key: &EdgeKey) -> Result<Edge, ProgramError> {
+        self.ensure_running()?;
+        let Some(place) = self.nodes[from as usize].place else {
+            // The client has exited, and observes nothing.
+            let ids = &self.nodes[from as usize].history;
+            let who = (0..ids.who.len() as u8).collect();
+            return Ok(Edge { seq: key.seq.clone(), zxid: key.zxid.clone(), who, ..Edge::stay(from) });
+        };
+        let (mut growth, begun) = (self.tree().growth(), Instant::now());
+        let parked = growth.parked.iter().rposition(|parked| parked.vertex == place.vertex);
+        let (mut history, process) = match parked.map(|at| growth.parked.remove(at)) {
+            Some(Parked { history, process, .. }) => (history, Some(process)),
+            None => (self.history_of(&growth.path(place.vertex)), None),
+        };
+        let is_renumbered = self.extend(&mut history, key);
+        let input = Input { obs: history.observations.last().cloned(), at: place.at, reordering: place.reordering };
+        let launch = growth.vertices[place.vertex as usize].launch;
+        let (mut process, inputs) = match process.filter(|_| !is_renumbered) {
+            Some(process) => (process, vec![input]),
+            None => {
+                growth.make_room(self.tree().max_parked);
+                let mut inputs = inputs(&growth.path(place.vertex), &history);
+                inputs.push(input);
+                (self.spawn(launch, &history, Replay::Exact)?, inputs)
+            }
+        };
+        let report = self.last_report(launch, &mut *process, inputs)?;
+        self.stats.nanos.fetch_add(begun.elapsed().as_nanos() as u64, Ordering::Relaxed);
+        // The cost is that of the tree, and not of this process's luck with parking, so that every check repeats.
+        let parent = &mut growth.vertices[place.vertex as usize];
+        match std::mem::replace(&mut parent.has_child, true) {
+            true => self.charge(START_COST + u64::from(parent.depth), 1),
+            false => self.charge(1, 0),
+        }
+        let parent = Some((place.vertex, key.clone()));
+        self.add_vertex(&mut growth, launch, parent, (place.at, place.reordering), (history, process), report)
+    }
+
+    pub fn charge(&self, observations: u64, runs: u64) {
+        self.stats.observed.fetch_add(observations, Ordering::Relaxed);
+        self.stats.runs.fetch_add(runs, Ordering::Relaxed);
+    }
+
+    fn history_of(&self, path: &[&Vertex]) -> History {
+        let mut history = History::default();
+        for (_, key) in path.iter().filter_map(|vertex| vertex.parent.as_ref()) {
+            self.extend(&mut history, key);
+        }
+        history
+    }
+
+    fn launch_spec(&self, launch: Launch, history: &History, again: Replay) -> RunSpec {
+        let spec = self.spec(launch.program, launch.slot + usize::from(history.own), launch.born, again);
+        RunSpec { wall_offset: Some(launch.wall_offset), ..spec }
+    }
+
+    fn spawn(&self, launch: Launch, history: &History, again: Replay) -> Result<Box<dyn Process>, ProgramError> {
+        let empty = History::default();
+        let request = self.request(self.launch_spec(launch, history, again), &empty);
+        request.program.runner.spawn(&request)
+    }
+
+    fn last_report(
+        &self,
+        launch: Launch,
+        process: &mut dyn Process,
+        inputs: Vec<Input>,
+    ) -> Result<RunReport, ProgramError> {
+        let (mut reports, error) = process.feed(inputs, 1);
+        self.ensure_same_setup(launch.program)?;
+        if matches!(error, Some(ProgramError::NotDeterministic { .. })) {
+            self.blame_parking(launch.program)?;
+        }
+        error.map_or_else(|| Ok(reports.pop().expect("each input has a report")), Err)
+    }
+
+    /// Restarts the search if a run has revealed something that changes how the program is run.
+    fn ensure_same_setup(&self, program: u16) -> Result<(), ProgramError> {
+        let at = usize::from(program);
+        match self.programs[at].learnt.setup() == self.tree().setups[at] {
+            true => Ok(()),
+            false => Err(ProgramError::LearntMore { program: self.program_name(program).into() }),
+        }
+    }
+
+    /// A parked client may hold something in a static, such as a pool. The search restarts with one client at a time.
+    fn blame_parking(&self, program: u16) -> Result<(), ProgramError> {
+        self.programs[usize::from(program)].learnt.learn_shared_statics();
+        self.ensure_same_setup(program)
+    }
+
+    fn add_vertex(
+        &self,
+        growth: &mut Growth,
+        launch: Launch,
+        parent: Option<(VertexId, EdgeKey)>,
+        (at, reordering): (u64, Option<Reordering>),
+        (history, process): (History, Box<dyn Process>),
+        mut report: RunReport,
+    ) -> Result<Edge, ProgramError> {
+        let (vertex, time, logged) =
+            (growth.vertices.len() as VertexId, report.time, std::mem::take(&mut report.logged));
+        let numbers = (&history.seq[..], &history.zxid[..], &history.who[..]);
+        let made_up = |name: String| self.made_up(launch.program, &history.describe_last(), &name);
+        let has_exited = report.key.ended && report.key.ops.is_empty();
+        let exit = has_exited.then(|| landing(self.naming, report.clone(), launch.slot, numbers));
+        let whole = landing_with_all(self.naming, report, launch.slot, numbers).map_err(made_up)?;
+        let report = fingerprint(&whole, time);
+        let Landing { key, sent, made, seq, zxid, who } = exit.transpose().map_err(made_up)?.unwrap_or(whole);
+        let mut ids = History {
+            seq: history.seq.clone(),
+            zxid: history.zxid.clone(),
+            who: history.who.clone(),
+            ..History::default()
+        };
+        ids.keep(&seq, &zxid, &who);
+        let before = parent.as_ref().map(|(parent, _)| *parent);
+        let node = if has_exited {
+            let node = self.intern(key, ids);
+            growth.ends.insert((before, node), vertex);
+            node
+        } else {
+            growth.parked.push(Parked { vertex, history, process, _counted: Counted::new() });
+            let place = Place { vertex, time, at: time.now, reordering: None };
+            let print = FxBuildHasher
+                .hash_one((before.map(|at| self.nodes[growth.vertices[at as usize].node as usize].print), report));
+            self.add_node(key, ids, print, place)
+        };
+        let depth = before.map_or(0, |parent| growth.vertices[parent as usize].depth + 1);
+        let (has_child, is_verified) = (false, false);
+        growth.vertices.push(Vertex {
+            launch,
+            parent,
+            at,
+            reordering,
+            node,
+            report,
+            depth,
+            has_child,
+            is_verified,
+            logged,
+        });
+        Ok(Edge {
+            repeated: AtomicBool::new(true),
+            to: node,
+            sent,
+            made,
+            silent: false,
+            woke: time.woke,
+            seq,
+            zxid,
+            who,
+        })
+    }
+
+    fn add_node(&self, key: NodeKey, history: History, print: u64, place: Place) -> NodeId {
+        self.bytes.fetch_add(size_of::<Node>() + size_of::<Vertex>() + 1024, Ordering::Relaxed);
+        self.nodes.push(Node { key, print, history, known: Mutex::default(), place: Some(place) }) as NodeId
+    }
+
+    /// The same state, whose next observation comes at the local time `at` and is handled in that order.
+    pub fn prepare(&self, id: NodeId, at: u64, reordering: Option<Reordering>) -> NodeId {
+        let node = &self.nodes[id as usize];
+        let Some(before) = node.place else { return id };
+        let place = Place { at: at.max(before.time.now), reordering, ..before };
+        if place == before {
+            return id;
+        }
+        let mut growth = self.tree().growth();
+        let plain = growth.vertices[place.vertex as usize].node;
+        if (place.at, reordering) == (place.time.now, None) {
+            return plain;
+        }
+        *growth.prepared.entry((place.vertex, place.at, reordering)).or_insert_with(|| {
+            let print = FxBuildHasher.hash_one((self.nodes[plain as usize].print, place.at, reordering));
+            self.add_node(node.key.clone(), node.history.clone(), print, place)
+        })
+    }
+
+    /// The node of a client that has not started yet.
+    pub fn unstarted(&self, program: u16, slot: u16) -> NodeId {
+        let key = NodeKey { slot, born: 1, idle: false, ended: false, ..NodeKey::exited(program) };
+        self.intern(key, History::default())
+    }
+
+    /// Whether the reordering was seen to matter for the next input of a client at this node.
+    pub fn is_reordering_site(&self, id: NodeId, reordering: Reordering) -> bool {
+        let node = &self.nodes[id as usize];
+        let after = |place: Place| Site::After(place.vertex, place.at, reordering);
+        self.tree().is_site(node.place.map_or(Site::Start(node.key.program, reordering), after))
+    }
+
+    /// The vertex that a client has reached by going from one node to another.
+    fn vertex_of(&self, growth: &Growth, from: Option<NodeId>, to: NodeId) -> Option<VertexId> {
+        let vertex = |node: NodeId| self.nodes[node as usize].place.map(|place| place.vertex);
+        let before = from.and_then(vertex);
+        vertex(to).or_else(|| growth.ends.get(&(before, to)).copied()).filter(|after| Some(*after) != before)
+    }
+
+    /// The lines that a client logs between two nodes.
+    pub(super) fn logged_in_tree(&self, from: Option<NodeId>, to: NodeId) -> Vec<String> {
+        let growth = self.tree().growth();
+        self.vertex_of(&growth, from, to).map_or_else(Vec::new, |at| growth.vertices[at as usize].logged.clone())
+    }
+}

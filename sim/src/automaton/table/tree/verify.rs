@@ -1,0 +1,315 @@
+//! Differential replay of the tree's leaves.
+//!
+//! Each leaf is run again alone, with other ids, random numbers and hash keys, and with ready tasks and `select!`
+//! branches in another order. Every report on the way must be the recorded one. A difference is traced to its cause,
+//! which either becomes a choice of the search or makes the client not checkable.
+
+use std::collections::BTreeSet;
+use std::sync::atomic::Ordering;
+
+use super::{Growth, Vertex, VertexId, fingerprint, inputs};
+use crate::automaton::canonical::landing_with_all;
+use crate::automaton::table::{NodeId, Replay, Table};
+use crate::names::{Id, VisitIds, slot_of};
+use crate::runner::history::History;
+use crate::runner::hosted::{HIGH_STREAM, LOW_STREAM};
+use crate::runner::{ProgramError, Reordering};
+
+/// The first leaves get more variants, because a dependence on the order of a hash map or a list recurs in all.
+pub(super) const EXTRA_REPLAYS: usize = 12;
+const EXTRA_VARIANTS: [u16; 3] = [1, 2, 3];
+/// A longer history is too expensive for them.
+const MAX_EXTRA_DEPTH: usize = 48;
+
+/// How a replay differs from the first run.
+#[derive(Clone, Copy)]
+struct Variation {
+    environment: Replay,
+    /// The variant of other ids.
+    renamed: Option<u16>,
+    /// The variant of another order of children.
+    relisted: Option<u16>,
+    /// Applies to the inputs in the range `reordered`, except where the search varies the order itself.
+    reordering: Option<Reordering>,
+    reordered: (usize, usize),
+}
+
+const EXACT: Variation = Variation {
+    environment: Replay::Exact,
+    renamed: None,
+    relisted: None,
+    reordering: None,
+    reordered: (0, usize::MAX),
+};
+
+/// The first report of a replay that is not the recorded one.
+struct Divergence {
+    at: usize,
+    /// What the client did instead.
+    behaviour: String,
+    has_drawn: bool,
+}
+
+impl Table {
+    /// Verifies the leaves that are new since the last call.
+    pub(in crate::automaton::table) fn verify_leaves(&self) {
+        let mut growth = self.tree().growth();
+        let is_open = |at: &usize| !growth.vertices[*at].has_child && !growth.vertices[*at].is_verified;
+        let leaves: Vec<_> = (0..growth.vertices.len()).filter(is_open).map(|at| at as VertexId).collect();
+        self.verify_all(&mut growth, leaves);
+        drop(growth);
+        if self.tree().max_parked == 0 {
+            self.verify_beside_a_parked_client();
+        }
+    }
+
+    /// Verifies the histories that clients go through in these transitions.
+    pub fn verify_transitions(&self, transitions: impl Iterator<Item = (Option<NodeId>, NodeId)>) {
+        let mut growth = self.tree().growth();
+        let mut ends: BTreeSet<_> = transitions.filter_map(|(from, to)| self.vertex_of(&growth, from, to)).collect();
+        for end in ends.clone() {
+            let parent = |at: &VertexId| growth.vertices[*at as usize].parent.as_ref().map(|(parent, _)| *parent);
+            std::iter::successors(parent(&end), parent).for_each(|ancestor| _ = ends.remove(&ancestor));
+        }
+        self.verify_all(&mut growth, ends.into_iter().collect());
+    }
+
+    fn verify_all(&self, growth: &mut Growth, vertices: Vec<VertexId>) {
+        growth.parked.clear();
+        for vertex in vertices {
+            if let Err(error) = self.ensure_running().and_then(|()| self.verify_vertex(growth, vertex)) {
+                return self.fail(error);
+            }
+            growth.vertices[vertex as usize].is_verified = true;
+        }
+    }
+
+    fn verify_vertex(&self, growth: &mut Growth, vertex: VertexId) -> Result<(), ProgramError> {
+        let Vertex { launch, depth, .. } = growth.vertices[vertex as usize];
+        let learnt = &self.programs[usize::from(launch.program)].learnt;
+        let mut variants = match learnt.has_drawn() && !learnt.draws() {
+            true => vec![LOW_STREAM as u16, HIGH_STREAM as u16],
+            false => vec![0],
+        };
+        if depth as usize <= MAX_EXTRA_DEPTH && growth.extra_replays >= EXTRA_VARIANTS.len() {
+            growth.extra_replays -= EXTRA_VARIANTS.len();
+            variants.extend(EXTRA_VARIANTS);
+        }
+        let path = growth.path(vertex);
+        let reorderings = path.iter().filter(|vertex| vertex.reordering.is_some()).count();
+        let may_reorder = reorderings < self.tree().max_reorderings.load(Ordering::Relaxed);
+        for variant in variants {
+            let variation = || Variation {
+                reordering: self.variation(variant).reordering.filter(|_| may_reorder),
+                ..self.variation(variant)
+            };
+            while let Some(divergence) = self.diverges(&path, variation())? {
+                self.explain(&path[..=divergence.at], variant, variation(), divergence)?;
+            }
+        }
+        Ok(())
+    }
+
+    fn variation(&self, variant: u16) -> Variation {
+        // Children are first listed in reverse, which exposes most dependencies, and then in other orders.
+        let small = if variant > 3 { 0 } else { variant };
+        let is_searched = small > 2 || self.orders_of_lists.load(Ordering::Relaxed) >= orders_shown_by(small);
+        Variation {
+            environment: Replay::Perturbed(variant),
+            renamed: Some(small),
+            relisted: (!is_searched).then_some(small),
+            reordering: Some(Reordering { branches: true, tasks: true, second: variant == 1 }),
+            ..EXACT
+        }
+    }
+
+    /// Finds the cause of a divergence at the end of the path. Returns `Ok` if the search can go on to explore it.
+    fn explain(
+        &self,
+        path: &[&Vertex],
+        variant: u16,
+        varied: Variation,
+        divergence: Divergence,
+    ) -> Result<(), ProgramError> {
+        // Usually the last input had two things ready. A nondeterministic client is caught when it diverges again.
+        if varied.reordering.is_some() && self.learn_site(path, path.len() - 1, varied)? {
+            return Ok(());
+        }
+        let program = path[0].launch.program;
+        let learnt = &self.programs[usize::from(program)].learnt;
+        let observation = self.history_of(path).describe_last();
+        let (name, first) = (self.program_name(program).to_owned(), self.behaviour(path[path.len() - 1]));
+        // A nondeterministic client may match once by chance.
+        for _ in 0..3 {
+            if let Some(Divergence { behaviour: second, at, .. }) = self.diverges(path, EXACT)? {
+                self.blame_parking(program)?;
+                let (observation, first) = (self.history_of(&path[..=at]).describe_last(), self.behaviour(path[at]));
+                return Err(ProgramError::NotDeterministic { program: name, observation, first, second });
+            }
+        }
+        let reordered = Variation { reordering: varied.reordering, ..EXACT };
+        if varied.reordering.is_some() && self.diverges(path, reordered)?.is_some() {
+            let cause = self.first_sensitive_input(path, reordered)?;
+            // Where only several reorderings together matter, both kinds are offered at the last of them.
+            let is_new = |kind| self.tree().sites.lock().expect("sites").insert(path[cause].site(kind));
+            if self.learn_site(path, cause, varied)? || kinds(varied).map(is_new).contains(&true) {
+                return Ok(());
+            }
+        }
+        if !learnt.has_turned()
+            && self.diverges(path, Variation { environment: Replay::HashKeys(variant), ..EXACT })?.is_some()
+        {
+            learnt.learn_orders();
+            return self.ensure_same_setup(program).and(Err(ProgramError::LearntMore { program: name }));
+        }
+        let renamed = Variation { environment: Replay::Masked, renamed: varied.renamed, ..EXACT };
+        let with_other_ids = self.diverges(path, renamed)?;
+        if let Some(relisted) = varied.relisted.filter(|_| with_other_ids.is_none())
+            && self.diverges(path, Variation { relisted: varied.relisted, ..renamed })?.is_some()
+        {
+            self.orders_of_lists.fetch_max(orders_shown_by(relisted), Ordering::Relaxed);
+            return Ok(());
+        }
+        if divergence.has_drawn && !learnt.draws() {
+            learnt.learn_draws();
+            return Err(ProgramError::LearntMore { program: name });
+        }
+        Err(match with_other_ids {
+            Some(other) => ProgramError::LooksIntoNames { program: name, observation, first, second: other.behaviour },
+            None => {
+                let second = divergence.behaviour;
+                ProgramError::DependsOnSurroundings { program: name, observation, clock: false, first, second }
+            }
+        })
+    }
+
+    /// Bisects for the input whose reordering makes a difference that shows only later.
+    fn first_sensitive_input(&self, path: &[&Vertex], reordered: Variation) -> Result<usize, ProgramError> {
+        let (mut same, mut different) = (0, path.len());
+        while different - same > 1 {
+            let middle = (same + different) / 2;
+            match self.diverges(path, Variation { reordered: (0, middle), ..reordered })? {
+                Some(_) => different = middle,
+                None => same = middle,
+            }
+        }
+        Ok(same)
+    }
+
+    /// Reorders one input alone. If that makes a difference, the search offers it from now on.
+    fn learn_site(&self, path: &[&Vertex], at: usize, varied: Variation) -> Result<bool, ProgramError> {
+        for kind in kinds(varied).into_iter().filter(|kind| !self.tree().is_site(path[at].site(*kind))) {
+            if self.diverges(path, Variation { reordering: Some(kind), reordered: (at, at + 1), ..EXACT })?.is_some() {
+                return Ok(self.tree().sites.lock().expect("sites").insert(path[at].site(kind)));
+            }
+        }
+        Ok(false)
+    }
+
+    fn behaviour(&self, vertex: &Vertex) -> String {
+        self.nodes[vertex.node as usize].key.describe()
+    }
+
+    /// Replays a path, and compares each report with the recorded one.
+    fn diverges(&self, path: &[&Vertex], variation: Variation) -> Result<Option<Divergence>, ProgramError> {
+        self.ensure_running()?;
+        let launch = path[0].launch;
+        let original = self.history_of(path);
+        let history =
+            variation.renamed.map_or_else(|| original.clone(), |variant| original.renamed(self.naming, variant));
+        let mut inputs = inputs(path, &variation.relisted.map_or_else(|| history.clone(), |it| history.reordered(it)));
+        for (vertex, input) in path.iter().zip(&mut inputs).take(variation.reordered.1).skip(variation.reordered.0) {
+            let is_new = |kind: Reordering| !self.tree().is_site(vertex.site(kind));
+            let rest = variation.reordering.map(|all| {
+                let [tasks, branches] = kinds(variation).map(is_new);
+                Reordering { tasks: all.tasks && tasks, branches: all.branches && branches, ..all }
+            });
+            input.reordering = input.reordering.or(rest);
+        }
+        let (reports, error) = self.spawn(launch, &history, variation.environment)?.feed(inputs, path.len());
+        self.ensure_same_setup(launch.program)?;
+        let (replayed, mut known) = (reports.len(), History::default());
+        let has_drawn = reports.last().is_some_and(|report| report.usage.entropy);
+        for (at, report) in reports.into_iter().enumerate() {
+            if let Some(before) = at.checked_sub(1) {
+                self.meet(&mut known, &history, before);
+            }
+            let (time, slot) = (report.time, launch.slot + usize::from(history.own));
+            let behaviour = match landing_with_all(self.naming, report, slot, (&known.seq, &known.zxid, &known.who)) {
+                Ok(landing) if fingerprint(&landing, time) == path[at].report => continue,
+                Ok(landing) if landing.key.describe() == self.behaviour(path[at]) => {
+                    format!("{}, with other timing", landing.key.describe())
+                }
+                Ok(landing) => landing.key.describe(),
+                Err(name) => format!("uses the number {name}"),
+            };
+            return Ok(Some(Divergence { at, behaviour, has_drawn }));
+        }
+        match error {
+            Some(ProgramError::NotDeterministic { second, .. }) => {
+                Ok(Some(Divergence { at: replayed, behaviour: second, has_drawn }))
+            }
+            error => error.map_or(Ok(None), Err),
+        }
+    }
+
+    /// Adds the ids of one observation to those that the client knows, in the order of the node's ranks.
+    fn meet(&self, known: &mut History, history: &History, at: usize) {
+        fn insert(numbers: &mut Vec<i64>, number: i64) {
+            if let Err(at) = numbers.binary_search(&number) {
+                numbers.insert(at, number);
+            }
+        }
+        let naming = self.naming;
+        history.observations[at].clone().names(&mut |name| match name {
+            Id::Sequence(number) if !naming.literal_numbers => insert(&mut known.seq, (*number).into()),
+            Id::Zxid(number) if !naming.literal_numbers && *number != 0 => insert(&mut known.zxid, (*number).into()),
+            Id::Owner(owner) if !naming.literal_owners => {
+                let slot = slot_of(*owner) as u16;
+                if slot != history.own && !known.who.contains(&slot) {
+                    known.who.push(slot);
+                }
+            }
+            _ => {}
+        });
+    }
+
+    /// Clients that share statics run one at a time, so a static that counts lock holders would never see two. This
+    /// replays some leaves while a client with a mark is parked.
+    fn verify_beside_a_parked_client(&self) {
+        const MAX_SAMPLES: usize = 4;
+        let growth = self.tree().growth();
+        let sample = |wanted: &dyn Fn(&Vertex) -> bool| -> Vec<_> {
+            let all = (0..growth.vertices.len() as VertexId).filter(|at| wanted(&growth.vertices[*at as usize]));
+            all.take(MAX_SAMPLES).map(|at| growth.path(at)).collect()
+        };
+        let is_marked = |vertex: &Vertex| {
+            let key = &self.nodes[vertex.node as usize].key;
+            !key.ended && !key.marks.is_empty()
+        };
+        let leaves = sample(&|vertex| !vertex.has_child);
+        let verify = |parked: &Vec<&Vertex>| {
+            let history = self.history_of(parked);
+            let mut process = self.spawn(parked[0].launch, &history, Replay::Exact)?;
+            process.feed(inputs(parked, &history), 0);
+            leaves.iter().try_for_each(|path| {
+                let Some(Divergence { at, behaviour: second, .. }) = self.diverges(path, EXACT)? else { return Ok(()) };
+                let program = self.program_name(path[0].launch.program).into();
+                let (observation, first) = (self.history_of(&path[..=at]).describe_last(), self.behaviour(path[at]));
+                Err(ProgramError::NotDeterministic { program, observation, first, second })
+            })
+        };
+        sample(&is_marked).iter().try_for_each(verify).unwrap_or_else(|error| self.fail(error));
+    }
+}
+
+/// In how many orders the search lists children once this variant has made a difference.
+fn orders_shown_by(variant: u16) -> u8 {
+    if variant == 0 { 2 } else { u8::MAX }
+}
+
+/// The reorderings of tasks alone and of branches alone that belong to a variation.
+fn kinds(variation: Variation) -> [Reordering; 2] {
+    let second = variation.reordering.is_some_and(|reordering| reordering.second);
+    [true, false].map(|tasks| Reordering { tasks, branches: !tasks, second })
+}

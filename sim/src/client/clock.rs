@@ -1,0 +1,79 @@
+//! A hosted client's side of the shared clock. All times are milliseconds since the client's start.
+
+use std::time::Duration;
+
+use overtake_platform::environment;
+
+use super::context::Context;
+use super::observation::Obs;
+use super::operations::{Inner, Kind};
+use crate::runner::process::{Input, LocalTime, Reordering};
+use crate::time::duration::MILLISECOND;
+
+#[derive(Debug, Default)]
+pub(crate) struct SharedClock {
+    woke: u64,
+    reordering: Option<Reordering>,
+    session_expiry: Option<u64>,
+}
+
+/// The time of the client on this thread.
+pub(super) fn now() -> u64 {
+    environment::elapsed().as_nanos().div_ceil(MILLISECOND.into()) as u64
+}
+
+impl Inner {
+    /// Sets the clock for an input. A timer fires no earlier than it is due.
+    pub(crate) fn prepare(&mut self, input: &Input) {
+        let fired = match input.obs {
+            Some(Obs::Fire(at)) => self.open().get(usize::from(at)).map(|op| &self.ops[*op].kind),
+            _ => None,
+        };
+        let due = if let Some(Kind::Timer(nanos)) = fired { nanos.div_ceil(MILLISECOND) } else { 0 };
+        let woke = now().max(input.at).max(due);
+        environment::advance_clock(Duration::from_millis(woke) - environment::elapsed());
+        if let Some(clock) = &mut self.clock {
+            (clock.woke, clock.reordering) = (woke, input.reordering);
+        }
+    }
+
+    pub(crate) fn local_time(&self) -> LocalTime {
+        let Some(clock) = &self.clock else { return LocalTime::default() };
+        let works = self.ops.iter().filter(|op| op.is_open() && !op.answered && matches!(op.kind, Kind::Work(_)));
+        LocalTime {
+            woke: clock.woke,
+            now: environment::elapsed().as_millis() as u64,
+            work_since: works.map(|op| op.began).min(),
+            session_expiry: clock.session_expiry,
+        }
+    }
+}
+
+/// What a host runtime needs to follow the shared clock.
+#[doc(hidden)]
+impl Context {
+    /// Whether the search sets this client's clock.
+    pub fn shares_clock(&self) -> bool {
+        self.inner.borrow().clock.is_some()
+    }
+
+    /// The order in which the client is to handle the current input.
+    pub fn reordering(&self) -> Option<Reordering> {
+        self.inner.borrow().clock.as_ref()?.reordering
+    }
+
+    /// Advances the clock, because the timer that has just fired was announced too early.
+    pub fn postpone_wake_up(&self, by: Duration) {
+        environment::advance_clock(by);
+        self.inner.borrow_mut().clock.iter_mut().for_each(|clock| clock.woke = now());
+    }
+
+    /// Records that ZooKeeper has heard from the client. That comes too late for a session that has already expired.
+    pub fn renew_session(&self, timeout_millis: u64, is_new: bool) {
+        if let Some(clock) = &mut self.inner.borrow_mut().clock
+            && (is_new || clock.session_expiry.is_none_or(|expiry| now() < expiry))
+        {
+            clock.session_expiry = Some(now() + timeout_millis + 1);
+        }
+    }
+}

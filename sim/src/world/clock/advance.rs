@@ -1,0 +1,301 @@
+//! The step in which time passes: from a state without urgent steps, through idle instants, to the next busy one.
+
+use smallvec::SmallVec;
+
+use super::idle::{Instant, Poll, Round};
+use super::scene::world_time;
+use super::selection::lower;
+use super::{ClientClock, Phase, START, Scene, Selection, Snapshot};
+use crate::program::Obs;
+use crate::stores::clock::Expiring;
+use crate::world::calls::caller;
+use crate::world::{Client, Fault, World};
+
+/// Work without a stated bound may always end after this long, and later only when a timer makes an instant busy.
+const USUAL_WORK: u64 = 60_000;
+/// How late a client's timer fires in the test for a stall.
+const FAR_FUTURE: u64 = 3_600_000;
+/// This many idle instants cost as much as one observation of a client.
+const INSTANTS_PER_OBSERVATION: u32 = 8;
+
+/// The result of the step.
+#[derive(Debug)]
+pub(in crate::world) struct Advance {
+    pub to: Snapshot,
+    /// For each client, the last request that it has repeated meanwhile, and in how many instants it sent one.
+    pub(super) polls: SmallVec<[(Option<Poll>, u32); 4]>,
+}
+
+/// Why an instant comes next. At equal times the first cause wins.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+enum Cause {
+    /// A free wait reaches its bound, or the selection names the instant.
+    Bound,
+    /// Something expires at a server.
+    Expiry,
+    /// A timer fires, or a blocking command times out. Only such an instant can be idle.
+    WakeUp,
+}
+
+/// The free waits that are in progress.
+#[derive(Clone, Copy, Default)]
+struct Waits {
+    /// A pause, a blocking call, or a wait with a stated bound.
+    is_bounded: bool,
+    /// Work or a late start without one.
+    is_unbounded: bool,
+    /// When the oldest such work began.
+    unbounded_work: Option<u64>,
+}
+
+impl Scene<'_> {
+    /// Lets time pass. `None` if nothing would ever happen, or if the selection does not allow it.
+    ///
+    /// `is_lagging`: replication is pending. `may_pause`: the budget allows another pause.
+    pub fn advance(&self, is_lagging: bool, may_pause: bool) -> Option<Advance> {
+        let (world, selection, waits) = (self.world, self.selection, self.waits());
+        let fresh = self.slots().filter(|slot| self.work_since(*slot) == Some(self.clock.now)).count();
+        let long_waits = self.clock.long_waits.saturating_add(fresh as u8 + u8::from(is_lagging));
+        if long_waits > selection.long_waits {
+            world.cuts_mut().long_waits = true;
+            return None;
+        }
+        let has_late_start = self.clock.has_late_start || self.slots().any(|slot| self.phase(slot) == Phase::Unstarted);
+        if self.clock.has_paused && !selection.waits_beside_pauses && (long_waits > 0 || has_late_start) {
+            return None;
+        }
+        if waits.is_unbounded && self.clock.idle >= selection.wait_idle && !self.follows_trace() {
+            return None;
+        }
+        let mut advance = Advance { to: self.snapshot(), polls: SmallVec::from_elem((None, 0), self.clients.len()) };
+        (advance.to.clock.long_waits, advance.to.clock.has_late_start) = (long_waits, has_late_start);
+        self.fast_forward(&mut advance, waits, may_pause)?;
+        let clock = &mut advance.to.clock;
+        (clock.is_opening, clock.is_quiet) = (false, true);
+        if selection.bounds.horizon.is_some_and(|horizon| clock.now > horizon)
+            && !clock.is_stalled
+            && !self.follows_trace()
+        {
+            world.cuts_mut().cut_at(selection.bounds.horizon?);
+            return None;
+        }
+        world.cuts_mut().has_selected |= waits.is_bounded || waits.is_unbounded || is_lagging;
+        advance.to.scene(world, selection).note_work();
+        Some(advance)
+    }
+
+    fn fast_forward(&self, advance: &mut Advance, waits: Waits, may_pause: bool) -> Option<()> {
+        let (world, selection) = (self.world, self.selection);
+        let is_overtime =
+            !self.follows_trace() && waits.unbounded_work.is_some_and(|since| self.clock.now >= since + USUAL_WORK);
+        let mut next_test = selection.patience;
+        loop {
+            let scene = advance.to.scene(world, selection);
+            let Some((time, cause)) = scene.next_instant(waits) else {
+                return (scene.clock.now > self.clock.now && !is_overtime).then_some(());
+            };
+            if is_overtime && cause == Cause::Expiry || world.automaton.observed() > selection.max_observed {
+                return None;
+            }
+            drop(scene);
+            advance.to.clock.now = time;
+            advance.to.services.stores.set_time(START + time as i64);
+            let mut after = advance.to.clone();
+            let instant = (cause == Cause::WakeUp).then(|| world.run_instant(selection, &mut after));
+            let Some(Instant::Idle(rounds)) = instant else { return Some(()) };
+            // Each client's first poll after a change is explored like a busy instant, and so is its first heartbeat
+            // if it can be paused just before it.
+            let is_first = |(round, client): (&Round, &ClientClock)| match round.poll {
+                Some(_) => !client.has_polled,
+                None => round.has_woken && may_pause && !client.has_woken,
+            };
+            if rounds.iter().zip(&after.clock.clients).any(is_first) {
+                return Some(());
+            }
+            advance.to = after;
+            for (polls, round) in advance.polls.iter_mut().zip(rounds).filter(|(_, round)| round.poll.is_some()) {
+                *polls = (round.poll, polls.1 + 1);
+            }
+            advance.to.clock.idle += 1;
+            let idle = advance.to.clock.idle;
+            world.automaton.charge(idle.is_multiple_of(INSTANTS_PER_OBSERVATION).into());
+            let scene = advance.to.scene(world, selection);
+            if scene.follows_trace() {
+                continue;
+            }
+            if waits.is_unbounded && idle >= selection.wait_idle {
+                let mut cuts = world.cuts_mut();
+                cuts.wait_idle = true;
+                waits.unbounded_work.into_iter().for_each(|since| lower(&mut cuts.capped_work, time - since));
+                return (!is_overtime).then_some(());
+            }
+            if waits.is_bounded || waits.is_unbounded || scene.is_before_stated_instant() {
+                continue;
+            }
+            if idle >= next_test && !self.has_deadline_within_reach(time, idle) {
+                next_test = 2 * idle;
+                if scene.has_stalled() {
+                    lower(&mut world.cuts_mut().stalled, time);
+                    drop(scene);
+                    advance.to.clock.is_stalled = true;
+                    return Some(());
+                }
+            }
+            if idle >= Selection::MAX_IDLE {
+                world.cuts_mut().cut_at(time);
+                return None;
+            }
+        }
+    }
+
+    fn waits(&self) -> Waits {
+        let (mut waits, bounds) = (Waits::default(), self.selection.bounds);
+        for slot in self.slots() {
+            let is_stated = match (self.phase(slot), self.work_since(slot)) {
+                (Phase::Unstarted, _) => bounds.start_window.is_some(),
+                (_, Some(_)) if bounds.work.is_some() => true,
+                (_, Some(since)) => {
+                    lower(&mut waits.unbounded_work, since);
+                    false
+                }
+                _ if self.is_frozen(slot) => true,
+                _ => continue,
+            };
+            *if is_stated { &mut waits.is_bounded } else { &mut waits.is_unbounded } = true;
+        }
+        waits
+    }
+
+    fn next_instant(&self, waits: Waits) -> Option<(u64, Cause)> {
+        let now = self.clock.now;
+        let bounds = self.bounds(waits).into_iter().map(|time| (time, Cause::Bound));
+        let timeout = self.services.stores.next_timeout().map(|time| (world_time(time), Cause::WakeUp));
+        let others = bounds.chain(self.expiries().map(|time| (time, Cause::Expiry))).chain(timeout);
+        let mut next = others.filter(|(time, _)| *time > now).min();
+        // Finding out when a timer fires runs its client, so the timers that may come first are asked first.
+        let timers = self.slots().flat_map(|slot| self.timers(slot).map(move |timer| (timer.1, slot, timer.0)));
+        let mut timers: SmallVec<[_; 4]> = timers.collect();
+        timers.sort_unstable();
+        for (earliest, slot, timer) in timers {
+            let cause = if self.is_frozen(slot) { Cause::Bound } else { Cause::WakeUp };
+            let time = self.fire_time(slot, (timer, earliest), next.map_or(u64::MAX, |next| next.0));
+            next = next.into_iter().chain(time.filter(|time| *time > now).map(|time| (time, cause))).min();
+        }
+        // With a horizon, a free wait can last until then.
+        let horizon = self.selection.bounds.horizon.filter(|horizon| now < *horizon && !self.follows_trace());
+        let horizon = horizon.filter(|_| waits.is_bounded || waits.is_unbounded);
+        next.map(|next| horizon.map_or(next, |horizon| next.min((horizon, Cause::Bound))))
+    }
+
+    /// The instants at which a free wait must or may end, whatever else happens in them.
+    fn bounds(&self, waits: Waits) -> SmallVec<[u64; 8]> {
+        let selection = self.selection;
+        let mut instants: SmallVec<[u64; 8]> = self.slots().filter_map(|slot| self.blocked_until(slot)).collect();
+        instants.extend(self.missed_deadlines());
+        if self.follows_trace() {
+            instants.extend(selection.trace_instants.iter().copied().find(|time| *time > self.clock.now));
+            return instants;
+        }
+        for slot in self.slots() {
+            match self.phase(slot) {
+                Phase::Running => instants.extend(self.work_limit(slot)),
+                Phase::Paused(since) => instants.extend(self.pause_limit(since)),
+                Phase::Unstarted => {
+                    instants.extend(self.start_limit().into_iter().chain(selection.start_offsets.clone()))
+                }
+            }
+        }
+        instants.extend(waits.unbounded_work.map(|since| since + USUAL_WORK));
+        if waits.is_bounded || waits.is_unbounded {
+            let timestamps = self.clock.clients.iter().flat_map(|client| &client.timestamps);
+            instants.extend(timestamps.map(|time| time + 1));
+        }
+        instants
+    }
+
+    /// The instants at which a running client exceeds the time within which it has to end.
+    fn missed_deadlines(&self) -> impl Iterator<Item = u64> {
+        let running = self.slots().filter(|slot| self.time(*slot).is_some() && !self.is_over(*slot));
+        running.filter_map(|slot| Some(self.origin(slot) + self.selection.bounds.ends_within? + 1))
+    }
+
+    fn is_before_stated_instant(&self) -> bool {
+        self.missed_deadlines().chain(self.selection.bounds.horizon).any(|time| time > self.clock.now)
+    }
+
+    /// When sessions and data expire. Once every client is over, only the Redis keys that clients have left do.
+    fn expiries(&self) -> impl Iterator<Item = u64> {
+        let is_end = self.slots().all(|slot| self.is_over(slot));
+        let stored = self.services.stores.deadlines().into_iter();
+        let stored = stored.filter(move |it| !is_end || it.holder.is_some() && matches!(it.what, Expiring::Key { .. }));
+        let sessions = self.clock.clients.iter().flat_map(|client| &client.sessions).map(|session| session.1);
+        stored.flat_map(|deadline| [deadline.earliest, deadline.latest].map(world_time)).chain(sessions)
+    }
+
+    /// Whether the passing of time is needed for the run to be complete. What finished clients have left in a store is
+    /// part of the final state; only what a dead one has left is waited for.
+    pub fn awaits_time(&self) -> bool {
+        let is_pending = |slot| {
+            !self.is_over(slot)
+                || !self.clock.clients[slot].sessions.is_empty()
+                || self.has_left_something_by_crashing(slot)
+        };
+        self.slots().any(is_pending)
+    }
+
+    /// Whether something that was pending in this state comes after `time`, and soon enough at the pace so far.
+    fn has_deadline_within_reach(&self, time: u64, idle: u32) -> bool {
+        let pace = (time - self.clock.now) / u64::from(idle - self.clock.idle);
+        let reach = time + pace * u64::from(Selection::MAX_IDLE.saturating_sub(idle));
+        let timers = self.slots().flat_map(|slot| self.timers(slot)).map(|timer| timer.1);
+        self.expiries().chain(timers).any(|deadline| (time + 1..=reach).contains(&deadline))
+    }
+
+    /// Whether the clients would still be idle in the far future, when their long timeouts and the TTLs are over.
+    fn has_stalled(&self) -> bool {
+        let (world, automaton, mut future) = (self.world, &self.world.automaton, self.snapshot());
+        let may_renew = |holder, slot: usize| {
+            self.clock.clients[slot].has_polled && holder == Some(caller(slot, self.clients[slot].lives))
+        };
+        for deadline in self.services.stores.deadlines() {
+            if !self.slots().any(|slot| may_renew(deadline.holder, slot)) {
+                future.services.stores.expire(&deadline.what);
+            }
+        }
+        for (slot, client) in future.clients.iter_mut().enumerate() {
+            let Some((timer, _)) = self.timers(slot).min_by_key(|timer| timer.1) else { continue };
+            // A client that misses its heartbeats would react to that.
+            let lateness = if self.clock.clients[slot].sessions.is_empty() { FAR_FUTURE } else { 0 };
+            client.node = automaton.prepare(client.node, self.clock.now - self.origin(slot) + lateness, None);
+            client.observe(automaton, Obs::Fire(timer));
+            if world.visible_print(client) != world.visible_print(self.clients[slot]) {
+                return false;
+            }
+        }
+        // Each client goes on from its own time.
+        let local = |client: &Client| automaton.local_time(client.node).map_or(0, |time| time.now);
+        future.clock.now = future.clients.iter().map(local).max().unwrap_or_default();
+        for (clock, client) in future.clock.clients.iter_mut().zip(&future.clients) {
+            clock.origin = future.clock.now - local(client);
+        }
+        !matches!(world.run_instant(self.selection, &mut future), Instant::Busy)
+    }
+
+    /// Records how long work without a stated bound has been able to last.
+    fn note_work(&self) {
+        for (slot, since) in self.slots().filter_map(|slot| Some((slot, self.work_since(slot)?))) {
+            let (lease, mut cuts) = (self.lease_end(slot), self.world.cuts_mut());
+            match lease {
+                Some(end) if end == self.clock.now => cuts.leased_work = cuts.leased_work.max(Some(end - since)),
+                _ => cuts.unleased_work |= self.clock.now >= since + USUAL_WORK,
+            }
+        }
+    }
+}
+
+impl World {
+    /// The step in which time passes, as an engine would take it.
+    pub(super) fn advance(&self, selection: &Selection, row: &[u32]) -> Option<Advance> {
+        Scene::of(self, selection, row).advance(false, Fault::Interrupt.left(row[0]) > 0)
+    }
+}

@@ -1,0 +1,143 @@
+//! Runs one instant in one order, to find out whether it is idle. The order does not matter in one that is.
+
+use std::hash::BuildHasher;
+
+use rustc_hash::FxBuildHasher;
+use smallvec::SmallVec;
+
+use super::{ClientClock, Selection, Snapshot};
+use crate::program::{Obs, OpView};
+use crate::stores::Call;
+use crate::world::{Client, Flight, Link, Services, World};
+use crate::zookeeper::Request;
+
+/// A client that takes more steps in one instant is not merely polling.
+const MAX_STEPS: usize = 64;
+
+/// The first request of an instant.
+#[derive(Clone, Debug)]
+pub(super) enum Poll {
+    Call(Call),
+    Request(Request),
+}
+
+/// What a client has done in an idle instant.
+#[derive(Clone, Default)]
+pub(super) struct Round {
+    pub has_woken: bool,
+    pub poll: Option<Poll>,
+}
+
+pub(super) enum Instant {
+    Idle(SmallVec<[Round; 4]>),
+    /// Nothing visible has changed, but a client does not come to rest.
+    Restless,
+    Busy,
+}
+
+impl Services {
+    /// A hash of the data that clients can change, without deadlines.
+    pub(in crate::world) fn data_print(&self) -> u64 {
+        let nodes = self.zookeeper().nodes().fold(0, |print, node| FxBuildHasher.hash_one((print, node)));
+        FxBuildHasher.hash_one((nodes, &self.resource, self.stores.data_print()))
+    }
+}
+
+impl World {
+    /// A hash of what properties see of a client, and of its `work()`.
+    pub(in crate::world) fn visible_print(&self, client: &Client) -> u64 {
+        let work = self.automaton.local_time(client.node).and_then(|time| time.work_since);
+        FxBuildHasher.hash_one((client.key(&self.automaton).map(|key| (&key.marks, &key.outcome, key.idle)), work))
+    }
+
+    /// Copies the expiry time of the client's session, which only the client's own history knows, to the clock.
+    pub(in crate::world) fn note_session(&self, client: &Client, clock: &mut ClientClock) {
+        let Some(expiry) = self.automaton.local_time(client.node).and_then(|time| time.session_expiry) else { return };
+        if client.session != 0 && !client.key(&self.automaton).is_some_and(|key| key.ended) {
+            let index = (client.session % 16) as u8;
+            clock.sessions.retain(|session| session.0 != index);
+            clock.sessions.push((index, clock.origin + expiry));
+        }
+    }
+
+    /// Takes every urgent step of the running clients, until one changes something visible.
+    pub(super) fn run_instant(&self, selection: &Selection, state: &mut Snapshot) -> Instant {
+        let data = state.services.data_print();
+        let mut rounds: SmallVec<[Round; 4]> = SmallVec::from_elem(Round::default(), state.clients.len());
+        for _ in 0..MAX_STEPS {
+            let mut has_moved = false;
+            for (slot, round) in rounds.iter_mut().enumerate() {
+                let visible = self.visible_print(&state.clients[slot]);
+                match self.take_urgent_step(selection, state, slot, round) {
+                    None => return Instant::Busy,
+                    Some(false) => continue,
+                    Some(true) => has_moved = true,
+                }
+                let client = &state.clients[slot];
+                if self.visible_print(client) != visible || state.services.data_print() != data {
+                    return Instant::Busy;
+                }
+                self.note_session(client, &mut state.clock.clients[slot]);
+            }
+            if !has_moved {
+                return Instant::Idle(rounds);
+            }
+        }
+        Instant::Restless
+    }
+
+    /// Returns whether the client had a step to take, or `None` if that step involves a choice or other clients.
+    fn take_urgent_step(
+        &self,
+        selection: &Selection,
+        state: &mut Snapshot,
+        slot: usize,
+        round: &mut Round,
+    ) -> Option<bool> {
+        let scene = state.scene(self, selection);
+        let (client, automaton) = (scene.clients[slot], &self.automaton);
+        let Some(key) = scene.key(slot).filter(|key| !key.ended && !scene.is_frozen(slot)) else { return Some(false) };
+        let is_choice = |op: &OpView| matches!(op, OpView::Choice(_) | OpView::Effect(_));
+        if key.ops.iter().any(is_choice) || client.link == Link::Down || self.error().is_some() {
+            return None;
+        }
+        let observer = |timer| Client { node: scene.node_for_observation(slot, timer), ..client.clone() };
+        let answered = (client.flights.iter().enumerate()).find_map(|(at, flight)| match flight {
+            Flight::Answered(result) => Some((at, result.clone())),
+            _ => None,
+        });
+        let called =
+            || (0..client.flights.len() as u8).find_map(|at| Some((at, self.call(scene.services, client, slot, at)?)));
+        let (services, client) = if !client.incoming.is_empty() {
+            let mut client = observer(None);
+            client.deliver(automaton, self.setup.quirks);
+            (None, client)
+        } else if let Some((at, result)) = answered {
+            let mut client = observer(None);
+            client.receive_answer(automaton, at, result);
+            (None, client)
+        } else if self.setup.calls_are_steps && !(client.out.is_empty() && client.flights.is_empty()) {
+            return None;
+        } else if let Some(request) = client.out.first().filter(|_| client.link == Link::Up) {
+            round.poll.get_or_insert_with(|| Poll::Request(request.clone()));
+            let served = (self.setup.followers == 0).then(|| self.serve(scene.services, client, slot))?;
+            (Some(served.services), served.client.filter(|_| served.sent.is_empty())?)
+        } else if let Some((at, called)) = called() {
+            round.poll.get_or_insert_with(|| Poll::Call(self.call_at(client, slot, at).0));
+            (Some(called.services), called.client)
+        } else if let Some(timer) = scene.due_timers(slot).next() {
+            round.has_woken = true;
+            let mut client = observer(Some(timer));
+            client.observe(automaton, Obs::Fire(timer));
+            (None, client)
+        } else {
+            return Some(false);
+        };
+        drop(scene);
+        state.clients[slot] = client;
+        if let Some(services) = services {
+            state.services = services;
+        }
+        Some(true)
+    }
+}

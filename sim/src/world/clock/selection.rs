@@ -1,0 +1,132 @@
+//! Which lengths of time a search covers, and what it has left out. All times are milliseconds.
+
+/// The bounds that a scenario states.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct TimeBounds {
+    /// The longest pause.
+    pub pause: Option<u64>,
+    /// The longest `work()` step. Without it, work does not outlast its client's lease.
+    pub work: Option<u64>,
+    /// The latest start. Without it, a client starts while another is still running.
+    pub start_window: Option<u64>,
+    /// By how much one client's wall clock may be ahead or behind.
+    pub skew: u64,
+    /// The time after which runs are not followed.
+    pub horizon: Option<u64>,
+    /// An instant that is not skipped: this long after a running client's start.
+    pub ends_within: Option<u64>,
+}
+
+impl TimeBounds {
+    /// The longest pause if none is stated.
+    pub const DEFAULT_PAUSE: u64 = 120_000;
+
+    /// The longest pause.
+    pub fn longest_pause(&self) -> u64 {
+        self.pause.unwrap_or(Self::DEFAULT_PAUSE)
+    }
+}
+
+/// The bounds of one search.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Selection {
+    /// The scenario's bounds.
+    pub bounds: TimeBounds,
+    /// The observations of each client, outside idle instants.
+    pub depth: u16,
+    /// How many clients may start late, and how many `work()` steps may take time.
+    pub long_waits: u8,
+    /// Whether that is also so in a run with a pause.
+    pub waits_beside_pauses: bool,
+    /// How many idle instants a free wait without a stated bound may span.
+    pub wait_idle: u32,
+    /// After how many idle instants a run in which nothing else is pending has stalled.
+    pub patience: u32,
+    /// How many inputs may be handled in another order of tasks or `select!` branches.
+    pub reorderings: u8,
+    /// Whether those are offered everywhere, and not only where they were seen to matter.
+    pub reorders_everywhere: bool,
+    /// Instants, in ascending order, at which a late client may start although they are not busy.
+    pub start_offsets: Vec<u64>,
+    /// The skews that one client's wall clock may have.
+    pub skews: Vec<i64>,
+    /// The instants of a trace, in ascending order. Until the last one, no free wait is bounded.
+    pub trace_instants: Vec<u64>,
+    /// Time stops passing once the automaton has [observed](crate::program::Automaton::observed) this much.
+    pub max_observed: u64,
+}
+
+impl Selection {
+    /// The highest [`patience`](Self::patience) and [`wait_idle`](Self::wait_idle).
+    pub const MAX_PATIENCE: u32 = 1024;
+    /// A run is cut after this many idle instants in a row, unless a stated bound ends them.
+    pub const MAX_IDLE: u32 = 2 * Self::MAX_PATIENCE;
+
+    /// The selection for random runs and replays, which need no bounds to be affordable.
+    pub fn unlimited(bounds: TimeBounds) -> Self {
+        let skew = bounds.skew as i64;
+        Self {
+            bounds,
+            depth: u16::MAX,
+            long_waits: u8::MAX,
+            waits_beside_pauses: true,
+            wait_idle: Self::MAX_PATIENCE,
+            patience: Self::MAX_PATIENCE,
+            reorderings: 1,
+            reorders_everywhere: false,
+            start_offsets: Vec::new(),
+            skews: if skew == 0 { Vec::new() } else { vec![skew, -skew] },
+            trace_instants: Vec::new(),
+            max_observed: u64::MAX,
+        }
+    }
+}
+
+/// What a search has left out under its [`Selection`].
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Cuts {
+    /// A client has reached the bound on its observations.
+    pub depth: bool,
+    /// The earliest time at which a run was cut, by that bound, the horizon or too many idle instants.
+    pub horizon: Option<u64>,
+    /// How often that has happened.
+    pub(in crate::world) runs: u64,
+    /// The earliest time at which a run was taken to be idle forever.
+    pub stalled: Option<u64>,
+    /// Work could not take time, because the budget of long waits was spent.
+    pub long_waits: bool,
+    /// A free wait was ended by the bound on idle instants.
+    pub wait_idle: bool,
+    /// The shortest `work()` that was ended so.
+    pub capped_work: Option<u64>,
+    /// The longest `work()` that lasted until the end of its client's lease.
+    pub leased_work: Option<u64>,
+    /// Whether there was a `work()` without a lease.
+    pub unleased_work: bool,
+    /// Whether any client has called `work()`.
+    pub has_work: bool,
+    /// Whether time has passed during a free wait, whose length was therefore selected.
+    pub has_selected: bool,
+    /// Local times at which a client has sent a request, in ascending order.
+    pub wake_ups: Vec<u64>,
+}
+
+impl Cuts {
+    pub(in crate::world) fn cut_at(&mut self, now: u64) {
+        self.runs += 1;
+        lower(&mut self.horizon, now);
+    }
+
+    pub(in crate::world) fn note_wake_up(&mut self, local: u64) {
+        if let Err(at) = self.wake_ups.binary_search(&local) {
+            self.wake_ups.insert(at, local);
+        }
+    }
+}
+
+pub(super) fn lower(least: &mut Option<u64>, value: u64) {
+    *least = Some(least.map_or(value, |least| least.min(value)));
+}

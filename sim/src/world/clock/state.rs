@@ -1,0 +1,85 @@
+//! The part of a state that the clock adds.
+
+use smallvec::SmallVec;
+
+use crate::runner::Reordering;
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(in crate::world) struct Clock {
+    pub now: u64,
+    pub clients: SmallVec<[ClientClock; 3]>,
+    /// The idle instants since the last visible change.
+    pub idle: u32,
+    /// How many `work()` steps have taken time, and how often replication has lagged while time passed.
+    pub long_waits: u8,
+    pub reorderings: u8,
+    /// Whether time has passed before a client started, and whether one was paused.
+    pub has_late_start: bool,
+    pub has_paused: bool,
+    /// No step has been taken, other than those that set the clients up.
+    pub is_opening: bool,
+    /// Time has passed, and nothing visible has changed since.
+    pub is_quiet: bool,
+    /// Only idle instants follow.
+    pub is_stalled: bool,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
+pub(in crate::world) enum Phase {
+    #[default]
+    Running,
+    Unstarted,
+    /// Since this time.
+    Paused(u64),
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+pub(in crate::world) struct ClientClock {
+    pub phase: Phase,
+    /// When the client started. Its history counts time from here.
+    pub origin: u64,
+    /// By how much its wall clock is ahead.
+    pub skew: i64,
+    /// Its observations outside idle instants.
+    pub steps: u16,
+    /// Since the last visible change, one of its timers has fired in a state of the search, or it has sent a request.
+    pub has_woken: bool,
+    pub has_polled: bool,
+    /// The order in which it handles its next observation, which must be the next step.
+    pub reordering: Option<Reordering>,
+    /// The index of each of its sessions that is alive, and when it expires.
+    pub sessions: SmallVec<[(u8, u64); 1]>,
+    /// The future instants that it has written into a store, as in a lock whose value is its deadline.
+    pub timestamps: SmallVec<[u64; 1]>,
+}
+
+impl Clock {
+    pub fn new(clients: usize) -> Self {
+        Self {
+            now: 0,
+            clients: SmallVec::from_elem(ClientClock::default(), clients),
+            idle: 0,
+            long_waits: 0,
+            reorderings: 0,
+            has_late_start: false,
+            has_paused: false,
+            is_opening: true,
+            is_quiet: false,
+            is_stalled: false,
+        }
+    }
+
+    /// Records a change of data or marks, after which each client's next poll is a state of the search again.
+    pub fn note_change(&mut self) {
+        (self.idle, self.is_quiet) = (0, false);
+        self.clients.iter_mut().for_each(|client| (client.has_woken, client.has_polled) = (false, false));
+    }
+}
+
+impl ClientClock {
+    /// Forgets everything that only a living client needs.
+    pub fn retire(&mut self) {
+        let (sessions, timestamps) = (std::mem::take(&mut self.sessions), std::mem::take(&mut self.timestamps));
+        *self = Self { sessions, timestamps, skew: self.skew, ..Self::default() };
+    }
+}

@@ -1,0 +1,164 @@
+//! What a step does in a world with the shared clock.
+
+use std::sync::Arc;
+
+use super::timed_steps::{fired_timer, observer, reaches_client};
+use super::{Engine, Words};
+use crate::automaton::table::Launch;
+use crate::names::who;
+use crate::world::clock::{ClientClock, Clock, ClockEvent, Phase, START, Scene};
+use crate::world::{Client, Fault, Services, Step, StepKind};
+
+impl Engine<'_> {
+    /// Takes an enabled step; answers how many watch events it sent if it took nodes away.
+    pub(super) fn take_timed(&mut self, next: &mut Words, step: Step) -> u8 {
+        let (world, selection) = (self.world, Arc::clone(self.selection.as_ref().expect("the world has a clock")));
+        let (before, event) = (*next, ClockEvent::of(step));
+        if event == Some(ClockEvent::Advance) {
+            self.advance(next);
+            return 0;
+        }
+        let scene = Scene::of(world, &selection, &before);
+        let mut clock = scene.clock.clone();
+        let notified = match event {
+            Some(event) => {
+                self.take_event(next, &scene, &mut clock, event, step.slot.into());
+                0
+            }
+            None => self.take_untimed(next, &scene, &mut clock, step),
+        };
+        let (services, has_changed) =
+            (world.services.get(next[1]), self.data_print(next[1]) != self.data_print(before[1]));
+        if has_changed {
+            note_timestamps(&scene, &mut clock, services, step);
+        }
+        let visible = |row: &Words, slot: usize| world.visible_print(world.clients.get(row[2 + slot]));
+        if has_changed || step.client().is_some_and(|slot| visible(&before, slot) != visible(next, slot)) {
+            clock.note_change();
+        }
+        for (slot, own) in clock.clients.iter_mut().enumerate() {
+            let client = world.clients.get(next[2 + slot]);
+            world.note_session(client, own);
+            own.sessions.retain(|(index, _)| services.zookeeper().is_alive(who(slot, (*index).into())));
+            if client.key(&world.automaton).is_none_or(|key| key.ended) {
+                own.retire();
+            }
+        }
+        next[self.width] = world.timekeeping().clocks.intern(clock);
+        notified
+    }
+
+    fn advance(&mut self, next: &mut Words) {
+        if self.advanced.as_ref().is_none_or(|(from, _)| from != next) {
+            self.timed_steps(next);
+        }
+        let world = self.world;
+        // Only an error of a client can make the step disappear.
+        let Some((_, advance)) = self.advanced.take().filter(|(from, _)| from == next) else { return };
+        next[1] = world.services.intern(advance.to.services);
+        for (word, client) in next[2..].iter_mut().zip(advance.to.clients) {
+            *word = world.clients.intern(client);
+        }
+        next[self.width] = world.timekeeping().clocks.intern(advance.to.clock);
+    }
+
+    fn data_print(&mut self, services: u32) -> u64 {
+        let world = self.world;
+        *self.data_prints.entry(services).or_insert_with(|| world.services.get(services).data_print())
+    }
+
+    fn take_event(&mut self, next: &mut Words, scene: &Scene<'_>, clock: &mut Clock, event: ClockEvent, slot: usize) {
+        let now = clock.now;
+        match event {
+            ClockEvent::Advance => unreachable!("taken before"),
+            ClockEvent::Expire(index) => {
+                let deadline = scene.services.stores.deadlines().swap_remove(index.into());
+                self.change(next, |services| services.stores.expire(&deadline.what));
+            }
+            ClockEvent::Hold => {
+                let client = scene.clients[slot];
+                let node = self.world.automaton.unstarted(client.node);
+                let held = Client { node, out: Default::default(), flights: Vec::new(), ..client.clone() };
+                next[2 + slot] = self.world.clients.intern(held);
+                clock.clients[slot] =
+                    ClientClock { phase: Phase::Unstarted, skew: clock.clients[slot].skew, ..Default::default() };
+            }
+            ClockEvent::Start => {
+                self.relaunch(next, clock, slot);
+                clock.note_change();
+            }
+            ClockEvent::Skew(index) => {
+                clock.clients[slot].skew = scene.selection.skews[usize::from(index)];
+                self.relaunch(next, clock, slot);
+            }
+            ClockEvent::Pause => {
+                Fault::Interrupt.spend(&mut next[0]);
+                (clock.clients[slot].phase, clock.has_paused) = (Phase::Paused(now), true);
+            }
+            ClockEvent::Resume => {
+                clock.clients[slot].phase = Phase::Running;
+                clock.note_change();
+            }
+            ClockEvent::Reorder(index) => {
+                clock.clients[slot].reordering = Some(ClockEvent::reordering(index));
+                clock.reorderings += 1;
+            }
+        }
+        clock.is_opening &= matches!(event, ClockEvent::Hold | ClockEvent::Skew(_));
+    }
+
+    /// Puts the client at the start of its program, at the current time.
+    fn relaunch(&mut self, next: &mut Words, clock: &mut Clock, slot: usize) {
+        let (world, own) = (self.world, &mut clock.clients[slot]);
+        let (old, setup) = (world.clients.get(next[2 + slot]), &world.setup.clients[slot]);
+        (own.phase, own.origin) = (Phase::Running, clock.now);
+        let (wall_offset, reordering) = (clock.now as i64 + own.skew, own.reordering.take());
+        let session = old.sessions + u8::from(!world.automaton.starts_connected(setup.program));
+        let client = Client::launch(&world.automaton, setup.program, slot, (session, old.lives), old.server, |born| {
+            let start = world.automaton.launch(Launch { program: setup.program, slot, born, wall_offset, reordering });
+            (start.to, start.bind, start.sent)
+        });
+        let (late, late_calls) = (old.late.clone(), old.late_calls.clone());
+        let before =
+            std::mem::replace(&mut next[2 + slot], world.clients.intern(Client { late, late_calls, ..client }));
+        self.notice_end(next, slot, before);
+    }
+
+    fn take_untimed(&mut self, next: &mut Words, scene: &Scene<'_>, clock: &mut Clock, step: Step) -> u8 {
+        clock.is_opening = false;
+        let Some(slot) = step.client() else { return self.take_step(next, step) };
+        let (world, is_quiet, own) = (self.world, clock.is_quiet, &mut clock.clients[slot]);
+        if reaches_client(scene, step) {
+            let node = observer(scene, slot, step);
+            if node != scene.clients[slot].node {
+                next[2 + slot] = world.clients.intern(Client { node, ..scene.clients[slot].clone() });
+            }
+            (own.steps, own.reordering) = (own.steps.saturating_add(1), None);
+            own.has_woken |= is_quiet && fired_timer(scene, step).is_some();
+        }
+        if matches!(step.kind, StepKind::Call | StepKind::Serve) && scene.time(slot).is_some() {
+            own.has_polled |= is_quiet;
+            world.cuts_mut().note_wake_up(clock.now - own.origin);
+        }
+        let notified = self.take_step(next, step);
+        if step.kind == StepKind::Restart {
+            self.relaunch(next, clock, slot);
+        }
+        notified
+    }
+}
+
+/// Credits the future instants that a call has written to its client, and forgets those that are gone.
+fn note_timestamps(scene: &Scene<'_>, clock: &mut Clock, after: &Services, step: Step) {
+    let now = START + clock.now as i64;
+    let (stored, before) = (after.stores.timestamps(now), scene.services.stores.timestamps(now));
+    let relative = |time: &i64| (time - START) as u64;
+    if let Some(slot) = step.client().filter(|_| step.kind == StepKind::Call) {
+        clock.clients[slot].timestamps.extend(stored.iter().filter(|time| !before.contains(time)).map(relative));
+    }
+    for client in &mut clock.clients {
+        client.timestamps.retain(|time| stored.iter().any(|other| relative(other) == *time));
+        client.timestamps.sort_unstable();
+        client.timestamps.dedup();
+    }
+}

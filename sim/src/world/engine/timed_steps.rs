@@ -1,0 +1,265 @@
+//! Which steps the shared clock enables in a state.
+
+use std::sync::Arc;
+
+use super::{Engine, Words};
+use crate::names::{PER_CLIENT, who};
+use crate::program::{NodeId, OpView};
+use crate::runner::Reordering;
+use crate::world::clock::{ClockEvent, Phase, START, Scene, Urgency};
+use crate::world::serve::LATE;
+use crate::world::{Fault, Flight, Step, StepKind};
+
+/// The steps of a state.
+#[derive(Default)]
+pub(super) struct TimedSteps {
+    pub steps: Vec<(Step, Urgency)>,
+    /// A step was left out, because a client has reached the bound on its observations.
+    is_cut: bool,
+    /// Replication is pending, and nobody waits for it.
+    is_lagging: bool,
+}
+
+impl TimedSteps {
+    /// How many steps are more than faults. A state that is cut is not at rest.
+    pub fn forced(&self) -> usize {
+        self.steps.iter().filter(|(_, urgency)| *urgency != Urgency::Optional).count() + usize::from(self.is_cut)
+    }
+
+    fn urgent(&self) -> impl Iterator<Item = Step> {
+        self.steps.iter().filter(|(_, urgency)| *urgency == Urgency::Urgent).map(|(step, _)| *step)
+    }
+}
+
+/// Whether the step can make its client observe something.
+pub(super) fn reaches_client(scene: &Scene<'_>, step: Step) -> bool {
+    use StepKind::*;
+    let is_awaited = (step.arg as u8) < LATE;
+    match (step.kind, ClockEvent::of(step)) {
+        (_, Some(event)) => event == ClockEvent::Start,
+        (Deliver | Local | Interrupt | Answer | NoAnswer | Ring | Receipt | Notice | Reconnect, _) => true,
+        (Write, _) => is_awaited && step.way() == 0,
+        (Call, _) => is_awaited && scene.world.setup.calls_are_steps,
+        (Serve, _) => scene.world.setup.calls_are_steps,
+        _ => false,
+    }
+}
+
+/// The operation of the client that a `Local` step completes.
+fn completed<'a>(scene: &Scene<'a>, step: Step) -> Option<&'a OpView> {
+    scene.key(step.client()?).filter(|_| step.kind == StepKind::Local)?.ops.get(usize::from(step.arg as u8))
+}
+
+/// The index of the timer that fires in this step.
+pub(super) fn fired_timer(scene: &Scene<'_>, step: Step) -> Option<u8> {
+    matches!(completed(scene, step), Some(OpView::Timer(_))).then_some(step.arg as u8)
+}
+
+/// The node from which the client makes the observation of this step.
+pub(super) fn observer(scene: &Scene<'_>, slot: usize, step: Step) -> NodeId {
+    scene.node_for_observation(slot, fired_timer(scene, step))
+}
+
+impl Engine<'_> {
+    pub(super) fn timed_steps(&mut self, words: &Words) -> TimedSteps {
+        let (world, selection) = (self.world, Arc::clone(self.selection.as_ref().expect("the world has a clock")));
+        let (scene, mut all) = (Scene::of(world, &selection, words), TimedSteps::default());
+        if scene.clock.is_stalled {
+            return all;
+        }
+        let mut untimed = Vec::new();
+        self.each_step(words, self.width, &mut |_, step| untimed.push(step));
+        for step in untimed {
+            all.offer(&scene, step);
+        }
+        all.add_deadlines(&scene);
+        if let Some(slot) = scene.slots().find(|slot| scene.clock.clients[*slot].reordering.is_some()) {
+            let reordering = scene.clock.clients[slot].reordering.expect("it is set");
+            let matters = |step| {
+                selection.reorders_everywhere
+                    || world.automaton.is_reordering_site(observer(&scene, slot, step), reordering)
+            };
+            all.steps
+                .retain(|(step, _)| step.client() == Some(slot) && reaches_client(&scene, *step) && matters(*step));
+            all.steps.iter_mut().for_each(|(_, urgency)| *urgency = Urgency::Urgent);
+            return all;
+        }
+        all.add_choices(&scene);
+        let pauses = Fault::Interrupt.left(words[0]);
+        all.add_pauses(&scene, pauses);
+        if all.is_cut {
+            let mut cuts = world.cuts_mut();
+            cuts.depth = true;
+            cuts.cut_at(scene.clock.now);
+        } else if all.urgent().next().is_none() {
+            let cuts = world.cuts_mut().runs;
+            match scene.advance(all.is_lagging, pauses > 0) {
+                Some(advance) => {
+                    let urgency = if scene.awaits_time() { Urgency::Patient } else { Urgency::Optional };
+                    all.steps.push((ClockEvent::Advance.step(0), urgency));
+                    self.advanced = Some((*words, advance));
+                }
+                None => all.is_cut = world.cuts_mut().runs != cuts && scene.awaits_time(),
+            }
+        }
+        all
+    }
+
+    /// Whether the bounds cut every run through this state short.
+    #[doc(hidden)]
+    pub fn is_cut(&mut self, row: &[u32]) -> bool {
+        self.selection.is_some() && self.timed_steps(&super::words(row)).is_cut
+    }
+}
+
+impl TimedSteps {
+    /// Adds a step of the world without a clock, if the clock allows it now.
+    fn offer(&mut self, scene: &Scene<'_>, step: Step) {
+        let urgency = match step.client() {
+            None => Some(self.urgency_at_servers(scene, step)),
+            Some(slot) if scene.phase(slot) == Phase::Unstarted => None,
+            Some(slot) if reaches_client(scene, step) => self.urgency_of_observation(scene, slot, step),
+            Some(slot) => urgency_of_request(scene, slot, step),
+        };
+        self.steps.extend(urgency.map(|urgency| (step, urgency)));
+    }
+
+    fn urgency_at_servers(&mut self, scene: &Scene<'_>, step: Step) -> Urgency {
+        let waits_for_a_server = |slot: usize| {
+            let is_waiting = |op: &OpView| match op {
+                OpView::Call(call, _) => !call.may_block(),
+                op => matches!(op, OpView::Request(..)),
+            };
+            !scene.is_frozen(slot) && scene.key(slot).is_some_and(|key| key.ops.iter().any(is_waiting))
+        };
+        match step.kind {
+            _ if step.is_fault() || step.fair_class().is_none() => Urgency::Optional,
+            StepKind::Commit | StepKind::Store if !scene.slots().any(waits_for_a_server) => {
+                self.is_lagging = true;
+                Urgency::Patient
+            }
+            _ => Urgency::Urgent,
+        }
+    }
+
+    fn urgency_of_observation(&mut self, scene: &Scene<'_>, slot: usize, step: Step) -> Option<Urgency> {
+        let urgency = match completed(scene, step) {
+            _ if scene.is_frozen(slot) => return None,
+            _ if step.is_fault() => Urgency::Optional,
+            Some(OpView::Timer(_)) if !scene.due_timers(slot).any(|timer| timer == step.arg as u8) => return None,
+            Some(OpView::Work(_)) => {
+                scene.world.cuts_mut().has_work = true;
+                scene.urgency(scene.work_limit(slot))
+            }
+            _ => Urgency::Urgent,
+        };
+        if scene.clock.clients[slot].steps >= scene.selection.depth {
+            self.is_cut |= urgency != Urgency::Optional;
+            return None;
+        }
+        Some(urgency)
+    }
+
+    /// Adds the expiries that are due, and the ends of late starts and pauses.
+    fn add_deadlines(&mut self, scene: &Scene<'_>) {
+        let (now, unix_now) = (scene.clock.now, START + scene.clock.now as i64);
+        for (deadline, index) in scene.services.stores.deadlines().iter().zip(0..) {
+            let urgency = if deadline.latest <= unix_now { Urgency::Urgent } else { Urgency::Optional };
+            self.steps.extend((deadline.earliest <= unix_now).then(|| (ClockEvent::Expire(index).step(0), urgency)));
+        }
+        for (slot, clock) in scene.clock.clients.iter().enumerate() {
+            for (index, _) in clock.sessions.iter().filter(|(_, expiry)| *expiry <= now) {
+                let lapse = (Step::new(StepKind::Lapse, slot, who(slot, (*index).into())), Urgency::Urgent);
+                self.steps.extend((!self.steps.contains(&lapse)).then_some(lapse));
+            }
+            self.steps.extend(match clock.phase {
+                Phase::Unstarted => Some((ClockEvent::Start.step(slot), scene.urgency(scene.start_limit()))),
+                Phase::Paused(since) if since < now => {
+                    Some((ClockEvent::Resume.step(slot), scene.urgency(scene.pause_limit(since))))
+                }
+                _ => None,
+            });
+        }
+    }
+
+    /// Adds the choices of late starts, skewed clocks and reorderings.
+    fn add_choices(&mut self, scene: &Scene<'_>) {
+        let (selection, clock, automaton) = (scene.selection, scene.clock, &scene.world.automaton);
+        let unstarted = scene.slots().filter(|slot| scene.phase(*slot) == Phase::Unstarted).count();
+        let may_hold = unstarted < usize::from(selection.long_waits).min(clock.clients.len() - 1)
+            && selection.bounds.start_window != Some(0);
+        let may_skew = clock.clients.iter().all(|client| client.skew == 0);
+        for slot in scene.slots() {
+            let mut events = Vec::new();
+            let is_fresh = clock.is_opening && scene.phase(slot) == Phase::Running;
+            events.extend((is_fresh && may_hold).then_some(ClockEvent::Hold));
+            let program = &scene.world.setup.programs[usize::from(scene.world.setup.clients[slot].program)];
+            if is_fresh && may_skew && program.reads_wall_clock() {
+                events.extend((0..selection.skews.len() as u8).map(ClockEvent::Skew));
+            }
+            let may_reorder =
+                clock.reorderings < selection.reorderings && scene.key(slot).is_some_and(|key| !key.ended);
+            if may_reorder && (selection.reorders_everywhere || automaton.reordering_sites() > 0) {
+                let observations =
+                    self.steps.iter().filter(|(step, _)| step.client() == Some(slot) && reaches_client(scene, *step));
+                let nodes: Vec<_> = observations.map(|(step, _)| observer(scene, slot, *step)).collect();
+                for (reordering, index) in Reordering::ALL.into_iter().zip(0..) {
+                    let matters =
+                        |node| selection.reorders_everywhere || automaton.is_reordering_site(node, reordering);
+                    events.extend(nodes.iter().copied().any(matters).then_some(ClockEvent::Reorder(index)));
+                    if is_fresh
+                        && !events.contains(&ClockEvent::Hold)
+                        && matters(automaton.unstarted(scene.clients[slot].node))
+                    {
+                        // To reorder its start, a client is held first. It starts again before time can pass.
+                        events.push(ClockEvent::Hold);
+                    }
+                }
+            }
+            self.steps.extend(events.into_iter().map(|event| (event.step(slot), Urgency::Optional)));
+        }
+    }
+
+    /// A pause only delays its client within an instant, so it is injected when the others are done with the instant.
+    fn add_pauses(&mut self, scene: &Scene<'_>, budget: u8) {
+        let (selection, clock) = (scene.selection, scene.clock);
+        let is_unstarted = |slot| scene.phase(slot) == Phase::Unstarted;
+        let has_waited = clock.long_waits > 0 || clock.has_late_start || scene.slots().any(is_unstarted);
+        if budget == 0 || selection.bounds.longest_pause() == 0 || has_waited && !selection.waits_beside_pauses {
+            return;
+        }
+        for slot in scene.slots().filter(|slot| !scene.is_frozen(*slot) && !scene.is_over(*slot)) {
+            let mut others: Vec<_> = self.urgent().map(Step::client).filter(|other| *other != Some(slot)).collect();
+            others.sort_unstable();
+            others.dedup();
+            if others.len() < budget.into() && !others.contains(&None) {
+                self.steps.push((ClockEvent::Pause.step(slot), Urgency::Optional));
+            }
+        }
+    }
+}
+
+/// The urgency of a step that concerns a client, but that the client does not observe.
+fn urgency_of_request(scene: &Scene<'_>, slot: usize, step: Step) -> Option<Urgency> {
+    let late = (step.arg as u8).checked_sub(LATE).map(usize::from);
+    Some(match (step.kind, late) {
+        _ if step.is_fault() => Urgency::Optional,
+        (StepKind::Lapse, _) => {
+            let expiry = scene.session_expiry(slot, (step.arg % PER_CLIENT) as u8);
+            return expiry.is_none_or(|expiry| expiry <= scene.clock.now).then_some(Urgency::Urgent);
+        }
+        (StepKind::Call, Some(late)) if scene.clients[slot].late_calls[late].progress.is_none() => Urgency::Optional,
+        (StepKind::Call, None)
+            if matches!(scene.clients[slot].flights[usize::from(step.arg as u8)], Flight::Going(_)) =>
+        {
+            Urgency::Urgent
+        }
+        (StepKind::Call | StepKind::Serve | StepKind::Write, None) => match scene.phase(slot) {
+            _ if scene.blocked_until(slot).is_some() => return None,
+            // A pause also stands for a delay of what the client has sent.
+            Phase::Paused(_) => Urgency::Patient,
+            _ => Urgency::Urgent,
+        },
+        _ => Urgency::Urgent,
+    })
+}
