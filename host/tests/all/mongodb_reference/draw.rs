@@ -109,10 +109,9 @@ fn change(rng: &mut Rng) -> (&'static str, Bson) {
         10 => (
             "$push",
             {
-                // One that changes nothing counts as a change to a real server.
                 let (new, place) = (rng.below(1 << 30) as i32, rng.pick(&[0, 100]));
                 let size = 1 + rng.below(3) as i32;
-                doc! { "$each": [new], "$position": place, "$slice": if place == 0 { size } else { -size } }
+                doc! { "$each": [new], "$position": place, "$slice": if rng.chance(0.5) { size } else { -size } }
             }
             .into(),
         ),

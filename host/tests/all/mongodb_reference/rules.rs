@@ -122,6 +122,24 @@ fn an_equal_replacement_conflicts(db: &mut Db) {
     db.ok(a.commit());
 }
 
+fn a_push_that_is_sliced_off_conflicts(db: &mut Db) {
+    db.ok(update(doc! { "_id": 1 }, doc! { "$set": { "l": [1, 2] } }));
+    for (push, modified, conflict) in [
+        (doc! { "$each": [3], "$slice": 2 }, 1, 112),
+        (doc! { "$each": [3], "$position": 0, "$slice": -2 }, 1, 112),
+        (doc! { "$each": [1, 2], "$slice": -2 }, 1, 112),
+        (doc! { "$each": [], "$slice": 2 }, 0, 0),
+    ] {
+        let (mut a, mut b) = (Session::new(), Session::new());
+        let reply = db.ok(a.begin(update(doc! { "_id": 1 }, doc! { "$push": { "l": &push } })));
+        assert_eq!(counts(reply), (1, modified), "{push}");
+        assert_eq!(db.code(b.begin(increment())), conflict, "{push}");
+        db.ok(a.commit());
+        db.run(b.abort());
+        assert_eq!(db.all("l"), bson!([[1, 2]]), "{push}");
+    }
+}
+
 fn txn_numbers_do_not_wrap(db: &mut Db) {
     let mut session = Session::new();
     let first = session.retryable(increment());
@@ -288,6 +306,7 @@ macro_rules! on_both_servers {
 on_both_servers! {
     a_noop_update_does_not_conflict,
     an_equal_replacement_conflicts,
+    a_push_that_is_sliced_off_conflicts,
     txn_numbers_do_not_wrap,
     a_transaction_aborts_the_previous_one,
     an_open_write_blocks_only_writers,

@@ -32,7 +32,7 @@ fn in_list(document: &Value, path: &str) -> bool {
 }
 
 /// Returns the elements of `$each`, or the value itself if it has no `$each`.
-fn each(value: &Value) -> &[Value] {
+pub(super) fn each(value: &Value) -> &[Value] {
     value.at("$each").and_then(Value::as_list).unwrap_or(std::slice::from_ref(value))
 }
 

@@ -202,13 +202,14 @@ pub fn replace(id: Option<Value>, by: &Value) -> Result<Value, StoreError> {
     Ok(Value::Doc(new))
 }
 
-/// Whether the server reports the document as modified. MongoDB 8 also counts two no-ops: a replacement without `_id`,
-/// and unsetting an array element that is already null.
+/// Whether the server reports the document as modified. MongoDB 8 also counts three no-ops: a replacement without
+/// `_id`, unsetting an array element that is already null, and pushing elements where `$slice` restores the array.
 pub fn is_modified(old: &Value, new: &Value, what: &What<'_>, now: i64) -> bool {
-    let unsets_null = |change: &Change| match change {
+    let always_counts = |change: &Change| match change {
         Change::Unset(field) => field.rsplit_once('.').is_some_and(|(list, _)| {
             old.at(list).is_some_and(|list| list.as_list().is_some()) && old.at(field) == Some(&Value::Null)
         }),
+        Change::Operator(name, _, value) if name == "$push" => !extra_operators_and_stages::each(value).is_empty(),
         _ => false,
     };
     let is_anew = |by: &Value| by.at("_id").is_none() && by.as_doc().is_some_and(|doc| doc.iter().next().is_some());
@@ -217,6 +218,6 @@ pub fn is_modified(old: &Value, new: &Value, what: &What<'_>, now: i64) -> bool 
             What::Replace(by) => is_anew(by),
             What::Delete => true,
             What::Change(stages) if is_pipeline(stages) => made(old, stages, false, now).is_ok_and(|by| is_anew(&by)),
-            What::Change(changes) => changes.iter().any(unsets_null),
+            What::Change(changes) => changes.iter().any(always_counts),
         }
 }
