@@ -22,6 +22,16 @@ fn files(folders: &[&str]) -> Vec<PathBuf> {
 
 const OF_C26280EE: [&str; 2] = ["c26280ee/traces", "c26280ee/traces/threads"];
 
+/// Traces that `trace-outcomes.txt` pins without a covering scenario, and the one that they have gained since.
+const COVERED_SINCE: [(&str, &str); 6] = [
+    ("optimistic-lock-a-document-that-is-gone", "find, add one, replace while the item is deleted"),
+    ("owner-table-copied-and-put-back", "whole value written back"),
+    ("owner-table-one-slot", "threads: CURATOR-376 release clears the next lease"),
+    ("re-entrance-counted-without-a-name", "threads: kazoo#291 re-entrant for every thread"),
+    ("snippet-1-inc-1-without-a-bound", "check and write in two steps"),
+    ("snippet-5-which-payments-were-closed", "close payments, listed before"),
+];
+
 fn replay_all(files: &[PathBuf]) -> Vec<Value> {
     let json = ran(overtake(&Folder::new()).args(["replay", "--json"]).args(files)).json();
     json["traces"].as_array().unwrap().clone()
@@ -59,7 +69,12 @@ fn every_trace_of_95dcd2ce_replays_and_is_written_back_unchanged() {
 fn every_trace_of_c26280ee_has_its_pinned_outcome() {
     let files = files(&OF_C26280EE);
     let results = replay_all(&files);
-    let pinned = std::fs::read_to_string(fixture("c26280ee/trace-outcomes.txt")).unwrap();
+    let mut pinned = std::fs::read_to_string(fixture("c26280ee/trace-outcomes.txt")).unwrap();
+    for (trace, cover) in COVERED_SINCE {
+        let line = |cover| format!("\n{trace} | 5 | removed | {cover}\n");
+        assert!(pinned.contains(&line("none")), "{trace} is not pinned without a cover");
+        pinned = pinned.replace(&line("none"), &line(cover));
+    }
     let pinned: Vec<&str> = pinned.lines().filter(|line| !line.starts_with('#')).collect();
     assert_eq!((results.len(), pinned.len()), (556, 556));
     let mut differences = Vec::new();
