@@ -40,5 +40,7 @@ pub mod story;
 
 pub use check::{Checked, Coverage, Finding, Options, Verdict, check};
 pub use finding::trace::Trace;
+#[doc(hidden)]
+pub use overtake_platform::Diagnostic;
 pub use property::Property;
 pub use scenario::{Expected, Scenario, scenario};

@@ -1,7 +1,7 @@
 //! The flags for other bounds: `--clients`, and one for each builder method that allows a fault.
 
 use clap::{Arg, ArgMatches, Args, FromArgMatches};
-use overtake_checker::Scenario;
+use overtake_checker::{Diagnostic, Scenario};
 use overtake_sim::world::{Budget, Fault};
 
 use super::exit::{Failure, Outcome};
@@ -114,10 +114,9 @@ impl<const PAUSES: bool> Bounds<PAUSES> {
                 )));
             }
             if count > Budget::MOST.into() {
-                return Err(Failure::bad_input(format!(
-                    "--{} {count} is too many: a world takes 0 to 15",
-                    flag.name()
-                )));
+                let evidence = format!("`--{} {count}` is too many: the flag takes 0 to {}", flag.name(), Budget::MOST);
+                let help = format!("allow fewer, starting with `--{} 1`", flag.name());
+                return Err(Failure::bad_input(Diagnostic::new("invalid scenario", evidence, help).to_string()));
             }
             scenario = flag.apply(scenario, count as u8);
         }

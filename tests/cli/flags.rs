@@ -31,6 +31,18 @@ fn each_builder_method_for_a_fault_has_a_flag_of_its_name() {
 }
 
 #[test]
+fn the_help_for_a_bound_out_of_range_leads_to_a_verdict() {
+    let name = "a write without a token";
+    for (flags, advice) in [("--expiries 16", "--expiries 1"), ("--clients 13", "--clients 2")] {
+        let refused = Folder::new().run_on("check", name, flags);
+        refused.is(5, "error: invalid scenario\n  ");
+        let (_, help) = refused.err.split_once("\n  help: ").expect("a help line");
+        assert_eq!(help.split('`').nth(1), Some(advice));
+        assert_eq!(check(name, advice)["verdict"], "falsified");
+    }
+}
+
+#[test]
 fn a_reproduce_line_keeps_a_bound_of_zero() {
     let proved = check("a lock alone", "--expiries 0");
     assert_eq!(proved["reproduce"], "overtake check 'a lock alone' --clients 2 --expiries 0");

@@ -7,6 +7,7 @@ use super::shape::is_same_message;
 use super::trace::{Trace, excerpt};
 use crate::property::Property;
 use crate::scenario::Scenario;
+use overtake_platform::Diagnostic;
 use overtake_sim::program::ProgramError;
 use overtake_sim::world::{Budget, Fault, MOST_CLIENTS, World};
 
@@ -261,10 +262,14 @@ pub fn bounded_as(scenarios: &[Scenario], trace: &Trace) -> Result<Scenario, Str
     let mut budget = Budget::default();
     for (kind, number) in &trace.faults {
         if *number > 15 {
-            return Err(format!("{number} {kind} are too many; a world takes 0 to 15"));
+            let evidence = format!("the trace allows {number} {kind}, and the maximum is {}", Budget::MOST);
+            let help = format!("allow fewer in its `faults:` line, starting with `{kind} 1`");
+            return Err(Diagnostic::new("invalid scenario", evidence, help).to_string());
         }
         let Some(fault) = Fault::ALL.into_iter().find(|fault| fault.name() == kind) else {
-            return Err(format!("{kind:?} is no kind of fault"));
+            let evidence = format!("the trace allows {kind:?}, which is not a kind of fault");
+            let help = format!("use one of these in its `faults:` line: {}", Fault::NAMES.join(", "));
+            return Err(Diagnostic::new("invalid scenario", evidence, help).to_string());
         };
         budget = budget.with(fault, *number);
     }
@@ -278,15 +283,16 @@ pub fn bounded_as(scenarios: &[Scenario], trace: &Trace) -> Result<Scenario, Str
 /// The scenario with so many clients in all: the number in its largest group changes.
 ///
 /// # Errors
-/// A sentence, when it cannot have so many.
+/// A diagnostic, if the number is out of range.
 pub fn with_clients(scenario: Scenario, clients: usize) -> Result<Scenario, String> {
     let others = scenario.clone().with_clients(0).size();
     let fewest = others.max(1);
     if !(fewest..=MOST_CLIENTS).contains(&clients) {
-        return Err(format!(
-            "{:?} cannot have {clients} clients: it takes {fewest} to {MOST_CLIENTS}",
-            scenario.name(),
-        ));
+        let name = scenario.name();
+        let evidence = format!("{name:?} cannot have {clients} clients: it takes {fewest} to {MOST_CLIENTS}");
+        let usual = scenario.size().max(fewest).min(MOST_CLIENTS);
+        let help = format!("use a number in that range, such as `--clients {usual}`, or `clients: {usual}` in a trace");
+        return Err(Diagnostic::new("invalid scenario", evidence, help).to_string());
     }
     Ok(scenario.with_clients(clients - others))
 }

@@ -107,7 +107,8 @@ fn a_fault_is_never_injected() {
     let connections = one(works).connection_losses(1);
     provoke("fault never injected", connections.clone()).proved_by("`.disconnects(0)`", connections.disconnects(0));
     let keys = one(writes_key).hash_table([("key", 0)]).key_expiries(1);
-    provoke("fault never injected", keys.clone()).proved_by("`.key_expiries(0)`", keys.key_expiries(0));
+    provoke("fault never injected", keys.clone())
+        .proved_by("`.key_expiries(0)` or `--key-expiries 0`", keys.key_expiries(0));
 }
 
 #[test]

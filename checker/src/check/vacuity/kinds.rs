@@ -66,7 +66,11 @@ impl Vacuity {
             Self::UnusedFault { singular, plural } => Diagnostic::new(
                 "fault never injected",
                 format!("the bounds allow {plural}, but no {singular} could affect a client in any run"),
-                format!("remove it from the bounds with `.{}(0)`", plural.replace(['-', ' '], "_")),
+                format!(
+                    "remove it from the bounds with `.{}(0)` or `--{} 0`",
+                    plural.replace(['-', ' '], "_"),
+                    plural.replace(' ', "-")
+                ),
             ),
             Self::KeyExpiriesNotStated => Diagnostic::new(
                 "key expiry not configured",
