@@ -13,6 +13,7 @@ use overtake_checker::finding::trace::slug;
 use overtake_checker::output::escape;
 use overtake_checker::output::files::read_generated;
 use overtake_threads::checker::{Limits, search, shrink};
+use serde_json::{Value, json};
 
 use overtake_checker::story::Timeline;
 
@@ -52,6 +53,9 @@ struct Task {
     /// Number of threads [default: one per core]
     #[arg(long, value_parser = clap::value_parser!(u16).range(1..))]
     threads: Option<u16>,
+    /// Print JSON
+    #[arg(long)]
+    json: bool,
 }
 
 /// A kind of generated file.
@@ -98,43 +102,88 @@ pub(super) fn one_part(line: &CommandLine, part: Part, args: &OnePart) -> Outcom
 
 fn generate(line: &CommandLine, places: &Places<'_>, task: &Task) -> Outcome {
     let committed = places.expected.filter(|_| task.check).map(read_expected).transpose()?;
-    let fresh = fresh(line, places, task)?;
+    let mut fresh = fresh(line, places, task)?;
     for why in &fresh.wrong {
         screen::warn(format!("{} {why}", styled(BAD, "error:")));
     }
-    let wrong = fresh.wrong.len();
-    if task.check {
-        compare(&fresh, committed.as_ref())?;
+    let differences = if task.check { differences(&fresh, committed.as_ref()) } else { Vec::new() };
+    if task.write {
+        write(&mut fresh, places)?;
+    }
+    let outcome = match fresh.wrong.len() {
+        _ if !differences.is_empty() => {
+            let sentence = "committed snapshots differ from a fresh run; `snapshots --write` writes them anew";
+            Err(Failure::new(Exit::Differs, sentence))
+        }
+        0 => Ok(Exit::AsExpected),
+        n => Err(Failure::new(Exit::Falsified, format!("{n} scenarios are not as expected and were left out"))),
+    };
+    if task.json {
+        let exit = outcome.as_ref().map_or_else(|failure| failure.exit, |exit| *exit);
+        say(to_json(&fresh, places, task, &differences, exit))?;
+    } else {
+        print(&fresh, places, task, &differences)?;
+    }
+    outcome
+}
+
+fn print(fresh: &Fresh, places: &Places<'_>, task: &Task, differences: &[String]) -> Outcome<()> {
+    if task.check && differences.is_empty() {
+        say("all snapshots are as a fresh run makes them")
+    } else if task.check {
+        differences.iter().try_for_each(say)
     } else if task.write {
-        write(fresh, places)?;
+        fresh.pages.keys().try_for_each(|path| say(format!("wrote {}", path.display())))?;
+        let traces = counted(fresh.traces.len(), "trace");
+        places.corpus.map_or(Ok(()), |corpus| say(format!("wrote {traces} to {}", corpus.display())))
     } else {
         places.expected.map_or(Ok(()), |_| say(fresh.expected.to_string().trim_end()))?;
         places.report.map_or(Ok(()), |report| say(fresh.pages[report].trim_end()))?;
-        fresh.traces.iter().try_for_each(|(path, text)| say(format!("# {}\n{text}", path.display())))?;
+        fresh.traces.iter().try_for_each(|(path, text)| say(format!("# {}\n{text}", path.display())))
     }
-    match wrong {
-        0 => Ok(Exit::AsExpected),
-        n => Err(Failure::new(Exit::Falsified, format!("{n} scenarios are not as expected and were left out"))),
+}
+
+fn to_json(fresh: &Fresh, places: &Places<'_>, task: &Task, differences: &[String], exit: Exit) -> Value {
+    let mut json = json!({ "unexpected": fresh.wrong, "exit": exit as u8 });
+    if task.check {
+        json["differences"] = differences.into();
+    } else if task.write {
+        json["written"] = fresh.pages.keys().chain(fresh.traces.keys()).map(|path| path.to_string_lossy()).collect();
+    } else if let Some(report) = places.report {
+        json["report"] = fresh.pages[report].as_str().into();
+    } else if places.expected.is_some() {
+        json["scenarios"] = fresh.expected.entries.iter().map(entry_to_json).collect();
+    } else {
+        let trace = |(path, text): (&PathBuf, _)| json!({ "file": path.to_string_lossy(), "text": text });
+        json["traces"] = fresh.traces.iter().map(trace).collect();
     }
+    json
+}
+
+fn entry_to_json(entry: &Entry) -> Value {
+    json!({
+        "name": entry.name,
+        "bounds": entry.bounds,
+        "expected": entry.expected,
+        "states": entry.states,
+        "transitions": entry.transitions,
+        "depth": entry.depth,
+    })
 }
 
 fn differs((path, text): &(&PathBuf, &String)) -> bool {
     fs::read_to_string(path).ok().as_ref() != Some(text)
 }
 
-fn compare(fresh: &Fresh, committed: Option<&Manifest>) -> Outcome<()> {
+fn differences(fresh: &Fresh, committed: Option<&Manifest>) -> Vec<String> {
     let mut differences = committed.map(|committed| committed.differences(&fresh.expected)).unwrap_or_default();
     let others = fresh.traces.iter().chain(&fresh.pages).filter(differs);
     differences.extend(others.map(|(path, _)| format!("{} is missing or differs", path.display())));
-    differences.iter().try_for_each(say)?;
-    if !differences.is_empty() {
-        let sentence = "committed snapshots differ from a fresh run; `snapshots --write` writes them anew";
-        return Err(Failure::new(Exit::Differs, sentence));
-    }
-    say("all snapshots are as a fresh run makes them")
+    differences
 }
 
-fn write(mut fresh: Fresh, places: &Places<'_>) -> Outcome<()> {
+/// Writes the files, and adds the manifest to `fresh.pages`.
+fn write(fresh: &mut Fresh, places: &Places<'_>) -> Outcome<()> {
     for (path, text) in fresh.traces.iter().filter(differs).filter(|(path, _)| path.exists()) {
         if !is_snapshot(path, text) {
             let sentence = format!(
@@ -147,16 +196,13 @@ fn write(mut fresh: Fresh, places: &Places<'_>) -> Outcome<()> {
     }
     if let Some(path) = places.expected {
         let expected = match read_expected(path) {
-            Ok(earlier) => fresh.expected.with_counts_of(&earlier),
-            Err(_) => fresh.expected,
+            Ok(earlier) => fresh.expected.clone().with_counts_of(&earlier),
+            Err(_) => fresh.expected.clone(),
         };
         fresh.pages.insert(path.into(), expected.to_string());
     }
     fresh.pages.iter().try_for_each(|(path, text)| files::write(path, text))?;
-    fresh.traces.iter().try_for_each(|(path, text)| files::replace(path, text))?;
-    fresh.pages.keys().try_for_each(|path| say(format!("wrote {}", path.display())))?;
-    let traces = counted(fresh.traces.len(), "trace");
-    places.corpus.map_or(Ok(()), |corpus| say(format!("wrote {traces} to {}", corpus.display())))
+    fresh.traces.iter().try_for_each(|(path, text)| files::replace(path, text))
 }
 
 /// Whether the file is an earlier snapshot of the fresh trace, and not one that a user edited or kept from a hunt.

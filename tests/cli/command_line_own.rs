@@ -12,7 +12,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use command_line_common::{Folder, Ran, called_with, ran_test, this_test};
 use overtake::recipes::{CreateMode, ZkError, ZooKeeper};
 use overtake::{Context, Environment, Scenario, property, scenario};
-use serde_json::Value;
+use serde_json::{Value, json};
 
 /// Asks for the node, and works when nobody has it: the race of all races.
 async fn looks_then_creates(ctx: Context) -> Result<(), ZkError> {
@@ -234,6 +234,30 @@ fn each_kind_of_snapshot_has_a_command_of_its_own() {
         folder.write(file, &folder.read(file).replace("a race", "another"));
         with("--check").is(10, "differ from a fresh run");
     }
+}
+
+#[test]
+fn snapshots_and_their_parts_print_json() {
+    let (folder, trace) = (Folder::new(), "corpus/a-race.trace");
+    let json = |args: &str| {
+        let ended = run(&folder, &format!("{args}|--json // a race"));
+        assert_eq!(ended.json()["exit"], ended.code, "{ended:?}");
+        ended.json()
+    };
+    assert_eq!(json("snapshots|--write"), json!({ "written": ["expected.txt", trace], "unexpected": [], "exit": 0 }));
+    assert_eq!(json("snapshots|--check"), json!({ "differences": [], "unexpected": [], "exit": 0 }));
+    assert_eq!(json("report|--write")["written"], json!(["REPORT.md"]));
+    assert_eq!(json("report")["report"], folder.read("REPORT.md"));
+    assert_eq!(json("corpus")["traces"], json!([{ "file": trace, "text": folder.read(trace) }]));
+    let entry = json("manifest")["scenarios"][0].take();
+    assert_eq!([&entry["name"], &entry["bounds"]], ["a race", "2 clients"]);
+
+    folder.write(trace, "edited");
+    let differences = [format!("{trace} is missing or differs")];
+    assert_eq!(json("corpus|--check"), json!({ "differences": differences, "unexpected": [], "exit": 10 }));
+    let unexpected = run(&folder, "manifest|--json // a race, nothing breaks").json();
+    assert_eq!(unexpected["exit"], 1);
+    assert!(unexpected["unexpected"][0].as_str().unwrap().contains("every property holds"), "{unexpected}");
 }
 
 #[test]
