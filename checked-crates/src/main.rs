@@ -1,7 +1,8 @@
-//! Crates that people use today, each by a program of a few lines as its README has it, under faults, with general properties only.
+//! Checks published crates under faults. Each is driven by a short program that follows its README, and is held to
+//! general properties only.
 //!
-//! `cargo run --manifest-path checked-crates/Cargo.toml` checks them all; `check`, `replay` and the other commands work as in `overtake`.
-//! `table` prints what `REPORT.md` says of them.
+//! `cargo run --manifest-path checked-crates/Cargo.toml` checks them all; `check`, `replay` and the other commands work
+//! as in `overtake`. `table` prints their section of `REPORT.md`.
 
 mod locks;
 mod memcached;

@@ -1,4 +1,5 @@
-//! Sessions in memcached, read through pools of connections. A handler of requests reads two, and goes on without one that does not come in time.
+//! Sessions in memcached, read through connection pools. A request handler reads two sessions, and continues without
+//! one whose read times out.
 
 use std::time::Duration;
 

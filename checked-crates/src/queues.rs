@@ -1,4 +1,4 @@
-//! Queues in Redis and MongoDB. A producer adds a job, and tries again as long as it is not told that the job is in; a worker looks once for one.
+//! Queues in Redis and MongoDB. A producer adds a job and retries until that is acknowledged; a worker polls once.
 
 use std::time::Duration;
 
@@ -247,8 +247,8 @@ pub fn scenarios() -> Vec<Scenario> {
         let queue = queue.source(format!("docs/findings/{page}.md"));
         queue.connection_losses(1).expect_violation(KEPT).fixed_by(repaired)
     };
-    // What a worker has taken is gone with its process, or with the answer that it did not get. (MongoDB's client library asks again, but a late first
-    // request takes effect if the second has found nothing.)
+    // A job that a worker has taken is lost if the worker crashes or the reply is lost. (MongoDB's client library
+    // retries, but a delayed first request still takes effect if the retry found nothing.)
     let forgets = |queue: Scenario, name: &str| queue.expect_violation(KEPT).kept_within_bounds_of(name);
     let repaired = [
         taken(
@@ -298,7 +298,8 @@ mod tests {
     use super::*;
     use crate::real::asked_after;
 
-    /// Adds the job as the producer of the scenario does, while a real server's answer to `lost` is lost; answers how long the list is then.
+    /// Adds the job as the scenario's producer does, while a real server's reply to `lost` is dropped. Returns the
+    /// resulting length of the list.
     fn left(adds: impl AsyncFn(Context) -> Result<(), String>, lost: &'static str, list: &str) -> redis::Value {
         let producer = async |host: Context| while adds(host.clone()).await.is_err() {};
         asked_after(producer, lost, &["LLEN", list]).1

@@ -1,4 +1,5 @@
-//! The findings on real servers: the same programs, through a proxy that loses the answer to one command, or is late with it.
+//! Reproduces the findings on real servers. The same programs run through a proxy that drops or delays the reply to one
+//! command.
 
 use std::net::{SocketAddr, TcpListener as Ports};
 use std::process::{Child, Command, Stdio};
@@ -91,8 +92,8 @@ async fn proxy(port: u16, answer: Answer) -> (SocketAddr, Arc<AtomicBool>) {
     (address, is_over)
 }
 
-/// Runs the program against a real server whose answer to the first command with that word is lost, and answers what `redis-cli` would to the
-/// question.
+/// Runs the program against a real server and drops the reply to the first command that contains the given word. Then
+/// sends the query, as `redis-cli` would, and returns its reply.
 pub fn asked_after<T>(
     program: impl AsyncFnOnce(Context) -> T,
     lost: &'static str,

@@ -137,7 +137,8 @@ pub async fn deadpool_memcached(host: Context) -> Read {
     Ok([ann, read(USERS[1]).await])
 }
 
-/// The sessions of axum_session_mongo. One that was ended is kept without its data until its time is over, so that nobody stores it again.
+/// The session store of axum_session_mongo. An ended session is kept without its data until it expires, so that it
+/// cannot be stored again.
 #[derive(Clone, Debug)]
 pub struct Sessions(SessionMongoPool, Client);
 

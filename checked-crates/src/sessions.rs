@@ -67,8 +67,8 @@ async fn visits_repaired(host: Context) -> Result<(), String> {
     repaired::page(&connect(&host, false).await?).await
 }
 
-/// The first server of a process starts a task that deletes old sessions now and then. All machines of a search are one process: without this the
-/// first would have that task, and no other.
+/// The first server in a process spawns a task that periodically deletes old sessions. All machines of a search share
+/// one process, so without this call only the first machine would have that task.
 fn sweeps_elsewhere() {
     static DONE: std::sync::Once = std::sync::Once::new();
     DONE.call_once(|| {

@@ -1,4 +1,5 @@
-//! The table of `REPORT.md`, kept in `src/report/crates.md`: `cargo run --manifest-path checked-crates/Cargo.toml -- table` prints it.
+//! The table in `REPORT.md`, kept in `src/report/crates.md`. To print it, run `cargo run --manifest-path
+//! checked-crates/Cargo.toml -- table`.
 
 use std::fmt::Write;
 

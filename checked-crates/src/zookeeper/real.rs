@@ -91,7 +91,8 @@ async fn real_servers_keep_a_node_that_nobody_knows() {
     ];
     let created: Cell<Option<Instant>> = Cell::new(None);
     let mut held = Vec::new();
-    // As with a slow disk: the follower acknowledges the create late, so it is not committed while the client moves there.
+    // Simulates a slow disk: the follower acknowledges the create late, so it is still uncommitted when the client
+    // moves there.
     let mut acknowledges_late = |bytes: &[u8]| {
         let is_slow = created.get().is_some_and(|at| at.elapsed() < Duration::from_millis(1500));
         if is_slow && !bytes.starts_with(&ACK) {

@@ -1,7 +1,8 @@
-//! Shrinking a finding: fewer clients, fewer faults, fewer steps, and still the same property violated for the same kind of reason.
+//! Shrinks a finding to fewer clients, faults and steps that still violate the same property for the same kind of
+//! reason.
 //!
-//! Where the space within smaller bounds is small enough it is searched exhaustively, so the answer is a proof. Where that
-//! search is cut off, steps are left out one after the other as long as the rest still violates the property.
+//! Smaller bounds are searched exhaustively where possible, which proves the result minimal. If that search is cut off,
+//! steps are removed one at a time as long as the rest still violates the property.
 
 mod reason;
 mod steps;
@@ -28,7 +29,8 @@ pub struct Shrunk {
     pub world: World,
     /// The violation, with its trace.
     pub finding: Finding,
-    /// Why it may not be minimal. None: with fewer clients or with one fault less there is no such violation, and no shorter trace.
+    /// Why it may not be minimal. If empty, there is no shorter trace, and no such violation with fewer clients or with
+    /// one fault less.
     pub doubts: Vec<String>,
 }
 
@@ -49,12 +51,12 @@ impl Shrunk {
     }
 }
 
-/// Shrinks the finding of a trace. The scenario is the one that the trace names, within the trace's bounds. `repair` is the
-/// scenario with the repaired program, if there is one: it must hold with as few clients, since a program may count on a number of
-/// clients (a barrier for two waits forever with one, whatever else is wrong with it).
+/// Shrinks the finding of a trace. `scenario` is the one that the trace names, with the trace's bounds. `repair` is the
+/// scenario with the repaired program, if any. It must still hold with the reduced number of clients, because a program
+/// may rely on that number: a barrier for two waits forever with one client, whatever else is wrong with it.
 ///
 /// # Errors
-/// A sentence, when the steps cannot be taken, when they do not violate the property, or when a program breaks the rules.
+/// If the steps cannot be taken, if they do not violate the property, or if a program is not checkable.
 pub fn shrink(
     scenario: &Scenario,
     repair: Option<&Scenario>,

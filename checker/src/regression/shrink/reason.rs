@@ -4,8 +4,8 @@ use std::sync::Arc;
 
 use crate::property::{Kind, Property};
 
-/// The kind of a reason: the sentence without its numbers, so that `client 3 holds by /lock/<3.0>-lock-2` is of one kind
-/// with `client 1 holds by /lock/<1.0>-lock-0`.
+/// The kind of a reason, which is its sentence without the numbers. For example, these two are of the same kind:
+/// `client 3 holds by /lock/<3.0>-lock-2` and `client 1 holds by /lock/<1.0>-lock-0`.
 pub fn reason_kind(because: &str) -> String {
     let mut kind = String::new();
     for c in because.chars() {

@@ -1,5 +1,5 @@
-//! Fewer steps by taking them again: what cannot be taken any more is left out (Zeller and Hildebrandt 2002, "Simplifying
-//! and isolating failure-inducing input", with repair).
+//! Removes steps by delta debugging with repair: a replay skips the steps that are no longer possible (Zeller and
+//! Hildebrandt 2002, "Simplifying and isolating failure-inducing input").
 
 use overtake_sim::world::{Engine, Reductions, Step};
 
@@ -9,8 +9,8 @@ use crate::finding::replay::{judge, take};
 use crate::property::{Kind, Property};
 use crate::scenario::Scenario;
 
-/// The counterexample with as many steps left out as possible, many at once and one by one; `None` when the steps do not violate the
-/// property.
+/// Removes as many steps from the counterexample as possible, in chunks and singly. Returns `None` if the steps do not
+/// violate the property.
 ///
 /// # Errors
 /// As [`retake`].
@@ -43,8 +43,8 @@ pub(super) fn without_client(steps: &[Step], slot: usize) -> Vec<Step> {
     others.map(|step| step.client_moved(slot)).collect()
 }
 
-/// Takes the steps in the scenario's world up to the first state that violates the property, and leaves out those that cannot be taken;
-/// `None` when no state violates it.
+/// Replays the steps in the scenario's world up to the first state that violates the property, skipping those that are
+/// not possible. Returns `None` if no state violates it.
 ///
 /// # Errors
 /// A sentence, when the scenario makes no world or a program breaks the rules.

@@ -30,8 +30,8 @@ const ANY: u8 = u8::MAX;
 /// The only connection of the server that answers for the connection itself.
 const ME: ConnectionId = (0, 0);
 
-/// The numbers that a client's connections have: those that are over leave theirs to the next, so that who connects again and again
-/// comes back to where it was.
+/// The numbers of a client's connections. Those of closed connections are reused, so that a client that keeps
+/// reconnecting returns to an earlier state.
 #[derive(Clone, Default)]
 struct Numbers(Rc<RefCell<Vec<bool>>>);
 
@@ -205,7 +205,8 @@ impl Connection {
             let replies = open.replies;
             self.open = None;
             if self.socket.is_closed {
-                // Where no answer comes, the server may hear of the end later, and must not take it for that of the next connection.
+                // Without a reply, the server may see the close later, and must not attribute it to the next
+                // connection.
                 self.is_late = !answer.is_ok_and(|more| more.is_empty());
                 self.leave_number();
                 return Ok(true);

@@ -1,7 +1,7 @@
 //! Who may do what with which node.
 //!
-//! The tree of a world knows what everybody may do, and nothing of persons. A server on a port sets that before each request to what its
-//! client may.
+//! A world's tree stores permissions that apply to everybody, and has no identities. Before each request, a server on a
+//! port sets them to those of the requesting client.
 
 use std::collections::HashMap;
 use std::net::Ipv4Addr;

@@ -25,7 +25,8 @@ impl Connect {
 }
 
 impl Frame {
-    /// The answer to a request. `stat` makes a Stat as this client sees it, and says when the node was created and changed.
+    /// The reply to a request. `stat` builds a Stat as this client sees it, with the node's creation and modification
+    /// times.
     pub fn answer(
         &self,
         zxid: i64,
