@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use overtake_sim::names::{OwnerId, Text, slot_of};
-use overtake_sim::program::Outcome;
+use overtake_sim::program::{OpView, Outcome};
 use overtake_sim::world::{ClientView, Frame, StepKind, View};
 
 use super::moment::{Moment, named};
@@ -214,16 +214,24 @@ fn marks(was: &ClientView<'_>, is: &ClientView<'_>) -> Vec<String> {
 
 /// The paths that a client waits for, if it waits for nothing but events.
 pub(super) fn blocked_on(client: &ClientView<'_>) -> Vec<String> {
-    let waits = client.waits_for();
-    let paths: Vec<String> =
-        waits.iter().filter_map(|w| w.strip_prefix("an event on ")).map(ToOwned::to_owned).collect();
-    if paths.len() == waits.len() { paths } else { Vec::new() }
+    let mut paths = Vec::new();
+    // `watched_paths` would omit a watch whose event has arrived but is still unread.
+    for op in client.operations() {
+        match op {
+            OpView::Watch(Some(_), path, _) => paths.push(path.short()),
+            OpView::Watch(None, ..) | OpView::Interrupt => {}
+            _ => return Vec::new(),
+        }
+    }
+    paths
 }
 
 /// What the client is at, when it takes time of its own.
-fn working(client: &ClientView<'_>) -> Option<String> {
-    let own = |wait: String| Some(wait.strip_prefix("its own work (")?.strip_suffix(')')?.to_owned());
-    client.waits_for().into_iter().find_map(own)
+fn working(client: &ClientView<'_>) -> Option<&'static str> {
+    client.key()?.ops.iter().find_map(|op| match op {
+        OpView::Work(label) => Some(*label),
+        _ => None,
+    })
 }
 
 /// The client begins to wait or to work, or is over.
@@ -239,7 +247,7 @@ fn turns(was: &ClientView<'_>, is: &ClientView<'_>, after: &View<'_>) -> Vec<Str
         changes.push(format!("{name} waits for an event on {}", each.collect::<Vec<_>>().join(" or on ")));
     }
     if let (None, Some(work)) = (working(was), working(is)) {
-        changes.push(match work.as_str() {
+        changes.push(match work {
             "work" => format!("{name} begins to work"),
             label => format!("{name} begins “{label}”"),
         });

@@ -340,15 +340,20 @@ impl<'a> ClientView<'a> {
         self.key().map_or(0, |key| key.since)
     }
 
-    /// What the client waits for, in words.
-    pub fn waits_for(&self) -> Vec<String> {
-        let Some(key) = self.key() else {
-            return Vec::new();
-        };
-        let ops = key.ops.iter().filter_map(|op| {
+    /// The client's pending operations, in the world's names.
+    #[doc(hidden)]
+    pub fn operations(&self) -> impl Iterator<Item = OpView> {
+        self.key().into_iter().flat_map(|key| &key.ops).map(|op| {
             let mut op = op.clone();
             self.client.resolve(&self.world.automaton, &mut op);
             self.world.own_names(&mut op, self.slot, false);
+            op
+        })
+    }
+
+    /// What the client waits for, in words.
+    pub fn waits_for(&self) -> Vec<String> {
+        let ops = self.operations().filter_map(|op| {
             Some(match op {
                 OpView::Request(request, _) => format!("the reply to {request}"),
                 OpView::Watch(Some(_), path, _) => format!("an event on {}", path.short()),
