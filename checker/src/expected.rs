@@ -93,7 +93,8 @@ impl Entry {
     pub fn of(scenario: &Scenario, checked: &Checked) -> Result<Self, String> {
         as_expected(scenario, checked).map_err(|why| format!("{:?}: {why}", scenario.name()))?;
         let story = expected_finding(scenario, checked);
-        let size = if story.is_none() { size_of(&checked.world) } else { None };
+        // Under a clock no state recurs, so the number of states depends on the depth of the search.
+        let size = if story.is_none() && !checked.world.has_clock() { size_of(&checked.world) } else { None };
         Ok(Self {
             name: scenario.name().into(),
             bounds: scenario.bounds(),

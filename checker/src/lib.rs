@@ -27,6 +27,7 @@ pub mod finding {
 pub mod frontier;
 pub mod hunt;
 pub mod linearizability;
+pub mod margin;
 pub mod odds;
 #[doc(hidden)]
 pub mod output;

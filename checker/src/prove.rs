@@ -157,6 +157,11 @@ fn proof(scenario: &Scenario, checked: &Checked) -> String {
     )
 }
 
+/// The report on a failed check, whose trace is saved in the usual folder; `None` for a pass.
+pub(crate) fn explanation(scenario: &Scenario, checked: &Checked) -> Option<String> {
+    disproof(scenario, checked, &folder())
+}
+
 /// What to say when the verdict is no proof; `None` when it is one.
 fn disproof(scenario: &Scenario, checked: &Checked, folder: &Path) -> Option<String> {
     let (name, bounds) = (scenario.name(), scenario.bounds());

@@ -10,6 +10,7 @@ use overtake_sim::world::Reductions;
 use super::bounds::Bounds;
 use super::exit::Exit;
 use super::hunt::Hunting;
+use super::margin::Measuring;
 use super::odds::Asking;
 use super::replay::Replaying;
 use super::screen::notice;
@@ -60,6 +61,9 @@ pub(super) enum Command {
         /// Show the shortest trace that satisfies this `sometimes` property
         #[arg(long, value_name = "PROPERTY")]
         show: Option<String>,
+        /// For production code, accept only a proof in which no run was cut and nothing was selected
+        #[arg(long, conflicts_with = "show")]
+        strict: bool,
         #[command(flatten)]
         bounds: Bounds,
         #[command(flatten)]
@@ -118,6 +122,8 @@ pub(super) enum Command {
         #[arg(long)]
         json: bool,
     },
+    /// Find the shortest pause, work() step and clock skew that break production code
+    Margin(Measuring),
     /// Estimate how often a scenario fails in production: probability per run, incidents per month
     Odds {
         /// Name of a scenario; a part is enough if no other name contains it

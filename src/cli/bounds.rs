@@ -1,10 +1,11 @@
-//! The flags for other bounds: `--clients`, and one for each builder method that allows a fault.
+//! The flags for other bounds: `--clients`, and one for each builder method that allows a fault or bounds time.
 
 use clap::{Arg, ArgMatches, Args, FromArgMatches};
+use overtake_checker::scenario::time_flags::TimeFlag;
 use overtake_checker::{Diagnostic, Scenario};
 use overtake_sim::world::{Budget, Fault};
 
-use super::exit::{Failure, Outcome};
+use super::exit::{Exit, Failure, Outcome};
 use crate::traces::with_clients;
 
 /// A flag that allows faults.
@@ -67,11 +68,12 @@ fn number(name: &'static str, help: &'static str) -> Arg {
     Arg::new(name).long(name).value_name("N").value_parser(clap::value_parser!(usize)).help(help).help_heading("Bounds")
 }
 
-/// Bounds that replace those of a scenario. `odds` has a `--pauses` of its own, and sets `PAUSES` to false.
+/// Bounds that replace those of a scenario. `odds` has its own flags for pauses and times, and sets `PAUSES` to false.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Bounds<const PAUSES: bool = true> {
     clients: Option<usize>,
     faults: Vec<(Flag, usize)>,
+    times: Vec<(TimeFlag, String)>,
 }
 
 impl<const PAUSES: bool> Bounds<PAUSES> {
@@ -79,9 +81,13 @@ impl<const PAUSES: bool> Bounds<PAUSES> {
         Flag::all().filter(|flag| PAUSES || *flag != Flag::Pauses)
     }
 
+    fn time_flags() -> impl Iterator<Item = TimeFlag> {
+        TimeFlag::ALL.into_iter().filter(|_| PAUSES)
+    }
+
     /// Whether any bound was given.
     pub fn any(&self) -> bool {
-        self.clients.is_some() || self.any_fault()
+        self.clients.is_some() || self.any_fault() || !self.times.is_empty()
     }
 
     /// Whether a bound was given for any fault.
@@ -107,11 +113,8 @@ impl<const PAUSES: bool> Bounds<PAUSES> {
         }
         for &(flag, count) in &self.faults {
             if flag == Flag::Pauses && !scenario.counts_pauses() {
-                return Err(Failure::bad_input(format!(
-                    "`--pauses` applies only to production code\n  note: {:?} already covers pauses at every point\n  \
-                     help: use `--expiries` or `--key-expiries` to let sessions or keys expire during a pause",
-                    scenario.name()
-                )));
+                let help = "use `--expiries` or `--key-expiries` to let sessions or keys expire during a pause";
+                return Err(only_production(flag.name(), &scenario, help));
             }
             if count > Budget::MOST.into() {
                 let evidence = format!("`--{} {count}` is too many: the flag takes 0 to {}", flag.name(), Budget::MOST);
@@ -120,14 +123,32 @@ impl<const PAUSES: bool> Bounds<PAUSES> {
             }
             scenario = flag.apply(scenario, count as u8);
         }
+        for (flag, value) in &self.times {
+            if !scenario.has_clock() {
+                return Err(only_production(flag.name, &scenario, &format!("remove `--{}`", flag.name)));
+            }
+            let invalid = |why| Failure::new(Exit::Usage, format!("invalid value for `--{}`: {why}", flag.name));
+            scenario = flag.apply(scenario, value).map_err(invalid)?;
+        }
         scenario.faults_can_strike().map_err(Failure::bad_input)?;
         Ok(scenario)
     }
 }
 
+fn only_production(flag: &str, scenario: &Scenario, help: &str) -> Failure {
+    let name = scenario.name();
+    let evidence = format!("`--{flag}` applies only to production code: {name:?} already covers pauses at every point");
+    Failure::bad_input(Diagnostic::new("invalid scenario", evidence, help).to_string())
+}
+
 impl<const PAUSES: bool> Args for Bounds<PAUSES> {
     fn augment_args(command: clap::Command) -> clap::Command {
-        command.arg(number("clients", "Number of clients")).args(Self::flags().map(Flag::arg))
+        let time = |flag: TimeFlag| {
+            let arg = Arg::new(flag.name).long(flag.name).value_name(flag.value_name());
+            arg.help(flag.help).help_heading("Time (production code)").hide_short_help(true)
+        };
+        let command = command.arg(number("clients", "Number of clients"));
+        command.args(Self::flags().map(Flag::arg)).args(Self::time_flags().map(time))
     }
 
     fn augment_args_for_update(command: clap::Command) -> clap::Command {
@@ -139,7 +160,8 @@ impl<const PAUSES: bool> FromArgMatches for Bounds<PAUSES> {
     fn from_arg_matches(matches: &ArgMatches) -> Result<Self, clap::Error> {
         let number = |name| matches.get_one::<usize>(name).copied();
         let faults = Self::flags().filter_map(|flag| Some((flag, number(flag.name())?))).collect();
-        Ok(Self { clients: number("clients"), faults })
+        let time = |flag: TimeFlag| Some((flag, matches.get_one::<String>(flag.name)?.clone()));
+        Ok(Self { clients: number("clients"), faults, times: Self::time_flags().filter_map(time).collect() })
     }
 
     fn update_from_arg_matches(&mut self, matches: &ArgMatches) -> Result<(), clap::Error> {

@@ -6,7 +6,9 @@ use std::sync::atomic::Ordering;
 use overtake_checker::expected::check_for_expected;
 use overtake_checker::finding::replay::Taken;
 use overtake_checker::story::{Timeline, headline, opening, sentences, standing};
-use overtake_checker::{Checked, Expected, Finding, Options, Property, Scenario, Verdict, check as check_now};
+use overtake_checker::{
+    Checked, Coverage, Expected, Finding, Options, Property, Scenario, Verdict, check as check_now,
+};
 use overtake_sim::world::World;
 use serde_json::{Value, json};
 
@@ -24,6 +26,7 @@ use overtake_checker::check::guarded;
 pub(super) fn check(
     line: &CommandLine,
     names: &[String],
+    is_strict: bool,
     bounds: &Bounds,
     search: &Search,
     output: &Output,
@@ -31,7 +34,8 @@ pub(super) fn check(
     let mut wanted = Vec::new();
     for name in names {
         let own = line.scenario(name)?;
-        wanted.push((own, bounds.apply(own)?));
+        let scenario = bounds.apply(own)?;
+        wanted.push((own, if is_strict { scenario.strict() } else { scenario }));
     }
     let options = search.options();
     interrupts(&options.limits.stop);
@@ -44,7 +48,8 @@ pub(super) fn check(
         if !output.json && at > 0 {
             say("")?;
         }
-        let reproduce = [vec![line.command_for("check", scenario, bounds)], search.typed()].concat().join(" ");
+        let strict = Vec::from_iter(is_strict.then(|| "--strict".into()));
+        let reproduce = [vec![line.command_for("check", scenario, bounds)], strict, search.typed()].concat().join(" ");
         let checked = match watched(scenario, search, &options) {
             Ok(checked) => checked,
             Err(why) => {
@@ -171,11 +176,14 @@ pub(super) fn verdict(result: &ScenarioResult, about: &str) -> Outcome<()> {
         Some(_) if !result.other_bounds.is_empty() => format!("with its own bounds: {}", result.expected),
         Some(_) => format!("expected: {}", result.expected),
     };
-    say(format!("{} ({note})  {}", styled(style, result.verdict), styled(STRONG, &result.name)))?;
+    say(format!("{} ({note})  {}", styled(style, result.word()), styled(STRONG, &result.name)))?;
     if !about.is_empty() {
         paragraph(2, about)?;
     }
     paragraph(2, &result.bounds)?;
+    for bound in result.coverage.iter().flat_map(Coverage::lines) {
+        paragraph(2, &format!("within: {bound}"))?;
+    }
     for assumption in &result.assumptions {
         paragraph(2, &format!("assumes: {assumption}"))?;
     }
@@ -216,7 +224,7 @@ fn hint(line: &CommandLine, scenario: &Scenario, bounds: &Bounds, checked: &Chec
 }
 
 /// A finding: what goes wrong, the timeline, and every step in sentences if wanted.
-fn finding(checked: &Checked, finding: &Finding, verbose: bool, is_told: bool) -> Outcome<()> {
+pub(super) fn finding(checked: &Checked, finding: &Finding, verbose: bool, is_told: bool) -> Outcome<()> {
     say("")?;
     paragraph(2, &styled(BUG, headline(&finding.because)))?;
     field("violates", finding.property)?;

@@ -11,6 +11,7 @@ mod hunt;
 mod junit;
 mod linearizable;
 mod list;
+mod margin;
 mod names;
 mod odds;
 mod progress;
@@ -148,11 +149,11 @@ impl CommandLine {
             None => run_all::everything(self, cli),
             Some(Command::Linearizable(args)) => linearizable::run(args),
             Some(Command::List { name, json }) => list::list(self, name.as_deref(), *json),
-            Some(Command::Check { names, show: Some(what), bounds, search, output }) => {
+            Some(Command::Check { names, show: Some(what), bounds, search, output, .. }) => {
                 show::show(self, names, what, bounds, search, output)
             }
-            Some(Command::Check { names, show: None, bounds, search, output }) => {
-                check::check(self, names, bounds, search, output)
+            Some(Command::Check { names, show: None, strict, bounds, search, output }) => {
+                check::check(self, names, *strict, bounds, search, output)
             }
             Some(Command::Replay(how)) => replay::replay(self, how),
             Some(Command::Threads { names, how, output }) => threads::threads(self, names, how, output),
@@ -164,6 +165,7 @@ impl CommandLine {
             Some(Command::Frontier { name, bounds, total, memory, time, json }) => {
                 frontier::frontier(self, name, bounds, *total, *memory, *time, *json)
             }
+            Some(Command::Margin(args)) => margin::margin(self, args),
             Some(Command::Odds { name, bounds, asking }) => odds::odds(self, name.as_deref(), bounds, asking),
             Some(Command::Merge { folders, out, json }) => hunt::merge(self, folders, out, *json),
             Some(Command::Shrink { files, out, memory, json }) => shrink::shrink(self, files, out, *memory, *json),

@@ -64,6 +64,7 @@ pub(super) fn typed_bounds(scenario: &Scenario) -> Vec<String> {
     let mut typed = vec![format!("--clients {}", scenario.size())];
     let faults = overtake_checker::check::named_faults(scenario.budget());
     typed.extend(faults.iter().map(|(kind, n)| format!("--{kind} {n}")));
+    typed.extend(scenario.time_flags());
     typed
 }
 

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use overtake_checker::expected::as_expected;
 use overtake_checker::search::Seen;
-use overtake_checker::{Checked, Scenario, Trace, Verdict};
+use overtake_checker::{Checked, Coverage, Scenario, Trace, Verdict};
 use serde_json::{Value, json};
 
 use super::exit::{Exit, Outcome};
@@ -43,6 +43,7 @@ pub(super) struct ScenarioResult {
     pub run_time: Duration,
     pub taken_to_be_alike: usize,
     pub assumptions: Vec<String>,
+    pub coverage: Option<Coverage>,
     pub findings: Vec<Written>,
     /// The exit code that the verdict alone stands for.
     pub verdict_exit: Exit,
@@ -75,6 +76,7 @@ impl ScenarioResult {
             run_time: checked.run_time,
             taken_to_be_alike: checked.taken_to_be_alike,
             assumptions: checked.assumptions().iter().map(ToString::to_string).collect(),
+            coverage: checked.coverage.clone(),
             findings: findings(checked),
             verdict_exit: verdict_exit(checked, interrupted),
             other_bounds: if bounds == typed_bounds(own) { String::new() } else { bounds.join(" ") },
@@ -93,6 +95,11 @@ impl ScenarioResult {
             verdict_exit: Exit::BadInput,
             ..Self::default()
         }
+    }
+
+    /// The verdict for people: a pass that is complete only within bounds on time or depth reads "holds".
+    pub fn word(&self) -> &'static str {
+        if self.coverage.as_ref().is_some_and(|coverage| !coverage.is_exhaustive) { "holds" } else { self.verdict }
     }
 
     /// The exit code against what was expected.
@@ -134,9 +141,33 @@ impl ScenarioResult {
             "program_runs": self.program_runs,
             "taken_to_be_alike": self.taken_to_be_alike,
             "assumptions": self.assumptions,
+            "coverage": self.coverage.as_ref().map(coverage_json),
             "findings": findings.collect::<Vec<_>>(),
         })
     }
+}
+
+/// The keys are part of the interface. `null` means that there is no such bound.
+pub(super) fn coverage_json(coverage: &Coverage) -> Value {
+    let seconds = |time: Option<Duration>| time.map(|time| time.as_secs_f64());
+    json!({
+        "exhaustive": coverage.is_exhaustive,
+        "pauses": coverage.pauses,
+        "longest_pause_seconds": coverage.longest_pause.as_secs_f64(),
+        "longest_work_seconds": seconds(coverage.longest_work),
+        "leased_work_seconds": seconds(coverage.leased_work),
+        "start_window_seconds": seconds(coverage.start_window),
+        "long_waits": coverage.long_waits,
+        "waits_beside_pauses": coverage.waits_beside_pauses,
+        "clock_skew_seconds": coverage.clock_skew.as_secs_f64(),
+        "reorderings": coverage.reorderings,
+        "random_streams": coverage.random_streams,
+        "depth": coverage.depth,
+        "horizon_seconds": seconds(coverage.horizon),
+        "cut_in_wait_seconds": seconds(coverage.cut_in_wait),
+        "idle_after_seconds": seconds(coverage.idle_after),
+        "lines": coverage.lines(),
+    })
 }
 
 fn findings(checked: &Checked) -> Vec<Written> {

@@ -159,7 +159,7 @@ pub(super) fn print_each(kind: Kind, results: &[&ScenarioResult]) -> Outcome<()>
         vec![
             (Style::new(), result.name.clone()),
             (FAINT, result.bounds.clone()),
-            (style, result.verdict.to_owned()),
+            (style, result.word().to_owned()),
             (Style::new(), grouped(result.seen.states)),
             (Style::new(), grouped(result.seen.transitions)),
             (FAINT, seconds(result.seen.time)),
@@ -183,10 +183,12 @@ pub(super) fn summary(
         let why = result.unexpected.as_deref().unwrap_or_default();
         paragraph(2, &format!("{} {}: {why}", styled(BAD, "not as expected:"), styled(STRONG, &result.name)))?;
     }
-    let count = |word| results.iter().filter(|result| result.verdict == word).count();
-    let (proved, falsified) = (count("proved"), count("falsified"));
+    let count = |word| results.iter().filter(|result| result.word() == word).count();
+    let (proved, holds, falsified) = (count("proved"), count("holds"), count("falsified"));
     let mut counts = vec![format!("{proved} proved"), format!("{falsified} falsified")];
-    for (number, what) in [(results.len() - proved - falsified, "undecided"), (not_run, "not run")] {
+    for (number, what) in
+        [(holds, "hold within bounds"), (results.len() - proved - holds - falsified, "undecided"), (not_run, "not run")]
+    {
         if number > 0 {
             counts.push(format!("{number} {what}"));
         }

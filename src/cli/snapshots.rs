@@ -7,11 +7,12 @@ use std::path::{Path, PathBuf};
 use std::sync::atomic::Ordering;
 
 use clap::Args;
-use overtake_checker::Trace;
 use overtake_checker::expected::{Entry, Manifest, expected_finding};
+use overtake_checker::finding::stored::{Replayed, replay_stored};
 use overtake_checker::finding::trace::slug;
 use overtake_checker::output::escape;
 use overtake_checker::output::files::read_generated;
+use overtake_checker::{Finding, Scenario, Trace};
 use overtake_threads::checker::{Limits, search, shrink};
 use serde_json::{Value, json};
 
@@ -207,8 +208,22 @@ fn write(fresh: &mut Fresh, places: &Places<'_>) -> Outcome<()> {
 
 /// Whether the file is an earlier snapshot of the fresh trace, and not one that a user edited or kept from a hunt.
 fn is_snapshot(path: &Path, fresh: &str) -> bool {
-    let origin = |trace: Trace| (slug(&trace.scenario), trace.found_by.is_empty());
+    // A check records only its bounds on time in that line.
+    let is_of_check = |trace: &Trace| trace.found_by.is_empty() || trace.found_by.starts_with("check --clients ");
+    let origin = |trace: Trace| (slug(&trace.scenario), is_of_check(&trace));
     read_generated(path).is_some_and(|stored| Some(origin(stored)) == fresh.parse().ok().map(origin))
+}
+
+/// The committed trace, if it is another shortest counterexample that replays word for word. Which of several a search
+/// finds first can depend on the build.
+fn equally_short(scenario: &Scenario, file: &Path, fresh: &Trace) -> Option<String> {
+    let stored = read_generated(file).filter(|stored| stored != fresh)?;
+    let Trace { title, because, steps, .. } = stored.clone();
+    if steps.len() != fresh.steps.len() || stored != (Trace { title, because, steps, ..fresh.clone() }) {
+        return None;
+    }
+    let replay = replay_stored(std::slice::from_ref(scenario), &stored).ok()?;
+    (matches!(replay.outcome, Replayed::Violates(_)) && replay.trace == stored).then(|| stored.to_string())
 }
 
 /// The report on a crate's own scenarios.
@@ -254,7 +269,11 @@ fn fresh(line: &CommandLine, places: &Places<'_>, task: &Task) -> Outcome<Fresh>
                 drawn.repair = repair.map(|repair| format!("{} (proved: {})", repair.description(), repair.name()));
                 (PathBuf::from("docs/pictures").join(file), drawn.svg())
             });
-            Ok((entry, finding.map(|finding| finding.trace.to_string()), picture))
+            let trace = |finding: &Finding| {
+                let kept = file(scenario.name()).and_then(|file| equally_short(scenario, &file, &finding.trace));
+                kept.unwrap_or_else(|| finding.trace.to_string())
+            };
+            Ok((entry, finding.map(trace), picture))
         });
         match made {
             Ok((entry, trace, picture)) => {

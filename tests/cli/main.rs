@@ -17,6 +17,7 @@ mod guard;
 mod linearizable;
 mod malformed_traces;
 mod stored_files;
+mod time;
 mod timelines;
 mod trace_files;
 mod user_text;

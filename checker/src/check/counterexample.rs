@@ -122,6 +122,12 @@ fn repair(scenario: &Scenario) -> (String, String) {
     if scenario.only_bounds_help() { (String::new(), name) } else { (name, String::new()) }
 }
 
+/// The stated bounds on time, as the flags of `check`. The format of traces has no other line for them.
+fn time_bounds(scenario: &Scenario) -> String {
+    let flags = scenario.time_flags().join(" ");
+    if flags.is_empty() { flags } else { format!("check --clients {} {flags}", scenario.size()) }
+}
+
 pub(crate) fn finding(
     scenario: &Scenario,
     property: &Property,
@@ -142,9 +148,9 @@ pub(crate) fn finding(
         because: because.clone(),
         fixed_by,
         holds_within,
+        found_by: time_bounds(scenario),
         steps: steps.to_vec(),
         cycle: repeated.to_vec(),
-        ..Trace::default()
     };
     Finding { property: property.name, because, trace, taken, cycle }
 }

@@ -18,6 +18,8 @@ pub struct Coverage {
     pub pauses: u8,
     /// The longest of them.
     pub longest_pause: Duration,
+    /// Whether any client calls `work()`.
+    pub has_work: bool,
     /// The longest `work()`, if that is stated or if it was too expensive to follow until the end of the lease.
     pub longest_work: Option<Duration>,
     /// The longest `work()` that ended with its client's lease.
@@ -38,6 +40,8 @@ pub struct Coverage {
     pub depth: Option<u16>,
     /// The earliest time at which a run was cut.
     pub horizon: Option<Duration>,
+    /// How far into a pause or a `work()` step the other clients were followed, if `depth` ended that before its bound.
+    pub cut_in_wait: Option<Duration>,
     /// The earliest time after which idle clients were taken to stay idle forever.
     pub idle_after: Option<Duration>,
     lines: Vec<String>,
@@ -59,12 +63,15 @@ impl Coverage {
             || may_start_late && (selection.long_waits == 0 || reads_wall_clock || world.ever_had_keys_that_expire())
             || bounds.skew > 0 && reads_wall_clock
             || random_streams > 0
+            || selection.reorderings == 0
             || world.automaton().reordering_sites() > 0
+            || world.automaton().has_sampled_orders()
             || !self_test::reorders_tasks();
         let mut coverage = Self {
             is_exhaustive: !selects && cuts.horizon.is_none() && cuts.stalled.is_none(),
             pauses: setup.budget.interrupts,
             longest_pause: millis(if setup.budget.interrupts == 0 { 0 } else { bounds.longest_pause() }),
+            has_work: cuts.has_work,
             longest_work: bounds.work.or(cuts.capped_work).map(millis),
             leased_work: cuts.leased_work.filter(|_| bounds.work.is_none()).map(millis),
             start_window: bounds.start_window.map(millis),
@@ -75,6 +82,7 @@ impl Coverage {
             random_streams,
             depth: cuts.depth.then_some(selection.depth),
             horizon: cuts.horizon.map(millis),
+            cut_in_wait: cuts.short_wait(bounds, false).map(millis),
             idle_after: cuts.stalled.map(millis),
             lines: Vec::new(),
         };
@@ -85,6 +93,12 @@ impl Coverage {
     /// The bounds in words, one for each line.
     pub fn lines(&self) -> &[String] {
         &self.lines
+    }
+
+    /// Of two searches, the one with the lower value has covered less.
+    pub(super) fn strength(&self) -> impl Ord + use<> {
+        let reached = self.cut_in_wait.unwrap_or(Duration::MAX);
+        (self.is_exhaustive, reached, self.waits_beside_pauses, self.depth.unwrap_or(u16::MAX), self.long_waits)
     }
 
     fn describe(&self, clients: usize, selection: &Selection, cuts: &Cuts) -> Vec<String> {
@@ -120,6 +134,9 @@ impl Coverage {
             _ if late == 0 => "0 late starts".into(),
             Some(Duration::ZERO) => "0 late starts".into(),
             Some(window) => format!("{} within {}", count(late, "late start"), time(window)),
+            None if cuts.has_work && selection.bounds.work.is_none() => {
+                format!("{} while another client is running; during its work(), within 45 s", count(late, "late start"))
+            }
             None => format!("{} while another client is running", count(late, "late start")),
         });
         let others = [
@@ -136,8 +153,14 @@ impl Coverage {
         let idle = self
             .idle_after
             .map(|after| format!("clients that still only poll or wait after {} stay idle", time(after)));
+        let short = self.cut_in_wait.map(|reached| {
+            format!("at most {} into a pause or work(), where another client runs out of steps", time(reached))
+        });
+        let capped = cuts.wait_idle.then(|| {
+            format!("a wait without a stated bound spans at most {} polls or heartbeats", selection.wait_idle)
+        });
         let selected = cuts.has_selected.then(|| "starts, work and pauses end at selected instants".into());
-        [Some(pauses), work, starts, Some(others.join(", ")), cut, horizon, idle, selected]
+        [Some(pauses), work, starts, Some(others.join(", ")), cut, short, horizon, capped, idle, selected]
             .into_iter()
             .flatten()
             .collect()

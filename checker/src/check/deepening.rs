@@ -61,7 +61,7 @@ impl<'a> Deepening<'a> {
 
     fn deepen(&mut self) -> (Seen, Conclusion, Option<Coverage>) {
         let mut level = Level::first(self.scenario.time(), self.scenario.budget().interrupts > 0);
-        let (mut passed, mut may_deepen) = (None, true);
+        let (mut passed, mut may_deepen, mut sides) = (None, true, Vec::new());
         loop {
             match self.search(&level) {
                 Outcome::Decided(seen, conclusion) => return (seen, conclusion, None),
@@ -82,9 +82,20 @@ impl<'a> Deepening<'a> {
                 Outcome::Passed(complete) => passed = Some(*complete),
             }
             let last = passed.as_ref().expect("the first level is required");
-            match last.level.next(&last.cuts, self.scenario.size(), self.share * self.spent(), may_deepen) {
+            let (clients, spent) = (self.scenario.size(), self.share * self.spent());
+            if last.level.is_default() {
+                sides = last.level.side_searches(&last.cuts, clients, spent);
+            }
+            match last.level.next(&last.cuts, clients, spent, may_deepen) {
                 Some(next) => level = next,
                 None => break,
+            }
+        }
+        while let Some(side) = sides.pop() {
+            match self.search(&side) {
+                Outcome::Decided(seen, conclusion) => return (seen, conclusion, None),
+                Outcome::Repeat(again) => sides.push(again),
+                Outcome::Passed(_) | Outcome::OverBudget(_) => {}
             }
         }
         self.conclude(passed.expect("the first level is required"))

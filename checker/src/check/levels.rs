@@ -9,6 +9,8 @@ use crate::scenario::TimeSettings;
 /// The default bound on each client's observations, and the highest.
 const MIN_DEPTH: u16 = 16;
 const MAX_DEPTH: u16 = 2048;
+/// The highest depth that an endless client must be followed to with long waits, which multiply its histories.
+const MAX_REQUIRED_DEPTH: u16 = 48;
 /// The bounds on idle instants until the stage that raises them.
 const SHORT_WAIT: u32 = 64;
 const SHORT_PATIENCE: u32 = 32;
@@ -17,12 +19,16 @@ const MORE_LONG_WAITS: [u8; 2] = [2, 8];
 /// How many wake-up times, and how many of their differences, select further start times.
 const MAX_WAKE_UPS: usize = 6;
 const MAX_START_OFFSETS: usize = 6;
+/// How many start times a side search has.
+const MAX_ALIGNED_OFFSETS: usize = 32;
 
 /// The default bounds must be covered within this cost.
 const REQUIRED_BUDGET: u64 = 1_000_000;
 /// Runs that were cut are followed further, and other bounds are raised, while less than this is spent.
 const DEPTH_BUDGET: u64 = 12_000;
 const STAGE_BUDGET: u64 = 8_000;
+/// Further instants are searched if the default bounds have cost less than this.
+const SIDE_BUDGET: u64 = 3_000;
 /// Leases fail by a pause together with a rival at the right moment, so that stage gets a multiple of both budgets.
 const COMBINED_FACTOR: u64 = 3;
 /// A search beyond the default bounds is abandoned when it has cost this much.
@@ -40,6 +46,8 @@ enum Stage {
     Patient,
     /// There are more long waits.
     Slow(usize),
+    /// A search for violations at further instants, which changes no bound.
+    Side,
 }
 
 /// One search of the iterative deepening.
@@ -73,6 +81,7 @@ impl Level {
         match self.stage {
             _ if self.is_required => REQUIRED_BUDGET,
             Stage::Combined => COMBINED_FACTOR * OPTIONAL_BUDGET,
+            Stage::Side => 2 * self.side_budget(),
             _ => OPTIONAL_BUDGET.max(spent),
         }
     }
@@ -88,6 +97,12 @@ impl Level {
     pub fn next(&self, cuts: &Cuts, clients: usize, spent: u64, may_deepen: bool) -> Option<Self> {
         let mut next = Self { is_required: false, ..self.clone() };
         let depth = self.selection.depth;
+        // A stated length must be covered, even if another client needs many steps meanwhile.
+        let is_short = self.is_required && cuts.short_wait(self.selection.bounds, true).is_some();
+        if is_short && self.settings.depth.is_none() && depth < MAX_DEPTH {
+            next.selection.depth = (2 * depth).min(MAX_DEPTH);
+            return Some(Self { is_required: true, ..next });
+        }
         if cuts.depth && may_deepen && self.settings.depth.is_none() && depth < MAX_DEPTH && spent < DEPTH_BUDGET {
             next.selection.depth = (depth + depth / 2).min(MAX_DEPTH);
             return Some(next);
@@ -113,11 +128,50 @@ impl Level {
         (spent < STAGE_BUDGET).then_some(next)
     }
 
+    /// Whether this level has the default bounds, and at most combines them with pauses.
+    pub fn is_default(&self) -> bool {
+        matches!(self.stage, Stage::Default | Stage::Combined)
+    }
+
+    /// The searches of this complete level with further instants, if it has cost little enough.
+    ///
+    /// In one, a late client starts so that one of its requests meets a deadline or a step of another client.
+    /// The other probes long work.
+    pub fn side_searches(&self, cuts: &Cuts, clients: usize, spent: u64) -> Vec<Self> {
+        let [mut aligned, mut probed] =
+            [(); 2].map(|()| Self { stage: Stage::Side, is_required: false, ..self.clone() });
+        if clients > 1 && spent < self.side_budget() {
+            aligned.selection.start_offsets = self.aligned_offsets(cuts);
+        }
+        let has_long_work = cuts.has_work && self.selection.long_waits > 0 && self.selection.bounds.work != Some(0);
+        probed.selection.probes_work = has_long_work && spent < SIDE_BUDGET;
+        [aligned, probed].into_iter().filter(|side| side.selection != self.selection).collect()
+    }
+
+    /// A stated window has few start times, and its user cares about them.
+    fn side_budget(&self) -> u64 {
+        if self.settings.start_window.is_some() { OPTIONAL_BUDGET * COMBINED_FACTOR } else { SIDE_BUDGET }
+    }
+
+    fn aligned_offsets(&self, cuts: &Cuts) -> Vec<u64> {
+        let window = if self.selection.long_waits == 0 { Some(0) } else { self.selection.bounds.start_window };
+        let mut offsets = self.selection.start_offsets.clone();
+        for targets in [&cuts.deadlines, &cuts.wake_ups] {
+            let wake_ups = cuts.wake_ups.iter().filter(|time| **time > 0);
+            for offset in wake_ups.flat_map(|time| targets.iter().map(|target| target.abs_diff(*time))) {
+                let is_new = offset > 0 && window.is_none_or(|window| offset < window) && !offsets.contains(&offset);
+                offsets.extend((is_new && offsets.len() < MAX_ALIGNED_OFFSETS).then_some(offset));
+            }
+        }
+        offsets.sort_unstable();
+        offsets
+    }
+
     fn with_default_bounds(&self, cuts: &Cuts) -> Self {
         let mut next = Self { stage: Stage::Default, is_required: true, ..self.clone() };
         let depth = self.selection.depth;
         // Waiting adds a few steps to a client that ends. One that does not is cheaper at a lower bound.
-        let default = if cuts.depth { (depth / 2).max(MIN_DEPTH) } else { 2 * depth };
+        let default = if cuts.depth { (depth / 2).clamp(MIN_DEPTH, MAX_REQUIRED_DEPTH) } else { 2 * depth };
         next.selection.depth = self.settings.depth.unwrap_or(default);
         next.selection.long_waits = self.settings.long_waits.unwrap_or(1);
         next.selection.start_offsets = start_offsets(&cuts.wake_ups);

@@ -97,7 +97,7 @@ fn validate(scenario: &Scenario) -> Result<(), CheckError> {
 
 fn search_each_random_stream(scenario: &Scenario, options: &Options) -> Result<Checked, CheckError> {
     let start = Instant::now();
-    let mut done = Vec::new();
+    let (mut done, mut weakest) = (Vec::new(), None);
     let mut stream = 0;
     loop {
         scenario.select_stream(stream);
@@ -106,10 +106,16 @@ fn search_each_random_stream(scenario: &Scenario, options: &Options) -> Result<C
         if matches!(checked.world.error(), Some(ProgramError::LearntMore { .. })) {
             continue;
         }
+        if !matches!(checked.verdict, Verdict::Proved) {
+            return Ok(checked);
+        }
         done.push(stream);
+        // The pass reports the bounds of the stream that has covered least.
+        let strength = |checked: &Checked| checked.coverage.as_ref().map(Coverage::strength);
+        let checked = weakest.take().filter(|other| strength(other) < strength(&checked)).unwrap_or(checked);
         let next = scenario.streams().into_iter().find(|stream| !done.contains(stream));
-        match next.filter(|_| matches!(checked.verdict, Verdict::Proved) && scenario.draws_numbers()) {
-            Some(next) => stream = next,
+        match next.filter(|_| scenario.draws_numbers()) {
+            Some(next) => (stream, weakest) = (next, Some(checked)),
             None => return Ok(checked),
         }
     }

@@ -98,7 +98,7 @@ impl fmt::Display for Reason {
                     "no violation was found, but the scenario is strict and the search had these bounds:\n{}",
                     bounds.join("\n")
                 ),
-                "remove `.strict()`, or rule time out with `.start_window(Duration::ZERO).longest_work(Duration::ZERO)`",
+                "remove `.strict()`, or pass `Duration::ZERO` to `.start_window(…)` and `.longest_work(…)`",
             ),
             Self::Irreproducible => Diagnostic::new(
                 "violation is not reproducible",

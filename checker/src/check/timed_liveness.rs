@@ -18,9 +18,12 @@ use crate::search::table::fingerprint;
 /// How many different loops are followed in one search.
 const MAX_LOOPS: usize = 8;
 
+/// The index of a state, and a step from it.
+type Edge = (usize, Step);
+
 /// The states that are reachable without passing the goal, each with the state and the step that lead to it.
 struct Unfinished {
-    states: Vec<(Vec<u32>, Option<(usize, Step)>)>,
+    states: Vec<(Vec<u32>, Option<Edge>)>,
 }
 
 impl Unfinished {

@@ -43,6 +43,13 @@ pub fn explore(
     port: u16,
     ready: impl FnOnce(&str),
 ) -> Result<Infallible, ExploreError> {
+    // A trace from a release without the shared clock may replay only without it.
+    let clockless = scenario.without_clock();
+    let replays = |scenario: &Scenario, trace: &Trace| {
+        scenario.world().is_ok_and(|world| replay(&world, &trace.all_steps()).is_ok())
+    };
+    let is_clockless = |trace| scenario.has_clock() && !replays(scenario, trace) && replays(&clockless, trace);
+    let scenario = if trace.is_some_and(is_clockless) { &clockless } else { scenario };
     let world = scenario.world().map_err(ExploreError::Scenario)?;
     let recorded = trace.map(|trace| replay(&world, &trace.all_steps())).transpose().map_err(ExploreError::Stale)?;
     let behind = stateright::serve(scenario).map_err(ExploreError::Scenario)?;

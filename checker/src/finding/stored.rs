@@ -273,7 +273,9 @@ pub fn bounded_as(scenarios: &[Scenario], trace: &Trace) -> Result<Scenario, Str
         };
         budget = budget.with(fault, *number);
     }
-    let scenario = scenario.with_budget(budget);
+    let scenario = scenario.with_budget(budget).with_time_flags_of(&trace.found_by).map_err(|evidence| {
+        Diagnostic::new("invalid scenario", evidence, "correct the trace's `found by:` line").to_string()
+    })?;
     match trace.clients {
         0 => Ok(scenario),
         clients => with_clients(scenario, clients),

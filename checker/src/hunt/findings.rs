@@ -5,6 +5,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::Ordering;
 
+use overtake_sim::program::ProgramError;
 use overtake_sim::world::{Engine, Reductions, World};
 
 use super::progress::write_whole;
@@ -106,6 +107,13 @@ impl Finding {
         // Replaying makes lists of children come in any order, which would change later runs in the same world.
         let fresh = hunt.scenario.world().map_err(Trouble::Mismatch)?;
         let taken = replay(&fresh, &steps).unwrap_or_default();
+        if fresh.has_clock() {
+            fresh.verify_run(std::iter::once(fresh.initial()).chain(taken.iter().map(|taken| &taken.state[..])));
+        }
+        // The violation may be an artefact of a client that cannot be checked.
+        if let Some(error) = fresh.error().filter(|error| !matches!(error, ProgramError::LearntMore { .. })) {
+            return Err(Trouble::Broken(error.to_string()));
+        }
         let because = judge(&fresh, &taken, 0, property).ok_or_else(|| {
             Trouble::Broken(format!("run {number} violates {:?} and its steps do not: please report it", property.name))
         })?;

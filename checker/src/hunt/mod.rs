@@ -17,6 +17,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
+use overtake_platform::Diagnostic;
 use overtake_sim::program::ProgramError;
 use overtake_sim::time::Rng;
 use overtake_sim::world::{Engine, Reductions};
@@ -123,6 +124,26 @@ pub fn hunt(hunt: &Hunt<'_>) -> Result<Hunted, Trouble> {
 /// # Errors
 /// As for [`hunt`].
 pub fn hunt_with(hunt: &Hunt<'_>, sampling: &Sampling) -> Result<(Hunted, Progress), Trouble> {
+    if let (Strategy::Timed, Some(flag)) = (sampling.strategy, hunt.scenario.time_flags().first()) {
+        let evidence = format!("a timed hunt draws its own times, and cannot keep the bound `{flag}`");
+        let help = "remove the bound, or use `--search random`";
+        return Err(Trouble::Mismatch(Diagnostic::new("invalid scenario", evidence, help).to_string()));
+    }
+    // A timed hunt draws its own times, and a stored hunt continues with the runs that it began with.
+    if hunt.scenario.has_clock() && (sampling.strategy == Strategy::Timed || Progress::is_clockless(hunt)?) {
+        let (scenario, repair) = (hunt.scenario.without_clock(), hunt.repair.map(Scenario::without_clock));
+        let clockless = Hunt {
+            scenario: &scenario,
+            repair: repair.as_ref(),
+            folder: hunt.folder.clone(),
+            command: hunt.command.clone(),
+            stop: hunt.stop.clone(),
+            watched: hunt.watched.clone(),
+            shrink: hunt.shrink.clone(),
+            ..*hunt
+        };
+        return hunt_with(&clockless, sampling);
+    }
     let progress = Progress::resume(hunt, sampling.shard)?;
     let resumed = progress.tally.runs;
     let findings = findings::read(&hunt.folder, &progress);

@@ -5,6 +5,7 @@ use std::fs;
 use std::io::ErrorKind;
 use std::path::Path;
 
+use overtake_sim::program::ProgramError;
 use overtake_sim::world::{Engine, Reductions};
 use serde_json::{Value, json};
 
@@ -18,6 +19,8 @@ const FILE: &str = "progress.json";
 const VERSION: u64 = 3;
 /// Random walks that tell whether a scenario is still the same.
 const WALKS: u64 = 48;
+/// Random walks that are replayed under perturbations before a hunt of production code.
+const VERIFIED_WALKS: u64 = 16;
 
 /// How often a property was violated.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -153,6 +156,13 @@ impl Progress {
             stored.write(&hunt.folder)?;
         }
         Ok(stored)
+    }
+
+    /// Whether the folder holds a hunt of this scenario from a release without the shared clock.
+    pub(super) fn is_clockless(hunt: &Hunt<'_>) -> Result<bool, Trouble> {
+        let Some(stored) = Self::read(&hunt.folder)? else { return Ok(false) };
+        let clockless = behaviour(&hunt.scenario.without_clock()).map_err(Trouble::Mismatch)?;
+        Ok(stored.behaviour_is_legacy || stored.behaviour == format!("{clockless:016x}"))
     }
 
     /// Why a run of this hunt differs from the other's run of the same number, if it does.
@@ -295,8 +305,22 @@ pub(super) fn write_whole(path: &Path, text: &str) -> Result<(), Trouble> {
     write().map_err(|error| Trouble::File(format!("cannot write {}: {error}", path.display())))
 }
 
+/// Verifies a few random runs of production code. Returns `true` if a client must be run differently from now on, for
+/// example because it draws random numbers.
+fn reveals_nondeterminism(scenario: &Scenario) -> Result<bool, String> {
+    let world = scenario.world()?;
+    let mut engine = Engine::new(&world, Reductions::NONE);
+    let mut monitor = Monitor::new(&mut engine, scenario.all_properties());
+    for number in 0..VERIFIED_WALKS {
+        random_walk(Execution::new(&mut engine, &mut monitor), seed_of(u64::MAX, number));
+    }
+    world.automaton().run_again();
+    Ok(matches!(world.error(), Some(ProgramError::LearntMore { .. })))
+}
+
 /// A hash of the properties, of the bounds, and of every step of some random walks. A change that shows on none of them is not noticed.
 fn behaviour(scenario: &Scenario) -> Result<u64, String> {
+    while scenario.has_clock() && reveals_nondeterminism(scenario)? {}
     let mut text = format!("{} {:?}\n", scenario.bounds(), scenario.all_properties());
     let mut world = scenario.world()?;
     for number in 0..WALKS {

@@ -50,7 +50,7 @@ pub(super) fn exact(
     every: Option<u64>,
     max_states: usize,
 ) -> Result<Option<f64>, String> {
-    let world = scenario.world()?;
+    let world = scenario.without_clock().world()?;
     let clients = scenario.size() as u32;
     let mut engine = Engine::new(&world, Reductions { renumber: true, ..Reductions::NONE });
     let mut monitor = Monitor::new(&mut engine, scenario.all_properties());

@@ -162,7 +162,7 @@ impl<'a> Study<'a> {
     }
 
     fn batches(&self, scenario: &Scenario, batches: &mut [(Rng, Weights)], runs: u64) -> Result<(), String> {
-        let (world, begun) = (scenario.world()?, batches.to_vec());
+        let (world, begun) = (scenario.without_clock().world()?, batches.to_vec());
         let mut engine = Engine::new(&world, Reductions::NONE);
         let mut monitor = Monitor::new(&mut engine, scenario.all_properties());
         for (rng, weights) in batches.iter_mut() {

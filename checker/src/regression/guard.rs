@@ -30,6 +30,8 @@ pub enum Guarded {
 pub struct Search {
     /// What was searched.
     pub bounds: String,
+    /// For a pass that is not exhaustive, the further bounds within which it holds.
+    pub within: Vec<String>,
     /// Its verdict.
     pub verdict: Verdict<Trace>,
 }
@@ -66,7 +68,8 @@ impl Guarded {
             Self::StillBreaks => format!("{:?} still breaks: {}", replay.trace.scenario, excerpt(replay.reason())),
             Self::Searched(search) => {
                 let result = match &search.verdict {
-                    Verdict::Proved => "proved".into(),
+                    Verdict::Proved if search.within.is_empty() => "proved".into(),
+                    Verdict::Proved => format!("holds within: {}", search.within.join("; ")),
                     Verdict::Falsified(found) => {
                         format!("it still breaks {:?}: {}", found.violates, excerpt(&found.because))
                     }
@@ -136,6 +139,7 @@ fn search(declared: &Scenario, trace: &Trace, options: &Options) -> Result<Searc
             checked = check(&scenario, options)?;
         }
     }
+    let within = checked.coverage.filter(|it| !it.is_exhaustive).map(|it| it.lines().to_vec()).unwrap_or_default();
     let verdict = match checked.verdict {
         Verdict::Proved => Verdict::Proved,
         Verdict::Falsified(mut findings) => {
@@ -145,7 +149,7 @@ fn search(declared: &Scenario, trace: &Trace, options: &Options) -> Result<Searc
         Verdict::Inconclusive(why) => Verdict::Inconclusive(why),
         Verdict::NotCheckable(why) => Verdict::NotCheckable(why),
     };
-    Ok(Search { bounds: format!("{}{note}", scenario.bounds()), verdict })
+    Ok(Search { bounds: format!("{}{note}", scenario.bounds()), within, verdict })
 }
 
 /// How far the replay of a trace gets, in ascending order.

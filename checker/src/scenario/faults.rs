@@ -180,7 +180,8 @@ impl Scenario {
         self.interrupts(most)
     }
 
-    /// Whether the scenario rules pauses out but leaves key expiries open. Released tests expect that to be refused.
+    /// Whether the scenario calls `.pauses(0)` and says nothing about expiry or time. That is refused, because
+    /// programs written for release 95dcd2ce assert it.
     pub(crate) fn leaves_key_expiries_open(&self) -> bool {
         let states_no_pauses = self.counts_pauses() && self.faults.pauses_stated && self.budget().interrupts == 0;
         let states_no_time = self.time == TimeSettings::default();

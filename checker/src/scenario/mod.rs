@@ -6,6 +6,8 @@ mod requirements;
 mod runners;
 mod stores;
 mod time;
+#[doc(hidden)]
+pub mod time_flags;
 mod validate;
 mod world;
 

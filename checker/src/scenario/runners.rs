@@ -11,7 +11,7 @@ impl Scenario {
     /// Runs the clients' closures as production code on this host runtime.
     pub fn on_machines(mut self, machine: Machine) -> Self {
         self.host_runtime = Some(machine);
-        self.memory_may_grow()
+        self
     }
 
     /// Adds a group of clients whose program brings its own runner.

@@ -4,8 +4,8 @@ use std::time::Duration;
 
 use overtake_sim::world::TimeBounds;
 
-use super::Scenario;
 use super::error::Mistake;
+use super::{Scenario, ScenarioError};
 use crate::property::Property;
 
 /// The longest time that a bound can state. Servers add it to their clocks.
@@ -134,6 +134,16 @@ impl Scenario {
     pub fn strict(mut self) -> Self {
         self.is_strict = true;
         self
+    }
+
+    /// Undoes [`strict`](Self::strict).
+    pub(crate) fn bounded_verdicts(self) -> Self {
+        Self { is_strict: false, ..self }
+    }
+
+    pub(crate) fn require_clock(&self, method: &'static str) -> Result<(), ScenarioError> {
+        self.validate()?;
+        self.reject((!self.has_clock()).then_some(Mistake::NoClock(method)))
     }
 
     pub(crate) fn is_strict(&self) -> bool {

@@ -97,6 +97,9 @@ fn node(client: &ClientView<'_>, path: Text, end: &View<'_>, known: &History<'_>
 /// What the client waits for, beside what can still happen to it.
 fn waits(client: &ClientView<'_>, end: &View<'_>, known: &History<'_>, told: &mut BTreeSet<String>) -> Vec<String> {
     let paths = blocked_on(client);
+    if !client.has_started() {
+        return vec![format!("{} has not started", named(client.name()))];
+    }
     if client.waits_for().is_empty() && !client.is_over() && !client.is_crashed() {
         return vec![format!("{} waits for something that never happens", named(client.name()))];
     }

@@ -91,6 +91,15 @@ pub(super) fn step(moment: &Moment<'_>) -> String {
         Action::Elect { .. } => {
             "a new leader is elected; every connection breaks, every session gets a fresh time-out".into()
         }
+        Action::Store(what) if moment.taken.step.is_of_clock() && moment.slot().is_some() => {
+            match what.strip_prefix(&detail.client).and_then(|rest| rest.strip_prefix(": ")) {
+                Some(own) if moment.taken.step.is_pause() => format!("{name} {own}, as in a Full GC"),
+                Some(own) => {
+                    own.strip_prefix("its ").map_or(format!("{name} {own}"), |rest| format!("{name}'s {rest}"))
+                }
+                None => what.clone(),
+            }
+        }
         Action::Store(what) => {
             let contents = moment.before.stores().contents();
             match contents.iter().find_map(|(name, _)| what.strip_prefix(name.as_str()).map(|rest| (name, rest))) {

@@ -158,3 +158,35 @@ fn an_id_names_a_key_or_a_field() {
     provoke("unsupported operation", inserts(|id| Value::Doc([(id.into(), 1.into())].into_iter().collect())))
         .proved_by("in values", inserts(|id| doc([("owner", id.into())])));
 }
+
+#[test]
+fn an_opaque_client_never_repeats() {
+    use overtake_sim::program::{OpView, Outcome, Program};
+    use overtake_sim::runner::{Cost, Next, Profile, ScriptedRunner};
+
+    let loops = |script| {
+        let mut expensive = Profile::BASIC;
+        expensive.cost = Cost::Expensive;
+        let program = Program::with_runner("script", std::sync::Arc::new(ScriptedRunner::new(expensive, script)));
+        one(works).clients_running(1, program)
+    };
+    let endless = loops((|_| Next::Await(OpView::Choice(2))) as fn(&[_]) -> Next);
+    let bounded =
+        loops(|past| if past.len() < 3 { Next::Await(OpView::Choice(2)) } else { Next::Exit(Outcome::Finished) });
+    provoke("search stopped: behaviour never repeats", endless).proved_by("bound each loop", bounded);
+}
+
+#[test]
+fn a_log_grows() {
+    let logs = |bound: usize| {
+        one(move |ctx| async move {
+            let mut log = Vec::new();
+            while log.len() < bound && ctx.choose(2).await == 1 {
+                log.push(1u8);
+            }
+        })
+    };
+    provoke("client memory never repeats", logs(usize::MAX))
+        .proved_by("bound what grows", logs(3))
+        .proved_by("`.memory_may_grow()`", logs(usize::MAX).memory_may_grow());
+}

@@ -2,10 +2,11 @@
 
 use std::io::Write;
 use std::net::TcpListener;
-use std::task::{self, Waker};
+use std::time::Duration;
 
-use overtake_checker::Scenario;
-use overtake_sim::program::{Context, Program};
+use overtake_checker::property::no_program_panics;
+use overtake_checker::{Scenario, scenario};
+use overtake_sim::program::Context;
 use redis::AsyncCommands;
 use redis::aio::MultiplexedConnection;
 
@@ -27,14 +28,6 @@ fn sets_a_key() -> Scenario {
 }
 
 #[test]
-fn pauses_are_not_stated() {
-    let gets = || sends(&["GET", "key"]);
-    provoke("timeouts not configured", gets())
-        .falsified_by("`.pauses(1)`", gets().pauses(1))
-        .proved_by("`.pauses(0)`", gets().pauses(0));
-}
-
-#[test]
 fn key_expiries_are_not_stated() {
     let lease = || {
         one(async |host| {
@@ -49,8 +42,6 @@ fn key_expiries_are_not_stated() {
     provoke("key expiry not configured", lease())
         .proved_by("`.key_expiries(1)`", lease().key_expiries(1))
         .proved_by("`.key_expiries(0)`", lease().key_expiries(0));
-    provoke("pause without key expiry", lease().pauses(1).key_expiries(0))
-        .proved_by("`.key_expiries(1)`", lease().pauses(1).key_expiries(1));
 }
 
 #[test]
@@ -117,66 +108,30 @@ fn a_pool_is_too_large() {
 }
 
 #[test]
-fn a_loop_ends_after_many_iterations() {
-    async fn polls(host: Context, attempts: usize) {
-        let mut connection = connect(host.redis_url()).await;
-        for _ in 0..attempts {
-            if connection.exists("key").await.unwrap() {
-                return;
+fn time_is_bounded_in_vain() {
+    provoke("invalid scenario", one(works).longest_work(SECOND))
+        .proved_by("remove `.longest_work(…)`", one(works))
+        .proved_by("`.redis()`", one(works).longest_work(SECOND).redis());
+    provoke("invalid scenario", one(works).redis().horizon(u32::MAX * SECOND))
+        .proved_by("a shorter time", one(works).redis().horizon(SECOND));
+}
+
+#[test]
+fn a_strict_scenario_selects_instants() {
+    let strict = || sets_a_key().clients(1, works).strict();
+    provoke("holds only within bounds", strict())
+        .proved_by("`.longest_work(", strict().start_window(Duration::ZERO).longest_work(Duration::ZERO));
+}
+
+#[test]
+fn histories_exceed_the_budget() {
+    let chooses = || {
+        async fn endless(host: Context) {
+            loop {
+                host.choose(2).await;
             }
-            tokio::time::sleep(SECOND / 20).await;
         }
-        panic!("gave up");
-    }
-    let retries = |attempts| sets_a_key().clients(1, move |host| polls(host, attempts));
-    provoke("loop exit not explored", retries(500)).falsified_by("lower the retry limit", retries(2));
-    let times_out =
-        sets_a_key().clients(1, async |host| tokio::time::timeout(20 * SECOND, polls(host, usize::MAX)).await.unwrap());
-    provoke("loop exit not explored", times_out.clone()).falsified_by("`.pauses(1)`", times_out.pauses(1));
-}
-
-#[test]
-fn a_counter_never_repeats() {
-    let counts = |bound: u64| {
-        one(move |host| async move {
-            for count in 0..bound {
-                host.mark_with("count", &count.to_string());
-                host.work("work").await;
-            }
-        })
-        .redis()
+        scenario("example").redis().clients(1, endless).property(no_program_panics())
     };
-    provoke("search stopped: behaviour never repeats", counts(u64::MAX)).proved_by("bound each loop", counts(3));
-}
-
-#[test]
-fn a_log_grows() {
-    let logs = |bound: usize| {
-        let program = Program::new("logs", move |host: Context| async move {
-            let mut log = Vec::new();
-            while log.len() < bound && host.choose(2).await == 1 {
-                log.push(1u8);
-            }
-        });
-        // A model gets the same message, but only after a far longer search for a repetition.
-        one(works).clients_running(1, program.on(overtake_host::machine))
-    };
-    provoke("client memory never repeats", logs(usize::MAX))
-        .proved_by("bound what grows", logs(3))
-        .proved_by("`.memory_may_grow()`", logs(usize::MAX).memory_may_grow());
-}
-
-#[test]
-fn timers_wake_nobody() {
-    let every = |seconds: u32| {
-        one(move |_| async move {
-            let mut timers = Vec::from_iter((1..100).map(|n| Box::pin(tokio::time::sleep(n * seconds * SECOND))));
-            for timer in &mut timers {
-                _ = timer.as_mut().poll(&mut task::Context::from_waker(Waker::noop()));
-            }
-            tokio::time::sleep(100 * SECOND).await;
-        })
-        .redis()
-    };
-    provoke("checker limit reached", every(1)).proved_by("longer period", every(30));
+    provoke("search stopped: budget spent", chooses().depth(20)).proved_by("`.depth(10)`", chooses().depth(10));
 }

@@ -39,8 +39,9 @@ fn usual_verdicts() {
         assert!(start.elapsed() < Duration::from_secs(5));
     };
     assert_eq!(outcome(model(has_a_deadline)), "client depends on the system clock or the process id");
-    assert_eq!(outcome(model(has_a_deadline).redis().pauses(0)), "proved");
-    assert_eq!(outcome(model(has_a_deadline).redis().pauses(1)), "falsified");
+    let quick = || model(has_a_deadline).redis().longest_work(Duration::from_secs(4));
+    assert_eq!(outcome(quick()), "proved");
+    assert_eq!(outcome(quick().pauses(1)), "falsified");
 
     let sleeps = |_| tokio::time::sleep(Duration::from_secs(3600));
     assert_eq!(outcome(model(sleeps).redis()), "proved");
@@ -182,7 +183,8 @@ fn a_lease_is_proved() {
 #[test]
 fn prove_prints_its_assumptions() {
     let printed = run_test(&std::env::current_exe().unwrap(), "true", "a_lease_is_proved");
-    for assumption in [Assumption::NoPauses, Assumption::NoKeyExpiries, Assumption::SharedStatics] {
+    for assumption in [Assumption::NoEarlyExpiries, Assumption::SharedStatics] {
         assert!(printed.contains(&format!("assumes: {assumption}")), "{printed}");
     }
+    assert!(printed.contains("within: 0 pauses") && printed.contains("within: work() of up to 5 s"), "{printed}");
 }

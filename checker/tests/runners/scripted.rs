@@ -2,13 +2,12 @@
 
 use std::sync::Arc;
 
-use overtake_checker::check::Assumption;
 use overtake_checker::property::no_program_fails;
-use overtake_checker::{Scenario, Verdict, scenario};
+use overtake_checker::{Scenario, scenario};
 use overtake_recipes::{CreateMode, Environment, ZooKeeper};
 use overtake_sim::names::Text;
 use overtake_sim::program::{Context, Obs, OpView, Outcome, Program};
-use overtake_sim::runner::{Cost, Next, Profile, ScriptedRunner};
+use overtake_sim::runner::{Next, Profile, ScriptedRunner};
 use overtake_sim::zookeeper::{Request, Write};
 
 fn send(write: Write) -> Next {
@@ -53,20 +52,4 @@ fn the_profile_decides_what_a_fault_is_called() {
     with_clock.own_clock = true;
     assert_eq!(scripted(1, Profile::BASIC, claims).interrupts(1).bounds(), "1 client, 1 interrupt");
     assert_eq!(scripted(1, with_clock, claims).interrupts(1).bounds(), "1 client, 1 pause");
-}
-
-#[test]
-fn an_endless_opaque_client_is_proved_only_under_a_stated_assumption() {
-    fn loops(history: &[Obs]) -> Next {
-        match history.last() {
-            Some(Obs::Choice(_, 1)) => Next::Exit(Outcome::Finished),
-            _ => Next::Await(OpView::Choice(2)),
-        }
-    }
-    let mut expensive = Profile::BASIC;
-    expensive.cost = Cost::Expensive;
-    let verdict = scripted(1, expensive, loops).check().verdict;
-    assert!(matches!(&verdict, Verdict::Inconclusive(why) if why.contains(".memory_may_grow()")), "{verdict:?}");
-    let checked = scripted(1, expensive, loops).memory_may_grow().check();
-    assert!(matches!(checked.assumptions(), [Assumption::EquivalentStates(1..), ..]), "{:?}", checked.verdict);
 }

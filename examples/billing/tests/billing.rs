@@ -14,7 +14,7 @@ async fn bills(host: Context, idempotency: Idempotency) -> Result<(), RedisError
 
 /// Two instances of the service are asked to bill the same order.
 fn orders(idempotency: Idempotency) -> Scenario {
-    let two = scenario("orders are billed once").redis().pauses(0).clients(2, move |host| bills(host, idempotency));
+    let two = scenario("orders are billed once").redis().clients(2, move |host| bills(host, idempotency));
     two.always("billed once", |world| match world.redis_keys("payment:order-7:").len() {
         0 | 1 => Ok(()),
         times => Err(format!("order-7 was charged {times} times")),

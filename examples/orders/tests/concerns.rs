@@ -39,7 +39,7 @@ fn counts_to(expected: i64, store: Documents, options: &'static str, job: impl J
         n if n != expected && world.clients().any(|client| client.is_marked("relies")) => Err(format!("it is {n}")),
         _ => Ok(()),
     });
-    scenario("a counter").documents(store).mongodb().pauses(0).clients(1, client).property(kept)
+    scenario("a counter").documents(store).mongodb().clients(1, client).property(kept)
 }
 
 async fn increment(counters: &Counters) -> Result<bool> {

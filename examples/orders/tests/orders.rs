@@ -25,11 +25,7 @@ async fn does(host: Context, what: impl Does) -> Result<()> {
 }
 
 fn shop(collection: &'static str, document: Option<Value>) -> Scenario {
-    document
-        .into_iter()
-        .fold(scenario("a shop"), |shop, document| shop.documents([(collection, document)]))
-        .mongodb()
-        .pauses(0)
+    document.into_iter().fold(scenario("a shop"), |shop, document| shop.documents([(collection, document)])).mongodb()
 }
 
 const COUNTS: &str = "each piece counts";
@@ -151,7 +147,6 @@ fn exchanges(exchange: impl Does) -> Scenario {
     let two = scenario("exchanges")
         .documents([item("a"), item("b")])
         .mongodb()
-        .pauses(0)
         .client("exchanges", move |host: Context| does(host, exchange))
         .client("adds", |host: Context| does(host, async |shop: &Shop| shop.add("b").await));
     two.always("no piece is missing", |world| {

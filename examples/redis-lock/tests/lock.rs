@@ -1,7 +1,9 @@
 //! What a lock in Redis promises, and what it does not.
 #![cfg(all(target_os = "linux", target_env = "gnu"))]
 
-use overtake::{Context, Scenario, Verdict, property, scenario};
+use std::time::Duration;
+
+use overtake::{Context, Scenario, property, scenario};
 use redis::{AsyncCommands, RedisResult};
 use redis_lock_example::{Lock, write};
 
@@ -15,40 +17,38 @@ async fn works(host: Context, at_once: bool) -> RedisResult<()> {
 
 #[test]
 fn one_at_a_time_while_nothing_fails() {
-    let two = scenario("a lock in Redis").redis().pauses(0).clients(2, |host| works(host, true)).key_expiries(0);
+    let two = scenario("a lock in Redis").redis().clients(2, |host| works(host, true));
     two.properties(property::lock()).property(property::everybody_ends()).prove();
 }
 
 #[test]
-fn nothing_is_proved_before_it_is_said_whether_keys_expire() {
-    let two = scenario("a lock whose key stays")
-        .redis()
-        .pauses(0)
-        .clients(2, |host| works(host, true))
-        .properties(property::lock());
-    assert!(matches!(two.check().verdict, Verdict::Inconclusive(_)));
+fn a_pause_must_be_shorter_than_the_lease() {
+    let two = scenario("a lock and a pause").redis().clients(2, |host| works(host, true)).properties(property::lock());
+    let margins = two.may_fail().margin();
+    println!("{margins}");
+    margins.pause.assert_at_least(Duration::from_secs(30));
+    assert!(margins.pause.counterexample().is_some());
 }
 
 #[test]
 fn two_hold_it_when_its_key_expires_too_soon() {
-    let two = scenario("a lock that expires").redis().pauses(0).clients(2, |host| works(host, true)).key_expiries(1);
+    let two = scenario("a lock that expires").redis().clients(2, |host| works(host, true)).key_expiries(1);
     two.properties(property::lock()).falsify("at most one live holder");
 }
 
 /// Two write a document under the lock, each its own name, and the key of one may expire too soon.
 fn document(compares: bool) -> Scenario {
-    let two =
-        scenario("a document under the lock").redis().pauses(0).key_expiries(1).clients(2, move |host| async move {
-            let (lock, number) = Lock::acquire_numbered(&host.redis_url(), "lock").await?;
-            let mut redis = redis::Client::open(host.redis_url())?.get_multiplexed_async_connection().await?;
-            if !compares {
-                let () = redis.set("document", number).await?;
-            } else if !write(&mut redis, "document", &number.to_string(), number).await? {
-                return Ok(());
-            }
-            host.mark_with("wrote", &number.to_string());
-            lock.release().await
-        });
+    let two = scenario("a document under the lock").redis().key_expiries(1).clients(2, move |host| async move {
+        let (lock, number) = Lock::acquire_numbered(&host.redis_url(), "lock").await?;
+        let mut redis = redis::Client::open(host.redis_url())?.get_multiplexed_async_connection().await?;
+        if !compares {
+            let () = redis.set("document", number).await?;
+        } else if !write(&mut redis, "document", &number.to_string(), number).await? {
+            return Ok(());
+        }
+        host.mark_with("wrote", &number.to_string());
+        lock.release().await
+    });
     two.always(LATER, |world| {
         let last = world.redis("document").map_or(0, |number| number.parse().expect("a number"));
         let written = world.clients().filter_map(|client| client.shown("wrote")?.parse::<u64>().ok()).max();
@@ -70,7 +70,7 @@ fn a_number_that_grows_keeps_it_out() {
 
 /// A key may expire while its holder works; what does its release do to the next holder?
 fn late_release(at_once: bool) -> Scenario {
-    let two = scenario("a late release").redis().pauses(0).clients(2, move |host| works(host, at_once)).key_expiries(1);
+    let two = scenario("a late release").redis().clients(2, move |host| works(host, at_once)).key_expiries(1);
     two.property(property::nobody_takes_anothers_key())
 }
 
@@ -86,14 +86,13 @@ fn a_release_at_once_does_not() {
 
 #[test]
 fn the_lock_of_a_dead_holder_is_free_some_time() {
-    let two =
-        scenario("a holder dies").redis().pauses(0).clients(2, |host| works(host, true)).crashes(1).key_expiries(0);
+    let two = scenario("a holder dies").redis().clients(2, |host| works(host, true)).crashes(1);
     two.property(property::everybody_ends()).prove();
 }
 
 /// The server fails, and its replica takes over. It may lack what was written last: the key of the holder.
 fn fails_over(waits: bool) -> Scenario {
-    let two = scenario("Redis fails over").redis().pauses(0).clients(2, move |host| async move {
+    let two = scenario("Redis fails over").redis().clients(2, move |host| async move {
         let mut lock = Lock::acquire(&host.redis_url(), "lock").await?;
         if waits {
             lock.replicated().await?;
@@ -103,7 +102,7 @@ fn fails_over(waits: bool) -> Scenario {
         host.unmark("holds");
         lock.release().await
     });
-    two.failovers(1).key_expiries(0).may_fail().properties(property::lock())
+    two.failovers(1).may_fail().properties(property::lock())
 }
 
 #[test]
@@ -129,6 +128,6 @@ async fn stays(host: Context) -> RedisResult<()> {
 
 #[test]
 fn a_key_that_never_expires_outlives_its_dead_holder() {
-    let two = scenario("a holder without an expiration dies").redis().pauses(0).client("first", stays).crashes(1);
+    let two = scenario("a holder without an expiration dies").redis().client("first", stays).crashes(1);
     two.client("next", |host| works(host, true)).property(property::everybody_ends()).falsify("everybody ends");
 }

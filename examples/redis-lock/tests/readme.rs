@@ -15,5 +15,5 @@ async fn client(host: Context) -> redis::RedisResult<()> {
 #[test]
 fn one_holder_at_a_time() {
     let lock = scenario("a lock in Redis").redis().clients(2, client).properties(property::lock());
-    lock.pauses(0).key_expiries(0).prove();
+    lock.prove();
 }

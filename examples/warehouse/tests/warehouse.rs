@@ -18,8 +18,7 @@ async fn receives(host: Context, writes: Writes) -> Result<(), Box<dyn Error>> {
 
 /// Two instances receive a hundred nails each.
 fn nails(writes: Writes) -> Scenario {
-    let two =
-        scenario("nails").zookeeper().redis().pauses(0).node("/locks").clients(2, move |host| receives(host, writes));
+    let two = scenario("nails").zookeeper().redis().node("/locks").clients(2, move |host| receives(host, writes));
     // The program hands on the numbers of transactions.
     two.zxids().literal_numbers().may_fail().expiries(1).always("what was received is counted", |world| {
         let received = 100 * world.clients().filter(|client| client.is_marked("received")).count() as i64;

@@ -100,11 +100,7 @@ fn a_time_out_strikes_while_a_server_is_slow() {
             Err(_) => panic!("it took too long"),
         }
     }
-    match verdict(&one(gives_up)) {
-        Verdict::Inconclusive(why) if why.contains(".pauses(1)") => {}
-        other => panic!("nobody has said whether a server may be slow: {other:?}"),
-    }
-    assert_proved(&one(gives_up).pauses(0));
+    assert_proved(&one(gives_up));
     assert_falsified(&one(gives_up).pauses(1), "it took too long");
 }
 
@@ -179,11 +175,9 @@ fn a_time_limit_that_takes_many_rounds_is_met() {
         redis.del::<_, ()>("lock").await.unwrap();
     }
     let two = || scenario("two").redis().clients(2, gives_up).property(nobody_waits());
-    match verdict(&two().pauses(0)) {
-        Verdict::NotCheckable(why) if why.contains("many more rounds") => {}
-        other => panic!("three seconds are sixty rounds: {other:?}"),
-    }
-    assert_falsified(&two().pauses(1), "it is busy");
+    assert_proved(&two().longest_work(Duration::from_millis(2900)));
+    assert_falsified(&two().longest_work(Duration::from_millis(3100)), "it is busy");
+    assert_falsified(&two().longest_work(Duration::ZERO).pauses(1), "it is busy");
 }
 
 #[test]

@@ -359,6 +359,5 @@ fn a_key_that_nobody_renews_does_not_stay_for_ever() {
     };
     proved(two(&["EX", "10"]));
     refuted(two(&[]), "everybody ends");
-    let verdict = check(&two(&["EX", "10"]).pauses(1).may_fail(), &Options::default()).unwrap().verdict;
-    assert!(matches!(&verdict, Verdict::Inconclusive(why) if why.contains("pause without key expiry")), "{verdict:?}");
+    proved(two(&["EX", "10"]).pauses(1).may_fail());
 }

@@ -7,10 +7,12 @@
 /// How many clients can have the same kind of extreme without drawing the same numbers.
 pub const SEEDS: usize = 4;
 
-/// The first word of a ChaCha12 key whose other words are zero, for low and for high outputs. `rand` 0.8 to 0.10 use
-/// this cipher for the thread's generator.
+/// The first word of a ChaCha12 key, for low and for high outputs. `rand` 0.8 to 0.10 use this cipher for the thread's
+/// generator. The other words are multiples of [`FILLER`], so the bytes also serve as a token.
 const CHACHA12: [[u32; SEEDS]; 2] =
-    [[3_393_636, 8_315_846, 12_159_226, 13_149_656], [2_812_409, 7_907_374, 13_653_701, 14_875_951]];
+    [[0xCF06_22C0, 0x6C40_2922, 0x0A3E_54DD, 0xA8AD_FF47], [0x4698_FAE5, 0xE4D2_F270, 0x8314_DF49, 0x21AC_336E]];
+
+const FILLER: u32 = 0x9E37_79B9;
 
 /// States of wyrand, the generator of `fastrand`, at which it outputs a low and a high value.
 const WYRAND: [[u64; SEEDS]; 2] = [
@@ -34,7 +36,10 @@ impl Extreme {
     pub fn bias(self, bytes: &mut [u8]) -> bool {
         match bytes.len() {
             32 => {
-                bytes.fill(0);
+                let first = 8 * (SEEDS * usize::from(self.is_high) + self.index) as u32;
+                for (word, factor) in bytes.chunks_mut(4).zip(first..) {
+                    word.copy_from_slice(&FILLER.wrapping_mul(factor).to_le_bytes());
+                }
                 bytes[..4].copy_from_slice(&CHACHA12[usize::from(self.is_high)][self.index].to_le_bytes());
             }
             // The lower half stays random, in case the number is a token.

@@ -67,6 +67,12 @@ impl Automaton {
         self.table.tree.as_ref().map_or(0, |tree| tree.sites())
     }
 
+    /// Whether some reorderings were tried on only a sample of the histories.
+    #[doc(hidden)]
+    pub fn has_sampled_orders(&self) -> bool {
+        self.table.tree.as_ref().is_some_and(|tree| tree.has_sampled_orders())
+    }
+
     /// Adds to [`observed`](Self::observed), for work that does not run a client.
     pub(crate) fn charge(&self, observations: u64) {
         self.table.charge(observations, 0);

@@ -97,7 +97,7 @@ fn serve(runner: &HostedRunner, request: &RunRequest<'_>, batches: &Receiver<Bat
         if usage.wall_clock {
             learnt.learn_wall_clock();
         }
-        if sandbox::outside(|| results.send((reports, error))).is_err() {
+        if sandbox::outside(|| results.send((reports, error)).is_err()) {
             break;
         }
     }

@@ -104,7 +104,9 @@ impl Iterator for Imagined<'_> {
                 !rng.chance(0.1)
             });
             changed.stores.shuffle(rng);
+            let known = world.services.len() as u32;
             drawn = world.services.intern(changed);
+            world.imagined_services.lock().expect("imagined services").extend((drawn >= known).then_some(drawn));
         }
         let mut state = vec![world.initial[0], drawn];
         state.extend(clients.iter().map(|like| like[rng.below(like.len() as u64) as usize]));

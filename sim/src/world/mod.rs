@@ -21,6 +21,8 @@ mod step;
 mod symmetry_and_renumbering;
 mod view;
 
+use std::sync::Mutex;
+
 use overtake_platform::Refusal;
 
 pub use crate::base::access_log as looks;
@@ -184,6 +186,8 @@ pub struct World {
     initial: Vec<u32>,
     /// Set if clients and servers share a clock.
     timekeeping: Option<clock::Timekeeping>,
+    /// The numbers of the `services` that no search has reached, because they are [`Imagined`].
+    imagined_services: Mutex<Vec<u32>>,
 }
 
 impl World {
@@ -199,8 +203,10 @@ impl World {
     /// Like [`new`](Self::new), with one clock for clients and servers. Every program's runner must support that.
     #[doc(hidden)]
     pub fn with_clock(mut setup: Setup, bounds: TimeBounds) -> Self {
+        let declared = setup.stores.clone();
         setup.stores.start_clocks(clock::START);
         let mut world = Self::build(setup, Some(bounds));
+        world.setup.stores = declared;
         let start = clock::Clock::new(world.setup.clients.len());
         world.initial.push(world.timekeeping().clocks.intern(start));
         world
@@ -277,13 +283,25 @@ impl World {
         let mut initial = vec![budget, services.intern(Services { ensemble, resource, stores, faults })];
         initial.extend(words);
         let (frames, outcomes) = Default::default();
-        Self { setup, automaton, services, clients, frames, outcomes, initial, timekeeping: None }
+        Self {
+            setup,
+            automaton,
+            services,
+            clients,
+            frames,
+            outcomes,
+            initial,
+            timekeeping: None,
+            imagined_services: Mutex::default(),
+        }
     }
 
     /// Whether some state had a key in a store that may expire.
     pub fn ever_had_keys_that_expire(&self) -> bool {
         let expires = |inner: &Inner| inner.fault() == Some(Fault::KeyExpiry);
-        (0..self.services.len()).any(|at| self.services.get(at as u32).stores.inner().iter().any(expires))
+        let imagined = self.imagined_services.lock().expect("imagined services");
+        let mut reached = (0..self.services.len() as u32).filter(|at| imagined.binary_search(at).is_err());
+        reached.any(|at| self.services.get(at).stores.inner().iter().any(expires))
     }
 
     /// What the world is made of.

@@ -255,6 +255,11 @@ impl<'a> ClientView<'a> {
         Duration::from_millis(started.map_or(0, |clock| clock.now - clock.clients[self.slot].origin))
     }
 
+    /// Whether the client has started. Production code may start late.
+    pub fn has_started(&self) -> bool {
+        self.world.clock(self.words).is_none_or(|clock| clock.clients[self.slot].phase != Phase::Unstarted)
+    }
+
     /// Whether production code repeats requests forever, without changing anything.
     pub fn is_polling(&self) -> bool {
         self.world.clock(self.words).is_some_and(|clock| clock.is_stalled && clock.clients[self.slot].has_polled)

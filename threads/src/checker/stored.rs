@@ -35,7 +35,11 @@ pub fn guard(program: &Program, trace: &Trace) -> Result<(), String> {
 #[doc(hidden)]
 pub fn judge_program(program: &Program, replay: &Replay<Vec<String>>, limits: &Limits) -> Result<Guarded, String> {
     Guarded::judge(replay, program.expected(), || {
-        Ok(Search { bounds: "all schedules".into(), verdict: search(program, program.engine(), limits).verdict })
+        Ok(Search {
+            bounds: "all schedules".into(),
+            within: Vec::new(),
+            verdict: search(program, program.engine(), limits).verdict,
+        })
     })
 }
 

@@ -9,7 +9,7 @@ use overtake_sim::world::{Action, Frame, Link, StepKind, View};
 
 use super::super::changes::{blocked_on, owner_name};
 use super::super::moment::Moment;
-use super::{Bar, Lane, Note, Tone, ZOOKEEPER};
+use super::{Bar, Lane, Note, Tone, ZOOKEEPER, clock};
 
 /// From when to when something stays the same, where there is something. The second is the first moment at which it is no longer so.
 pub(super) fn spans<T: PartialEq>(values: impl Iterator<Item = Option<T>>) -> Vec<(usize, usize, T)> {
@@ -73,7 +73,8 @@ pub(super) fn client_lane(views: &[View<'_>], moments: &[Moment<'_>], slot: usiz
     if !views[0].world().setup().only_stores() {
         lane.gaps = spans(views.iter().map(away)).into_iter().map(|(from, to, ())| (from, to)).collect();
     }
-    for moment in moments.iter().filter(|moment| moment.slot() == Some(slot)) {
+    lane.notes.extend(moments.iter().filter_map(|moment| clock::note(moment, slot)));
+    for moment in moments.iter().filter(|moment| moment.slot() == Some(slot) && !moment.taken.step.is_of_clock()) {
         let text = match moment.kind() {
             StepKind::Cut => "✕ connection lost",
             StepKind::Crash => "✕ process dies",
@@ -99,6 +100,7 @@ pub(super) fn client_lane(views: &[View<'_>], moments: &[Moment<'_>], slot: usiz
         let or = if moments[from - 1].kind() == StepKind::Expire { "cut off" } else { "still at work" };
         lane.notes.push(Note { at: from, text: format!("paused, or {or}"), tone: Tone::Quiet });
     }
+    lane.pauses.extend(clock::pauses(moments, slot));
     // A wait matters where it does not end.
     let waits = |view: &View<'_>| Some(blocked_on(&view.client(slot))).filter(|paths| !paths.is_empty());
     if let Some((at, _, paths)) = spans(views.iter().map(waits)).pop().filter(|(_, to, _)| *to > moments.len()) {
@@ -178,6 +180,7 @@ pub(super) fn zookeeper_lane(views: &[View<'_>], moments: &[Moment<'_>]) -> Lane
         let name = moment.name();
         let is_said = |at| lane.bars.iter().any(|bar| bar.from == at || bar.to == at);
         let (text, tone) = match moment.kind() {
+            StepKind::Lapse if moment.before.world().has_clock() => (format!("{name}'s session times out"), Tone::Bad),
             StepKind::Expire | StepKind::Lapse => (format!("✕ expires {name}'s session"), Tone::Bad),
             // Whose lock it is then says it.
             StepKind::Apply if !is_said(moment.number) => (format!("deletes {name}'s nodes"), Tone::Quiet),
@@ -245,9 +248,13 @@ pub(super) fn stores_lanes(views: &[View<'_>], moments: &[Moment<'_>], because: 
         before == after || before.keys().any(|name| !after.contains_key(name))
     };
     for moment in moments.iter().filter(is_told) {
-        if let Action::Store(what) = &moment.taken.detail.action {
+        let step = moment.taken.step;
+        let is_at_store = step.client().is_none() && !step.passes_time() || !step.is_of_clock();
+        if let (true, Action::Store(what)) = (is_at_store, &moment.taken.detail.action) {
             let lane = lanes.iter().position(|lane| what.starts_with(&lane.name)).unwrap_or_default();
-            let text = format!("✕ {}", what.strip_prefix(&lanes[lane].name).unwrap_or(what).trim_start());
+            // An expiry by the clock is not a fault.
+            let sign = if step.is_of_clock() { "" } else { "✕ " };
+            let text = format!("{sign}{}", what.strip_prefix(&lanes[lane].name).unwrap_or(what).trim_start());
             lanes[lane].notes.push(Note { at: moment.number, text, tone: Tone::Bad });
         }
     }

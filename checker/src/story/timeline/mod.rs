@@ -3,6 +3,7 @@
 //!
 //! One drawing, printed as [text](Timeline::text) and as [SVG](Timeline::svg).
 
+mod clock;
 mod lanes;
 mod svg;
 mod text;
@@ -127,6 +128,7 @@ impl Timeline {
             .pop_if(|lane| lane.name == ZOOKEEPER && !has_arrow && lane.bars.is_empty() && lane.notes.is_empty());
         timeline.tell_the_end(&moments);
         timeline.lanes[timeline.clients..].iter_mut().for_each(Lane::show_changes);
+        timeline.lanes.extend(clock::time_lane(&moments));
         timeline.wrong = wrong(&views);
         timeline
     }
@@ -291,6 +293,11 @@ impl Timeline {
                         self.arrows.push(Arrow { from: (from, slot), to: (at, store), what, effect, tone });
                     }
                     Action::Disconnect { .. } | Action::Crash => sent[slot].clear(),
+                    // A client that does not start yet has sent nothing.
+                    Action::Store(_) if moment.after.client(slot).calls().is_empty() => {
+                        let outgoing = moment.after.client(slot).outgoing();
+                        sent[slot].retain(|(what, _)| outgoing.contains(what));
+                    }
                     _ => {}
                 }
             }

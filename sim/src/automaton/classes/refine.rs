@@ -1,7 +1,7 @@
 //! Learns equivalence classes by Moore-style partition refinement of a partially known automaton.
 //!
-//! Three steps repeat until a fixed point: a backward liveness analysis of ids, refinement (or state merging, for
-//! hosted clients), and running each member of a class on every label that another member has.
+//! Three steps repeat until a fixed point: a backward liveness analysis of ids, refinement, and running each
+//! member of a class on every label that another member has.
 
 use rustc_hash::{FxHashMap, FxHashSet};
 

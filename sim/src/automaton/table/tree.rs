@@ -114,6 +114,9 @@ struct Growth {
     parked: Vec<Parked>,
     /// How many replays are left for rarely needed variants.
     extra_replays: usize,
+    second_replays: usize,
+    /// A leaf was not replayed with the second of several ready things first.
+    has_sampled_orders: bool,
 }
 
 pub(in crate::automaton) struct Tree {
@@ -130,7 +133,11 @@ impl Tree {
     pub(super) fn new(programs: &[Program]) -> Self {
         let shares_statics = programs.iter().any(|program| program.learnt.shares_statics());
         Self {
-            growth: Mutex::new(Growth { extra_replays: verify::EXTRA_REPLAYS, ..Growth::default() }),
+            growth: Mutex::new(Growth {
+                extra_replays: verify::EXTRA_REPLAYS,
+                second_replays: verify::SECOND_REPLAYS,
+                ..Growth::default()
+            }),
             sites: Mutex::default(),
             max_reorderings: AtomicUsize::new(1),
             setups: programs.iter().map(|program| program.learnt.setup()).collect(),
@@ -148,6 +155,10 @@ impl Tree {
 
     pub fn sites(&self) -> usize {
         self.sites.lock().expect("sites").len()
+    }
+
+    pub fn has_sampled_orders(&self) -> bool {
+        self.growth().has_sampled_orders
     }
 
     /// Ends the parked clients.

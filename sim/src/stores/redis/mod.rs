@@ -1,8 +1,8 @@
 //! A Redis server: each command takes effect as a whole, and nothing else does.
 //!
 //! Real clients speak to it by its own protocol (`host/`). What one connection sends at once arrives at once; between two of its commands
-//! those of others may come. A key with an expiration may expire in a step of its own, at any moment, and so does the time run out for
-//! which a command waits.
+//! those of others may come. A key expires in a step of its own. Without the shared clock that step, and the
+//! timeout of a blocking command, can come at any moment.
 
 mod bits;
 mod client;
@@ -262,7 +262,7 @@ impl Redis {
                 Value::Hash(fields) => fields.extend(fields.clone().into_iter().map(|(name, it)| (other(&name), it))),
                 Value::Sorted(set) => {
                     let members: Vec<_> = set.iter().map(|(score, member)| (other(member), score)).collect();
-                    members.into_iter().for_each(|(member, score)| _ = set.insert(member, score));
+                    members.into_iter().for_each(|(member, score)| set.insert(member, score));
                 }
                 Value::String(_) | Value::Stream(_) => {}
             }

@@ -41,7 +41,7 @@ impl SortedSet {
         self.scores.get(member).copied()
     }
 
-    fn insert(&mut self, member: Data, score: Score) {
+    pub(super) fn insert(&mut self, member: Data, score: Score) {
         self.remove(&member);
         self.scores.insert(member.clone(), score);
         self.order.insert((score, member));

@@ -13,6 +13,9 @@ use crate::world::{Client, Fault, World};
 
 /// Work without a stated bound may always end after this long, and later only when a timer makes an instant busy.
 const USUAL_WORK: u64 = 60_000;
+/// How many probes a `work()` step gets, and how far apart they are at least.
+const MAX_PROBES: u64 = 16;
+const MIN_PROBE_SPACING: u64 = 1_000;
 /// How late a client's timer fires in the test for a stall.
 const FAR_FUTURE: u64 = 3_600_000;
 /// This many idle instants cost as much as one observation of a client.
@@ -67,6 +70,9 @@ impl Scene<'_> {
         if waits.is_unbounded && self.clock.idle >= selection.wait_idle && !self.follows_trace() {
             return None;
         }
+        if !has_late_start {
+            self.expiries().for_each(|time| world.cuts_mut().note_deadline(time));
+        }
         let mut advance = Advance { to: self.snapshot(), polls: SmallVec::from_elem((None, 0), self.clients.len()) };
         (advance.to.clock.long_waits, advance.to.clock.has_late_start) = (long_waits, has_late_start);
         self.fast_forward(&mut advance, waits, may_pause)?;
@@ -109,16 +115,26 @@ impl Scene<'_> {
                 Some(_) => !client.has_polled,
                 None => round.has_woken && may_pause && !client.has_woken,
             };
-            if rounds.iter().zip(&after.clock.clients).any(is_first) {
+            // The shortest pause that outlasts a lease begins just before its tightest renewal.
+            let is_tightest = may_pause && {
+                let (before, after) = (advance.to.scene(world, selection), after.scene(world, selection));
+                self.slots().any(|slot| before.tighter_renewal(&after, slot).is_some())
+            };
+            if is_tightest || rounds.iter().zip(&after.clock.clients).any(is_first) {
                 return Some(());
             }
             advance.to = after;
-            for (polls, round) in advance.polls.iter_mut().zip(rounds).filter(|(_, round)| round.poll.is_some()) {
-                *polls = (round.poll, polls.1 + 1);
+            for (slot, round) in rounds.into_iter().enumerate().filter(|(_, round)| round.poll.is_some()) {
+                advance.polls[slot] = (round.poll, advance.polls[slot].1 + 1);
+                world.cuts_mut().note_wake_up(time - self.origin(slot));
             }
             advance.to.clock.idle += 1;
             let idle = advance.to.clock.idle;
             world.automaton.charge(idle.is_multiple_of(INSTANTS_PER_OBSERVATION).into());
+            if idle >= Selection::MAX_BOUNDED_IDLE {
+                world.cuts_mut().cut_at(time);
+                return None;
+            }
             let scene = advance.to.scene(world, selection);
             if scene.follows_trace() {
                 continue;
@@ -198,7 +214,7 @@ impl Scene<'_> {
         }
         for slot in self.slots() {
             match self.phase(slot) {
-                Phase::Running => instants.extend(self.work_limit(slot)),
+                Phase::Running => instants.extend(self.work_limit(slot).into_iter().chain(self.next_probe(slot))),
                 Phase::Paused(since) => instants.extend(self.pause_limit(since)),
                 Phase::Unstarted => {
                     instants.extend(self.start_limit().into_iter().chain(selection.start_offsets.clone()))
@@ -211,6 +227,17 @@ impl Scene<'_> {
             instants.extend(timestamps.map(|time| time + 1));
         }
         instants
+    }
+
+    /// The next of the evenly spaced instants at which the client's work may end. They find thresholds that only the
+    /// client's own arithmetic knows.
+    fn next_probe(&self, slot: usize) -> Option<u64> {
+        let since = self.work_since(slot).filter(|_| self.selection.probes_work)?;
+        let length = self.work_limit(slot).map_or(USUAL_WORK, |limit| limit.saturating_sub(since));
+        let spacing = (length / MAX_PROBES).max(MIN_PROBE_SPACING);
+        let next = ((self.clock.now - since) / spacing + 1) * spacing + 1;
+        (next < length && self.clock.now < since + USUAL_WORK.max(self.selection.bounds.work.unwrap_or(0)))
+            .then_some(since + next)
     }
 
     /// The instants at which a running client exceeds the time within which it has to end.

@@ -2,14 +2,12 @@
 
 use std::hash::BuildHasher;
 
-use rustc_hash::FxBuildHasher;
-use smallvec::SmallVec;
-
 use super::{ClientClock, Selection, Snapshot};
 use crate::program::{Obs, OpView};
 use crate::stores::Call;
 use crate::world::{Client, Flight, Link, Services, World};
 use crate::zookeeper::Request;
+use rustc_hash::FxBuildHasher;
 
 /// A client that takes more steps in one instant is not merely polling.
 const MAX_STEPS: usize = 64;
@@ -29,7 +27,7 @@ pub(super) struct Round {
 }
 
 pub(super) enum Instant {
-    Idle(SmallVec<[Round; 4]>),
+    Idle(Vec<Round>),
     /// Nothing visible has changed, but a client does not come to rest.
     Restless,
     Busy,
@@ -63,7 +61,7 @@ impl World {
     /// Takes every urgent step of the running clients, until one changes something visible.
     pub(super) fn run_instant(&self, selection: &Selection, state: &mut Snapshot) -> Instant {
         let data = state.services.data_print();
-        let mut rounds: SmallVec<[Round; 4]> = SmallVec::from_elem(Round::default(), state.clients.len());
+        let mut rounds = vec![Round::default(); state.clients.len()];
         for _ in 0..MAX_STEPS {
             let mut has_moved = false;
             for (slot, round) in rounds.iter_mut().enumerate() {

@@ -9,9 +9,9 @@ use crate::runner::process::LocalTime;
 use crate::world::calls::caller;
 use crate::world::{Client, Services, World};
 
-/// Without a stated start window, a late client starts no later than this into another's unbounded `work()`. It is
-/// longer than the usual lease, and shorter than the usual window of a rate limiter.
-pub(super) const START_DURING_WORK: u64 = 45_000;
+/// Without a stated start window, a late client does not wait beyond this time while another is in a `work()` of
+/// unstated length. It is longer than the usual lease, and shorter than the usual window of a rate limiter.
+const START_DURING_WORK: u64 = 45_000;
 
 /// A state whose values are not interned.
 #[derive(Clone, Debug)]
@@ -157,6 +157,17 @@ impl<'a> Scene<'a> {
         let timestamps = self.clock.clients[slot].timestamps.iter().copied();
         let ends = keys.map(|deadline| world_time(deadline.earliest)).chain(timestamps);
         ends.map(|end| end.saturating_sub(1)).filter(|end| *end >= self.clock.now).min()
+    }
+
+    /// The time that was left of the client's session or lease, if it is renewed in the other state, and with less left
+    /// than at any renewal since the last change.
+    pub fn tighter_renewal(&self, after: &Scene<'_>, slot: usize) -> Option<u64> {
+        let ends = |scene: &Scene<'_>| {
+            [scene.clock.clients[slot].sessions.iter().map(|session| session.1).min(), scene.lease_end(slot)]
+        };
+        let renewed = ends(self).into_iter().zip(ends(after)).filter(|(old, new)| old < new);
+        let slack = renewed.filter_map(|(old, _)| old).min()?.saturating_sub(self.clock.now);
+        self.clock.clients[slot].least_slack.is_none_or(|least| slack < least).then_some(slack)
     }
 
     /// When the client's `work()` must end; `None` if it is not working, or has neither a stated bound nor a lease.

@@ -50,6 +50,8 @@ pub struct Selection {
     pub reorders_everywhere: bool,
     /// Instants, in ascending order, at which a late client may start although they are not busy.
     pub start_offsets: Vec<u64>,
+    /// Whether a `work()` step can also end at evenly spaced instants.
+    pub probes_work: bool,
     /// The skews that one client's wall clock may have.
     pub skews: Vec<i64>,
     /// The instants of a trace, in ascending order. Until the last one, no free wait is bounded.
@@ -63,6 +65,8 @@ impl Selection {
     pub const MAX_PATIENCE: u32 = 1024;
     /// A run is cut after this many idle instants in a row, unless a stated bound ends them.
     pub const MAX_IDLE: u32 = 2 * Self::MAX_PATIENCE;
+    /// Any run is cut after this many.
+    pub(super) const MAX_BOUNDED_IDLE: u32 = 1 << 17;
 
     /// The selection for random runs and replays, which need no bounds to be affordable.
     pub fn unlimited(bounds: TimeBounds) -> Self {
@@ -77,6 +81,7 @@ impl Selection {
             reorderings: 1,
             reorders_everywhere: false,
             start_offsets: Vec::new(),
+            probes_work: false,
             skews: if skew == 0 { Vec::new() } else { vec![skew, -skew] },
             trace_instants: Vec::new(),
             max_observed: u64::MAX,
@@ -94,6 +99,10 @@ pub struct Cuts {
     pub horizon: Option<u64>,
     /// How often that has happened.
     pub(in crate::world) runs: u64,
+    /// The longest that a pause had lasted when another client reached the bound on its observations.
+    pub in_pause: Option<u64>,
+    /// The same for a `work()` step.
+    pub in_work: Option<u64>,
     /// The earliest time at which a run was taken to be idle forever.
     pub stalled: Option<u64>,
     /// Work could not take time, because the budget of long waits was spent.
@@ -110,20 +119,40 @@ pub struct Cuts {
     pub has_work: bool,
     /// Whether time has passed during a free wait, whose length was therefore selected.
     pub has_selected: bool,
-    /// Local times at which a client has sent a request, in ascending order.
+    /// The earliest local times at which a client has sent a request or changed a mark, in ascending order.
     pub wake_ups: Vec<u64>,
+    /// The earliest times at which something was due to expire in a run without a late start, in ascending order.
+    pub deadlines: Vec<u64>,
 }
 
 impl Cuts {
+    /// How far into a pause or a `work()` step the other clients were followed, if that is less than its bound.
+    /// `only_stated` leaves out the default bounds.
+    pub fn short_wait(&self, bounds: TimeBounds, only_stated: bool) -> Option<u64> {
+        let pause = bounds.pause.or((!only_stated).then_some(TimeBounds::DEFAULT_PAUSE));
+        let is_short = |(reached, bound): (Option<u64>, Option<u64>)| reached.filter(|_| reached < bound);
+        [(self.in_pause, pause), (self.in_work, bounds.work)].into_iter().filter_map(is_short).min()
+    }
+
     pub(in crate::world) fn cut_at(&mut self, now: u64) {
         self.runs += 1;
         lower(&mut self.horizon, now);
     }
 
     pub(in crate::world) fn note_wake_up(&mut self, local: u64) {
-        if let Err(at) = self.wake_ups.binary_search(&local) {
-            self.wake_ups.insert(at, local);
-        }
+        note_among_earliest(&mut self.wake_ups, local);
+    }
+
+    pub(in crate::world) fn note_deadline(&mut self, time: u64) {
+        note_among_earliest(&mut self.deadlines, time);
+    }
+}
+
+fn note_among_earliest(times: &mut Vec<u64>, time: u64) {
+    const MAX_TIMES: usize = 24;
+    if let Err(at) = times.binary_search(&time) {
+        times.insert(at, time);
+        times.truncate(MAX_TIMES);
     }
 }
 

@@ -45,6 +45,8 @@ pub(in crate::world) struct ClientClock {
     /// Since the last visible change, one of its timers has fired in a state of the search, or it has sent a request.
     pub has_woken: bool,
     pub has_polled: bool,
+    /// Since then, the least time that was left of its session or lease when it renewed that.
+    pub least_slack: Option<u64>,
     /// The order in which it handles its next observation, which must be the next step.
     pub reordering: Option<Reordering>,
     /// The index of each of its sessions that is alive, and when it expires.
@@ -72,7 +74,9 @@ impl Clock {
     /// Records a change of data or marks, after which each client's next poll is a state of the search again.
     pub fn note_change(&mut self) {
         (self.idle, self.is_quiet) = (0, false);
-        self.clients.iter_mut().for_each(|client| (client.has_woken, client.has_polled) = (false, false));
+        for client in &mut self.clients {
+            (client.has_woken, client.has_polled, client.least_slack) = (false, false, None);
+        }
     }
 }
 

@@ -35,6 +35,8 @@ impl Engine<'_> {
         let visible = |row: &Words, slot: usize| world.visible_print(world.clients.get(row[2 + slot]));
         if has_changed || step.client().is_some_and(|slot| visible(&before, slot) != visible(next, slot)) {
             clock.note_change();
+            let running = step.client().filter(|slot| event.is_none() && scene.time(*slot).is_some());
+            running.into_iter().for_each(|slot| world.cuts_mut().note_wake_up(clock.now - scene.origin(slot)));
         }
         for (slot, own) in clock.clients.iter_mut().enumerate() {
             let client = world.clients.get(next[2 + slot]);
@@ -43,6 +45,10 @@ impl Engine<'_> {
             if client.key(&world.automaton).is_none_or(|key| key.ended) {
                 own.retire();
             }
+        }
+        if let Some(slot) = step.client().filter(|_| clock.is_quiet && Fault::Interrupt.left(next[0]) > 0) {
+            let slack = scene.tighter_renewal(&Scene { clock: &clock, ..Scene::of(world, &selection, next) }, slot);
+            clock.clients[slot].least_slack = slack.or(clock.clients[slot].least_slack);
         }
         next[self.width] = world.timekeeping().clocks.intern(clock);
         notified

@@ -91,6 +91,13 @@ impl Engine<'_> {
             let mut cuts = world.cuts_mut();
             cuts.depth = true;
             cuts.cut_at(scene.clock.now);
+            let elapsed = |since: u64| Some(scene.clock.now - since).filter(|elapsed| *elapsed > 0);
+            for slot in scene.slots().filter(|slot| scene.clock.clients[*slot].steps < selection.depth) {
+                match scene.phase(slot) {
+                    Phase::Paused(since) => cuts.in_pause = cuts.in_pause.max(elapsed(since)),
+                    _ => cuts.in_work = cuts.in_work.max(scene.work_since(slot).and_then(elapsed)),
+                }
+            }
         } else if all.urgent().next().is_none() {
             let cuts = world.cuts_mut().runs;
             match scene.advance(all.is_lagging, pauses > 0) {

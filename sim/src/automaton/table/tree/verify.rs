@@ -18,7 +18,11 @@ use crate::runner::{ProgramError, Reordering};
 /// The first leaves get more variants, because a dependence on the order of a hash map or a list recurs in all.
 pub(super) const EXTRA_REPLAYS: usize = 12;
 const EXTRA_VARIANTS: [u16; 3] = [1, 2, 3];
-/// A longer history is too expensive for them.
+/// The variant that polls the second of several ready things first. The others poll the last one first.
+const SECOND_FIRST: u16 = 1;
+/// How many further leaves get it.
+pub(super) const SECOND_REPLAYS: usize = 64;
+/// A longer history is too expensive for the extra variants.
 const MAX_EXTRA_DEPTH: usize = 48;
 
 /// How a replay differs from the first run.
@@ -95,12 +99,23 @@ impl Table {
             growth.extra_replays -= EXTRA_VARIANTS.len();
             variants.extend(EXTRA_VARIANTS);
         }
+        if !variants.contains(&SECOND_FIRST) {
+            match growth.second_replays.checked_sub(1) {
+                Some(left) => {
+                    growth.second_replays = left;
+                    variants.push(SECOND_FIRST);
+                }
+                None => growth.has_sampled_orders = true,
+            }
+        }
         let path = growth.path(vertex);
         let reorderings = path.iter().filter(|vertex| vertex.reordering.is_some()).count();
         let may_reorder = reorderings < self.tree().max_reorderings.load(Ordering::Relaxed);
         for variant in variants {
             let variation = || Variation {
                 reordering: self.variation(variant).reordering.filter(|_| may_reorder),
+                // Once the order of hash maps is known to matter, the streams sample it.
+                environment: if learnt.has_turned() { Replay::Masked } else { Replay::Perturbed(variant) },
                 ..self.variation(variant)
             };
             while let Some(divergence) = self.diverges(&path, variation())? {
@@ -118,7 +133,7 @@ impl Table {
             environment: Replay::Perturbed(variant),
             renamed: Some(small),
             relisted: (!is_searched).then_some(small),
-            reordering: Some(Reordering { branches: true, tasks: true, second: variant == 1 }),
+            reordering: Some(Reordering { branches: true, tasks: true, second: variant == SECOND_FIRST }),
             ..EXACT
         }
     }
