@@ -15,6 +15,7 @@ mod redis_late;
 mod redis_reference;
 mod redis_world;
 mod stored_traces;
+mod timed;
 mod unsupported;
 mod zookeeper_lock;
 mod zookeeper_reference;
