@@ -37,7 +37,7 @@ async fn async_redis_lock(host: Context) -> Result<(), async_redis_lock::Error> 
 }
 
 /// A closure that runs under the lock.
-async fn redis_lock(host: Context, servers: u16, tries: u32) -> Result<(), String> {
+pub async fn redis_lock(host: Context, servers: u16, tries: u32) -> Result<(), String> {
     let mut connections = Vec::new();
     for at in 0..servers {
         let client = redis_lock_redis::Client::open(host.redis_url_of(at)).map_err(|error| error.to_string())?;

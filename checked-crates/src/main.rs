@@ -2,9 +2,10 @@
 //! general properties only.
 //!
 //! `cargo run --manifest-path checked-crates/Cargo.toml` checks them all; `check`, `replay` and the other commands work
-//! as in `overtake`. `table` prints their section of `REPORT.md`.
+//! as in `overtake`. `table` and `chart` print their parts of `REPORT.md`.
 
 mod locks;
+mod margins;
 mod memcached;
 mod mongodb;
 #[cfg(test)]
@@ -39,9 +40,13 @@ fn scenarios() -> Vec<Scenario> {
 }
 
 fn main() -> std::process::ExitCode {
-    if std::env::args().nth(1).as_deref() == Some("table") {
-        print!("{}", table::table(&scenarios()));
-        return std::process::ExitCode::SUCCESS;
+    let measured = margins::locks().into_iter().map(|(scenario, _)| scenario);
+    match std::env::args().nth(1).as_deref() {
+        Some("table") => print!("{}", table::table(&scenarios())),
+        Some("chart") => print!("{}", margins::chart()),
+        Some("margin") => return CommandLine::new(measured.collect()).run(),
+        Some("check" | "replay") => return CommandLine::new(scenarios().into_iter().chain(measured).collect()).run(),
+        _ => return CommandLine::new(scenarios()).run(),
     }
-    CommandLine::new(scenarios()).run()
+    std::process::ExitCode::SUCCESS
 }
