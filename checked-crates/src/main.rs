@@ -45,7 +45,10 @@ fn main() -> std::process::ExitCode {
         Some("table") => print!("{}", table::table(&scenarios())),
         Some("chart") => print!("{}", margins::chart()),
         Some("margin") => return CommandLine::new(measured.collect()).run(),
-        Some("check" | "replay") => return CommandLine::new(scenarios().into_iter().chain(measured).collect()).run(),
+        Some("check" | "replay") => {
+            return CommandLine::new(scenarios().into_iter().chain(measured).chain([locks::too_large()]).collect())
+                .run();
+        }
         _ => return CommandLine::new(scenarios()).run(),
     }
     std::process::ExitCode::SUCCESS
