@@ -70,7 +70,8 @@ enum Allowance {
     Capped(usize),
     /// Only the user's limits apply.
     Unlimited,
-    /// The states of an opaque client are never merged, and its histories may never end. Reaching a cap is inconclusive.
+    /// The states of an opaque client are never merged, and its histories may never end. Reaching a cap is
+    /// inconclusive.
     Final(Option<usize>),
 }
 

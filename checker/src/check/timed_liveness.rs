@@ -1,7 +1,8 @@
 //! Liveness under the shared clock. Histories only grow, so the state graph has no cycle.
 //!
 //! A run misses its goal if it comes to rest or stalls without it, or if it is cut in a loop. A loop is suspected where
-//! two states of a run look alike, and is reported only if the real clients keep repeating it far beyond the bounds.
+//! two states of a run have the same fingerprint apart from time, and is reported only if the real clients keep
+//! repeating it far beyond the bounds.
 
 use overtake_sim::world::{Engine, Reductions, Step, World};
 use rustc_hash::FxHashSet;

@@ -52,9 +52,7 @@ fn compare(server: Server) {
         missed.len(),
         false_alarms.len()
     );
-    assert!(false_alarms.is_empty(), "{tally:?}");
-    // The checker selects instants, so it can miss a bug. In fewer than 1,000 programs it must miss none.
-    assert!(missed.len() as u64 <= count / 1000, "{tally:?}");
+    assert!(missed.is_empty() && false_alarms.is_empty(), "{tally:?}");
     assert!(skipped.len() as u64 <= count / 100, "{tally:?}");
     assert!(count < 50 || *bugs > count / 10 && *passes > count / 10, "the programs are too similar: {tally:?}");
 }
