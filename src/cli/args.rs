@@ -53,15 +53,15 @@ pub(super) enum Command {
         #[arg(long)]
         json: bool,
     },
-    /// Check scenarios, with their own bounds or others: proved, or the shortest counterexample
+    /// Check scenarios and print a proof or the shortest counterexample
     Check {
-        /// Names of scenarios; a part is enough if no other name contains it
+        /// Names of scenarios; any unique substring will do
         #[arg(required = true)]
         names: Vec<String>,
         /// Show the shortest trace that satisfies this `sometimes` property
         #[arg(long, value_name = "PROPERTY")]
         show: Option<String>,
-        /// For production code, accept only a proof in which no run was cut and nothing was selected
+        /// For production code, accept only an exhaustive proof, with no run cut short and no choice left out
         #[arg(long, conflicts_with = "show")]
         strict: bool,
         #[command(flatten)]
@@ -94,7 +94,7 @@ pub(super) enum Command {
     },
     /// Simulate random runs of scenarios that are too large to search: finds bugs, proves nothing
     Hunt {
-        /// Names of scenarios; a part is enough if no other name contains it
+        /// Names of scenarios; any unique substring will do
         #[arg(required = true)]
         names: Vec<String>,
         #[command(flatten)]
@@ -104,12 +104,12 @@ pub(super) enum Command {
     },
     /// Find the fewest faults that break a scenario, and the most it survives
     Frontier {
-        /// Name of a scenario; a part is enough if no other name contains it
+        /// Name of a scenario; any unique substring will do
         name: String,
         /// Try only these kinds of faults, each up to the given number
         #[command(flatten)]
         bounds: Bounds,
-        /// Most faults at once
+        /// Maximum number of faults in one run
         #[arg(long, value_name = "N", default_value_t = 2, value_parser = clap::value_parser!(u32).range(..=120))]
         total: u32,
         /// Memory limit for each search; one that reaches it is undecided
@@ -126,7 +126,7 @@ pub(super) enum Command {
     Margin(Measuring),
     /// Estimate how often a scenario fails in production: probability per run, incidents per month
     Odds {
-        /// Name of a scenario; a part is enough if no other name contains it
+        /// Name of a scenario; any unique substring will do
         name: Option<String>,
         #[command(flatten)]
         bounds: Bounds<false>,
@@ -173,17 +173,17 @@ pub(super) enum Command {
     /// Print, write or compare the traces alone (see snapshots)
     #[command(hide = true)]
     Corpus(OnePart),
-    /// Be a simulated server on a port of this machine, for clients in any language
+    /// Run a simulated server on a local port, for clients in any language
     Serve {
         /// redis, zookeeper, memcached or mongodb
         server: String,
         /// Port on 127.0.0.1; 0 lets the system choose
         #[arg(long, default_value_t = 0)]
         port: u16,
-        /// Port at which faults are asked for, one a line; 0 lets the system choose
+        /// Port that accepts fault commands, one per line; 0 lets the system choose
         #[arg(long, value_name = "PORT", default_value_t = 0)]
         control: u16,
-        /// What the server draws at random follows from it
+        /// Seed for the server's random choices
         #[arg(long, value_name = "N", default_value_t = 0)]
         seed: u64,
     },
@@ -196,7 +196,7 @@ pub(super) enum Command {
     /// Write manual pages
     #[command(hide = true)]
     Man {
-        /// Folder for them
+        /// Output folder
         folder: PathBuf,
     },
 }
@@ -217,7 +217,7 @@ pub(super) struct Search {
     /// Continue after the first violation, to find one for each property
     #[arg(long)]
     pub every_property: bool,
-    /// Search every state as it is: without symmetry, renumbering and partial-order reduction
+    /// Turn off symmetry reduction, renumbering and partial-order reduction
     #[arg(long)]
     pub no_reductions: bool,
     /// Turn off only symmetry reduction
@@ -241,13 +241,13 @@ pub(super) struct Output {
     /// Folder for traces of counterexamples
     #[arg(long, value_name = "DIR", default_value = "findings")]
     pub out: PathBuf,
-    /// Write a JUnit report, too
+    /// Also write a JUnit report
     #[arg(long, value_name = "FILE")]
     pub junit: Option<PathBuf>,
     /// Print JSON
     #[arg(long)]
     pub json: bool,
-    /// Print each scenario, each step in sentences, and details of the search
+    /// Print every scenario, every step and search statistics
     #[arg(short, long, visible_alias = "stats")]
     pub verbose: bool,
 }

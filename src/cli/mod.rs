@@ -47,13 +47,13 @@ use exit::{Failure, Outcome};
 use screen::{BAD, quoted, styled};
 use snapshots::Part;
 
-/// The whole command line over the given scenarios: a crate with recipes of its own gets it with
+/// Runs the `overtake` command line on your own scenarios:
 /// `fn main() -> std::process::ExitCode { overtake::command_line(my_scenarios()) }`.
 pub fn command_line(scenarios: Vec<Scenario>) -> ExitCode {
     CommandLine::new(scenarios).run()
 }
 
-/// The command line over some scenarios, and where the files live that are generated from them.
+/// The `overtake` command line for a set of scenarios, with the paths of the files generated from them.
 #[derive(Debug)]
 pub struct CommandLine {
     scenarios: Vec<Scenario>,
@@ -65,7 +65,7 @@ pub struct CommandLine {
 }
 
 impl CommandLine {
-    /// The command line over the scenarios, with `expected.txt` and `corpus/` in the current folder.
+    /// Creates a command line that keeps `expected.txt` and `corpus/` in the current directory.
     pub fn new(scenarios: Vec<Scenario>) -> Self {
         Self {
             scenarios,
@@ -77,31 +77,31 @@ impl CommandLine {
         }
     }
 
-    /// Where the expected verdicts and counts are kept.
+    /// Sets the file of expected verdicts and state counts.
     pub fn expected(mut self, path: impl Into<PathBuf>) -> Self {
         self.expected = path.into();
         self
     }
 
-    /// Where the corpus is kept.
+    /// Sets the directory of committed traces.
     pub fn corpus(mut self, folder: impl Into<PathBuf>) -> Self {
         self.corpus = folder.into();
         self
     }
 
-    /// Where the report on what comes with Overtake is kept.
+    /// Sets the file of the report on the built-in scenarios.
     pub fn report(mut self, path: impl Into<PathBuf>) -> Self {
         self.report = Some(path.into());
         self
     }
 
-    /// Programs of several threads.
+    /// Sets the multi-threaded programs that the `threads` subcommand checks.
     pub fn threads(mut self, programs: Vec<Program>) -> Self {
         self.threads = programs;
         self
     }
 
-    /// Does what the arguments of the process say.
+    /// Runs the command given by the process's arguments.
     pub fn run(self) -> ExitCode {
         // The main thread's stack can be too small (`ulimit -s`, Windows).
         let thread = std::thread::Builder::new().name("main".into()).stack_size(8 << 20);
@@ -114,7 +114,7 @@ impl CommandLine {
         }
     }
 
-    /// Does what the arguments say; the first is the name of the program.
+    /// Runs the command given by `args`, whose first item is the program name.
     pub fn run_from<A: Into<OsString>>(mut self, args: impl IntoIterator<Item = A>) -> Exit {
         let args: Vec<OsString> = args.into_iter().map(Into::into).collect();
         if let Some(program) = args.first().and_then(|path| called_as(Path::new(path))) {

@@ -29,36 +29,37 @@ macro_rules! budgets {
 }
 
 budgets! {
-    /// Followers that may fall out and synchronise again.
+    /// The maximum number of times that a ZooKeeper follower drops out and resynchronises with the leader.
     resyncs,
-    /// Sessions of living clients that may expire.
+    /// The maximum number of ZooKeeper sessions that expire while their client is still running.
     expiries,
-    /// Processes that may die.
+    /// The maximum number of client crashes.
     crashes,
-    /// Dead processes that may start again.
+    /// The maximum number of restarts of crashed clients.
     restarts,
-    /// Calls that may be interrupted.
+    /// The maximum number of interrupted calls.
     interrupts,
-    /// Empty containers that may be swept away.
+    /// The maximum number of empty container nodes that ZooKeeper deletes.
     sweeps,
-    /// Changes of the leader, or restarts of the only server: every connection breaks, sessions get a fresh time-out.
+    /// The maximum number of leader elections, or of restarts if there is only one server. Each breaks every connection
+    /// and resets the session timeouts.
     elections,
-    /// Keys that may be evicted.
+    /// The maximum number of keys evicted before they expire.
     evictions,
-    /// Calls to a store that may arrive twice.
+    /// The maximum number of store requests delivered twice.
     duplicates,
-    /// Nodes of a store that may be lost; in Redis a replica takes over.
+    /// The maximum number of store nodes that fail. In Redis, a replica takes over.
     node_losses,
-    /// Lost nodes that may come back with what they had.
+    /// The maximum number of failed nodes that rejoin with their old data.
     node_returns,
-    /// Nodes of a store that may start again, empty.
+    /// The maximum number of store nodes that restart empty.
     node_restarts,
-    /// Messages that may be delivered again.
+    /// The maximum number of queue messages delivered again.
     redeliveries,
 }
 
 impl Scenario {
-    /// The faults allowed.
+    /// The number of faults allowed, by kind.
     pub fn budget(&self) -> Budget {
         let applies =
             |fault| if fault == Fault::Disconnect { self.stores.has_zookeeper() } else { self.stores.resolve().any() };
@@ -75,12 +76,12 @@ impl Scenario {
         self
     }
 
-    /// Connections to ZooKeeper that may break.
+    /// The maximum number of broken ZooKeeper connections.
     pub fn disconnects(self, most: u8) -> Self {
         self.override_connection_losses(Fault::Disconnect, most)
     }
 
-    /// Calls to a store whose caller may get no reply: the call is lost, or arrives later, or its reply is lost.
+    /// The maximum number of store calls that time out: the request is lost or delayed, or its reply is lost.
     pub fn timeouts(self, most: u8) -> Self {
         self.override_connection_losses(Fault::Timeout, most)
     }
@@ -91,7 +92,7 @@ impl Scenario {
         self
     }
 
-    /// Why faults of that kind can never strike, whatever the programs do; `None` when they may.
+    /// The reason why this kind of fault can never occur, whatever the programs do, or `None` if it can.
     pub fn cannot_strike(&self, fault: Fault) -> Option<&'static str> {
         self.lack_for(fault).map(|lack| lack.evidence)
     }
@@ -135,17 +136,17 @@ impl Scenario {
         }
     }
 
-    /// The faults of a budget without the kinds that can never strike.
+    /// Removes from `budget` the kinds of faults that can never occur in this scenario.
     pub fn that_may_strike(&self, budget: Budget) -> Budget {
         let scenario = self.clone().with_budget(budget);
         let may = |fault: &Fault| scenario.cannot_strike(*fault).is_none();
         Fault::ALL.into_iter().filter(may).fold(Budget::NONE, |all, fault| all.with(fault, budget.get(fault)))
     }
 
-    /// Whether each kind of fault in the budget may strike somebody: bounds say what was looked at.
+    /// Checks that every allowed kind of fault can occur, so that the bounds claim no more than the search covers.
     ///
     /// # Errors
-    /// A sentence that says which cannot, and why.
+    /// If a fault cannot occur. The message names it and gives the reason.
     pub fn faults_can_strike(&self) -> Result<(), String> {
         self.reject(self.impossible_fault()).map_err(|error| error.to_string())
     }
@@ -188,7 +189,8 @@ impl Scenario {
         states_no_pauses && states_no_time && !self.faults.key_expiries_stated && self.budget().key_expiries == 0
     }
 
-    /// Whether [`pauses`](Self::pauses) count as faults. Without machines, any client can already stall at any point.
+    /// Whether [`pauses`](Self::pauses) count as faults. They do for production code; a model can already stall at any
+    /// point.
     pub fn counts_pauses(&self) -> bool {
         self.any_runner(|profile| profile.own_clock)
     }

@@ -1,4 +1,4 @@
-//! Scenarios: a named world with bounds, properties and the expected verdict.
+//! Scenarios: clients, servers, fault bounds, properties and the expected verdict.
 
 mod error;
 mod faults;
@@ -26,30 +26,30 @@ use self::stores::StoreSettings;
 pub(crate) use self::time::TimeSettings;
 use crate::property::{Property, no_program_fails, no_program_panics};
 
-/// Starts a scenario. Without more, it has no clients, no faults and no properties.
+/// Starts building a scenario. It has no clients and no faults yet, and checks only that no program panics or fails.
 pub fn scenario(name: impl Into<String>) -> Scenario {
     let properties = vec![no_program_panics(), no_program_fails()];
     Scenario { name: name.into(), servers: 1, properties, subject: "scenarios", ..Scenario::default() }
 }
 
-/// Most servers in one world.
+/// The maximum number of ZooKeeper servers in a scenario.
 pub const MOST_SERVERS: usize = 5;
 
 /// How many properties every scenario has: those that say how programs end.
 const EVERYWHERE: usize = 2;
 
-/// What a scenario is expected to end with.
+/// The verdict that a scenario is expected to get.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub enum Expected {
     /// Every property holds within the bounds.
     #[default]
     Proved,
-    /// The property of that name is violated.
+    /// The named property is violated.
     Falsified(&'static str),
 }
 
 impl Expected {
-    /// Whether the property of that name is expected to be violated.
+    /// Whether the named property is expected to be violated.
     pub fn is_violated(&self, property: &str) -> bool {
         matches!(self, Self::Falsified(violated) if *violated == property)
     }
@@ -75,8 +75,8 @@ struct Group {
     has_own_runner: bool,
 }
 
-/// A named world with bounds, properties and the expected verdict. Start one with [`scenario`]: the default has no
-/// server, and makes no world.
+/// Clients, servers, fault bounds, properties and the expected verdict. Start with [`scenario`], since
+/// `Scenario::default()` has no server and cannot be checked.
 ///
 /// Builder calls may come in any order, and the last call for a setting wins. Only methods that change what was added
 /// before them, such as [`may_fail`](Self::may_fail), depend on their position. Mistakes are reported by the check.
@@ -116,44 +116,44 @@ pub struct Scenario {
 }
 
 impl Scenario {
-    /// What happens in it, as a paragraph.
+    /// Sets the description that `overtake list` and traces show.
     pub fn about(mut self, about: impl Into<String>) -> Self {
         self.about = about.into();
         self
     }
 
-    /// Another name.
+    /// Renames the scenario.
     pub fn called(mut self, name: impl Into<String>) -> Self {
         self.name = name.into();
         self
     }
 
-    /// Where it comes from: a link or a section.
+    /// Records where the scenario comes from, such as a link to a bug report.
     pub fn source(mut self, source: impl Into<String>) -> Self {
         self.source = source.into();
         self
     }
 
-    /// A persistent node that is there from the start.
+    /// Adds a persistent ZooKeeper node to the initial state.
     pub fn node(mut self, path: impl Into<String>) -> Self {
         self.tree.push((path.into(), CreateMode::Persistent, Some(0)));
         self
     }
 
-    /// A persistent node that is there from the start, whose children's numbers start at `counter`. Use with
-    /// [`literal_numbers`](Self::literal_numbers): elsewhere a number is only its rank.
+    /// Adds a persistent node to the initial state, whose children's sequence numbers start at `counter`. Use with
+    /// [`literal_numbers`](Self::literal_numbers); otherwise only the order of the numbers is kept.
     pub fn node_with_counter(mut self, path: impl Into<String>, counter: i32) -> Self {
         self.tree.push((path.into(), CreateMode::Persistent, Some(counter)));
         self
     }
 
-    /// None of the nodes named so far is there from the start.
+    /// Removes all nodes added so far from the initial state.
     pub fn without_nodes(mut self) -> Self {
         self.tree.clear();
         self
     }
 
-    /// A container that is there from the start.
+    /// Adds a ZooKeeper container node to the initial state.
     pub fn container(mut self, path: impl Into<String>) -> Self {
         self.tree.push((path.into(), CreateMode::Container, None));
         self
@@ -169,7 +169,7 @@ impl Scenario {
         self
     }
 
-    /// `count` clients that run the program, called `client 1`, `client 2` … across all groups.
+    /// Adds `count` clients that run `program`. Clients are named `client 1`, `client 2` … across all groups.
     pub fn clients<F, Fut>(self, count: usize, program: F) -> Self
     where
         F: Fn(Context) -> Fut + Send + Sync + 'static,
@@ -179,7 +179,7 @@ impl Scenario {
         self.client("client", program).last_group("clients", |group| group.count = count)
     }
 
-    /// One client with a name of its own.
+    /// Adds one client with the given name.
     pub fn client<F, Fut>(mut self, name: impl Into<String>, program: F) -> Self
     where
         F: Fn(Context) -> Fut + Send + Sync + 'static,
@@ -206,99 +206,100 @@ impl Scenario {
         self.last_group("may_fail", |group| group.setup.may_fail = true)
     }
 
-    /// Faults do not hit the clients added last.
+    /// Exempts the most recently added clients from faults.
     pub fn spared(self) -> Self {
         self.last_group("spared", |group| group.setup.victim = false)
     }
 
-    /// Faults (but for interrupts, which the program asks for itself) hit the clients added last only while they carry
-    /// the mark: the holder, or a waiter.
+    /// Injects faults into the most recently added clients only while they carry `mark`, for example while they hold
+    /// the lock. Interrupts are not restricted, since the program decides where they can occur.
     pub fn hit_while(self, mark: &'static str) -> Self {
         self.last_group("hit_while", |group| group.setup.hit_while = Some(mark))
     }
 
-    /// The clients added last start without a session.
+    /// Starts the most recently added clients without a ZooKeeper session.
     pub fn unconnected(self) -> Self {
         self.last_group("unconnected", |group| group.program = group.program.clone().unconnected())
     }
 
-    /// The library of the clients added last does not register its watches again on reconnecting.
+    /// Stops the most recently added clients from registering their watches again when they reconnect.
     pub fn without_set_watches(self) -> Self {
         self.last_group("without_set_watches", |group| group.setup.resends_watches = false)
     }
 
-    /// The clients added last are attached to that server at the start: 0 is the leader, followers are 1, 2 ….
+    /// Sets the server that the most recently added clients connect to first: 0 is the leader, and followers are
+    /// numbered from 1.
     pub fn attached_to(self, server: u8) -> Self {
         self.last_group("attached_to", |group| group.setup.server = server)
     }
 
-    /// The library of the clients added last comes back to the same server only.
+    /// Makes the most recently added clients always reconnect to the same server.
     pub fn stays(self) -> Self {
         self.last_group("stays", |group| group.setup.roams = false)
     }
 
-    /// The library of the clients added last gives a session up by its own clock while it is disconnected, which may
-    /// be before or after the server does.
+    /// Lets the most recently added clients expire their session by their own clock while disconnected. This may happen
+    /// before or after the server expires it.
     pub fn expires_locally(self) -> Self {
         self.last_group("expires_locally", |group| group.setup.expires_locally = true)
     }
 
-    /// Number of servers: a leader, and followers that may lag behind it. One without this.
+    /// Sets the number of ZooKeeper servers: one leader, and followers that may lag behind it. The default is 1.
     pub fn servers(mut self, servers: usize) -> Self {
         self.servers = servers;
         self
     }
 
-    /// What is wrong with the servers or the client library.
+    /// Enables known bugs of the ZooKeeper server or its client library.
     pub fn quirks(mut self, quirks: Quirks) -> Self {
         self.quirks = quirks;
         self
     }
 
-    /// There is a resource that the lock protects ([`Context::resource`]).
+    /// Adds a shared resource for the lock to protect. Clients reach it through [`Context::resource`].
     pub fn resource(mut self) -> Self {
         self.resource = true;
         self
     }
 
-    /// Timers keep their durations, so that the scenario can be run in virtual time.
+    /// Keeps the durations of timers, so that the scenario can be simulated in virtual time.
     pub fn timed(mut self) -> Self {
         self.naming.timed = true;
         self
     }
 
-    /// The programs read zxids (czxid, mzxid, pzxid of a Stat).
+    /// Tracks zxids, for programs that read the czxid, mzxid or pzxid of a `Stat`.
     pub fn zxids(mut self) -> Self {
         self.zxids = true;
         self
     }
 
-    /// The programs look at sequence numbers (and zxids) as numbers, not only at their order.
+    /// Declares that programs depend on the values of sequence numbers and zxids, not only on their order.
     pub fn literal_numbers(mut self) -> Self {
         self.naming.literal_numbers = true;
         self
     }
 
-    /// The programs order by session or unique id. Clients are then not interchangeable.
+    /// Declares that programs depend on the values of session ids or unique ids, for example by sorting them. Clients
+    /// are then not interchangeable, so symmetry reduction does not apply.
     pub fn literal_owners(mut self) -> Self {
         self.naming.literal_owners = true;
         self
     }
 
-    /// Requests since the last event are counted, for
-    /// `requests_while_blocked_at_most`.
+    /// Counts each client's requests since its last event, as `requests_while_blocked_at_most` requires.
     pub fn count_requests(mut self) -> Self {
         self.naming.count_requests = true;
         self
     }
 
-    /// A call (request, apply, reply) is one step, and so is an expiry: as in the models of other checkers.
+    /// Makes each call (request, effect and reply) and each expiry one atomic step, as models for other checkers do.
     pub fn calls_are_steps(mut self) -> Self {
         self.calls_are_steps = true;
         self
     }
 
-    /// Something that must hold, or be reached.
+    /// Adds a property to check.
     pub fn property(mut self, property: Property) -> Self {
         self.judged |= !property.is_sometimes();
         // Those that every scenario has, it has once. Another one may have the same name.
@@ -312,7 +313,7 @@ impl Scenario {
         self
     }
 
-    /// Something that holds in every state; the error says in a sentence why it does not.
+    /// Adds an invariant, which must hold in every state. `check` returns an error that describes the violation.
     ///
     /// ```
     /// overtake_checker::scenario("a counter").hash_table([("count", 0)]).always("at most one", |view| {
@@ -327,7 +328,7 @@ impl Scenario {
         self.property(Property::always(name, "", check))
     }
 
-    /// Something that holds in every state in which nothing but faults can happen any more.
+    /// Adds a property that must hold in every quiescent state, that is, whenever only faults can still happen.
     pub fn at_rest(
         self,
         name: &'static str,
@@ -354,24 +355,25 @@ impl Scenario {
         self
     }
 
-    /// Several of them.
+    /// Adds several properties.
     pub fn properties(self, properties: impl IntoIterator<Item = Property>) -> Self {
         properties.into_iter().fold(self, Self::property)
     }
 
-    /// The property of that name is expected to be violated.
+    /// Declares that the named property is expected to be violated.
     pub fn expect_violation(mut self, property: &'static str) -> Self {
         self.expected = Expected::Falsified(property);
         self
     }
 
-    /// The scenario with the repaired program, which must be proved.
+    /// Names the scenario that has the fixed program. That scenario must be proved.
     pub fn fixed_by(mut self, scenario: impl Into<String>) -> Self {
         self.fixed_by = Some(scenario.into());
         self
     }
 
-    /// No program can keep it within these bounds; the scenario of that name keeps it within its own, narrower ones.
+    /// Declares that no program can satisfy the property within these bounds, and names a scenario that satisfies it
+    /// within narrower ones.
     pub fn kept_within_bounds_of(mut self, scenario: impl Into<String>) -> Self {
         self.only_bounds_help = true;
         self.fixed_by(scenario)
@@ -384,12 +386,12 @@ impl Scenario {
         self
     }
 
-    /// Whether a proof may rest on states that were taken to be alike.
+    /// Whether [`memory_may_grow`](Self::memory_may_grow) was called.
     pub fn may_grow(&self) -> bool {
         self.may_grow
     }
 
-    /// The same with another number of clients in its largest group.
+    /// Sets the number of clients in the largest group.
     pub fn with_clients(mut self, count: usize) -> Self {
         if let Some(group) = self.groups.iter_mut().max_by_key(|g| g.count) {
             group.count = count;
@@ -397,22 +399,22 @@ impl Scenario {
         self
     }
 
-    /// The name.
+    /// The scenario's name.
     pub fn name(&self) -> &str {
         &self.name
     }
 
-    /// The paragraph.
+    /// The text given to [`about`](Self::about).
     pub fn description(&self) -> &str {
         &self.about
     }
 
-    /// Link or section.
+    /// The text given to [`source`](Self::source).
     pub fn link(&self) -> &str {
         &self.source
     }
 
-    /// What must hold or be reached.
+    /// All properties, including the two that every scenario has.
     pub fn all_properties(&self) -> &[Property] {
         &self.properties
     }
@@ -430,7 +432,7 @@ impl Scenario {
         Self { properties: vec![property.clone()], judged: true, ..self.clone() }
     }
 
-    /// Whether it was given something that must be kept, beside what every scenario has to keep.
+    /// Whether a property other than a `sometimes` goal was added.
     pub fn is_judged(&self) -> bool {
         self.judged
     }
@@ -440,28 +442,28 @@ impl Scenario {
         &self.expected
     }
 
-    /// Name of the scenario with the repaired program.
+    /// The scenario name given to [`fixed_by`](Self::fixed_by).
     pub fn repair(&self) -> Option<&str> {
         self.fixed_by.as_deref()
     }
 
-    /// What it is about, in a word or two, for summaries.
+    /// Sets the topic, in a word or two, under which summaries group the scenario.
     pub fn subject(mut self, subject: &'static str) -> Self {
         self.subject = subject;
         self
     }
 
-    /// What it is about.
+    /// The topic given to [`subject`](Self::subject).
     pub fn subject_name(&self) -> &'static str {
         self.subject
     }
 
-    /// Whether the repaired program needs bounds of its own ([`kept_within_bounds_of`](Self::kept_within_bounds_of)).
+    /// Whether the fix needs narrower bounds; see [`kept_within_bounds_of`](Self::kept_within_bounds_of).
     pub fn only_bounds_help(&self) -> bool {
         self.only_bounds_help
     }
 
-    /// Number of clients.
+    /// The total number of clients.
     pub fn size(&self) -> usize {
         self.groups.iter().map(|g| g.count).sum()
     }

@@ -1,4 +1,4 @@
-//! What there is beside ZooKeeper, and what it holds at the start.
+//! The stores other than ZooKeeper, and their initial contents.
 
 use overtake_sim::stores::dht::ring::MOST_NODES;
 use overtake_sim::stores::{Documents, HashTable, Queues, Redis, Search, Stores};
@@ -55,7 +55,7 @@ impl StoreSettings {
 
 /// A scenario with stores has no ZooKeeper unless it calls [`with_zookeeper`](Scenario::with_zookeeper).
 impl Scenario {
-    /// A hash table that holds these items, or one with rules of its own.
+    /// Adds a key-value store, given as its initial items or as a configured [`HashTable`].
     ///
     /// ```
     /// use overtake_checker::scenario;
@@ -68,7 +68,7 @@ impl Scenario {
         self
     }
 
-    /// A document store that holds these documents, by their collections; or one with indexes, a replica …
+    /// Adds a document store, given as `(collection, document)` pairs or as [`Documents`] with indexes or a replica.
     ///
     /// ```
     /// use overtake_checker::scenario;
@@ -82,7 +82,7 @@ impl Scenario {
         self
     }
 
-    /// Queues that hold these messages, by their queues.
+    /// Adds message queues, given as `(queue, message)` pairs.
     ///
     /// ```
     /// overtake_checker::scenario("a job").queues([("jobs", "clean up")]);
@@ -92,9 +92,9 @@ impl Scenario {
         self
     }
 
-    /// Adds a Redis server for production code that uses its own client library. Programs run on a machine with a
-    /// runtime and sockets, and connect to [`redis_url`](overtake_sim::program::Context::redis_url).
-    /// If [`with_redis`](Self::with_redis) gives servers, those are used.
+    /// Adds a Redis server for production code that uses its own client library. Clients get a simulated runtime and
+    /// sockets, and connect to [`redis_url`](overtake_sim::program::Context::redis_url). If
+    /// [`with_redis`](Self::with_redis) gives servers, those are used.
     ///
     /// ```
     /// overtake_checker::scenario("a stock").redis().clients(2, |host| async move {
@@ -109,9 +109,8 @@ impl Scenario {
         self.on_machines(overtake_host::machine)
     }
 
-    /// Adds memcached nodes for production code that uses its own client library. Programs run on a machine with a
-    /// runtime and sockets, and connect to
-    /// [`memcached_addresses`](overtake_sim::program::Context::memcached_addresses).
+    /// Adds memcached nodes for production code that uses its own client library. Clients get a simulated runtime and
+    /// sockets, and connect to [`memcached_addresses`](overtake_sim::program::Context::memcached_addresses).
     /// [`hash_table`](Self::hash_table) gives the initial items; a table with more nodes keeps its number.
     ///
     /// ```
@@ -126,9 +125,9 @@ impl Scenario {
         self.on_machines(overtake_host::machine)
     }
 
-    /// Adds a document store for production code that uses the `mongodb` crate. Programs run on a machine with a
-    /// runtime and sockets, and connect to [`mongodb_url`](overtake_sim::program::Context::mongodb_url). Collection
-    /// names include the database, as in `shop.items`; [`documents`](Self::documents) sets the initial contents.
+    /// Adds a document store for production code that uses the `mongodb` crate. Clients get a simulated runtime and
+    /// sockets, and connect to [`mongodb_url`](overtake_sim::program::Context::mongodb_url). Collection names include
+    /// the database, as in `shop.items`; [`documents`](Self::documents) sets the initial contents.
     ///
     /// ```
     /// overtake_checker::scenario("a cart").mongodb().clients(2, |host| async move {
@@ -142,8 +141,8 @@ impl Scenario {
         self.on_machines(overtake_host::machine)
     }
 
-    /// Adds ZooKeeper for production code that uses its own client library. Programs run on a machine with a runtime
-    /// and sockets, and connect to [`zookeeper_address`](overtake_sim::program::Context::zookeeper_address).
+    /// Adds ZooKeeper for production code that uses its own client library. Clients get a simulated runtime and
+    /// sockets, and connect to [`zookeeper_address`](overtake_sim::program::Context::zookeeper_address).
     ///
     /// ```
     /// overtake_checker::scenario("a lock").zookeeper().clients(2, |host| async move {
@@ -156,15 +155,15 @@ impl Scenario {
         self.with_zookeeper().on_machines(overtake_host::machine)
     }
 
-    /// Several Redis servers that know nothing of each other, as Redlock wants them.
-    /// [`with_redis`](Self::with_redis) gives the initial contents of the first ones.
+    /// Adds several independent Redis servers, as Redlock requires. [`with_redis`](Self::with_redis) gives the initial
+    /// contents of the first ones.
     #[cfg(feature = "host")]
     pub fn redis_servers(mut self, servers: usize) -> Self {
         self.stores.redis_servers = Some(servers);
         self.on_machines(overtake_host::machine)
     }
 
-    /// Redis servers that hold something at the start.
+    /// Adds Redis servers with initial contents.
     ///
     /// ```
     /// use overtake_checker::scenario;
@@ -177,7 +176,7 @@ impl Scenario {
         self
     }
 
-    /// A search endpoint.
+    /// Adds a search endpoint.
     pub fn search(mut self) -> Self {
         self.stores.single.search = Some(Search);
         self
@@ -196,7 +195,7 @@ impl Scenario {
         self
     }
 
-    /// The programs of a world with stores have ZooKeeper, too, and find a session open when they start.
+    /// Keeps ZooKeeper in a scenario that has other stores. Each client starts with an open session.
     pub fn with_zookeeper(mut self) -> Self {
         self.stores.zookeeper = true;
         self

@@ -106,7 +106,7 @@ impl Scenario {
         self.property(in_time.seen_to_fail().symmetric())
     }
 
-    /// In one run, so many clients may start late, and so many `work()` steps may take time; the others take none.
+    /// The maximum number of late starts, and of `work()` steps that take time, in one run. All others take no time.
     ///
     /// By default this is 1, and more if that is cheap.
     pub fn long_waits(mut self, most: u8) -> Self {
@@ -114,14 +114,15 @@ impl Scenario {
         self
     }
 
-    /// In one run, a client may so often poll its ready tasks, or the branches of a `select!`, in another order. The
-    /// default is 1.
+    /// The maximum number of times in one run that a client polls its ready tasks, or the branches of a `select!`, in a
+    /// different order. The default is 1.
     pub fn reorderings(mut self, most: u8) -> Self {
         self.time.reorderings = Some(most);
         self
     }
 
-    /// Follows each client for so many replies, events and timers, apart from idle polls and heartbeats.
+    /// The number of replies, events and timers for which each client is followed, not counting idle polls and
+    /// heartbeats.
     ///
     /// By default this is 16, and more until every client has ended or that becomes expensive.
     pub fn depth(mut self, steps: u16) -> Self {
@@ -129,8 +130,8 @@ impl Scenario {
         self
     }
 
-    /// Accepts only a proof in which no run was cut and no time, order or random number was selected. Anything less is
-    /// inconclusive.
+    /// Accepts only an exhaustive proof: no run was cut short, and the search did not restrict itself to selected
+    /// times, orders or random numbers. Anything less is inconclusive.
     pub fn strict(mut self) -> Self {
         self.is_strict = true;
         self

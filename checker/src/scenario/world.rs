@@ -9,7 +9,7 @@ use overtake_sim::zookeeper::{Config, ZooKeeper};
 use super::{Scenario, ScenarioError};
 
 impl Scenario {
-    /// The bounds, as a line: `3 clients, 1 expiry`.
+    /// The bounds as text, such as `3 clients, 1 expiry`.
     pub fn bounds(&self) -> String {
         let count = |n: usize, one: &str, many: &str| match n {
             1 => format!("1 {one}"),
