@@ -7,6 +7,7 @@ fn main() -> ExitCode {
         .expected("models/expected.txt")
         .corpus("tests/corpus")
         .report("REPORT.md")
+        .default_config("overtake.toml")
         .threads(overtake::threads::models::all())
         .run()
 }

@@ -18,4 +18,6 @@ pub use protocol::memcached;
 pub use protocol::mongodb;
 pub use protocol::redis::resp;
 pub use runtime::machine;
+#[doc(hidden)]
+pub use runtime::network::Network;
 pub use serve::Ports;

@@ -8,6 +8,7 @@ use overtake_checker::Options;
 use overtake_sim::world::Reductions;
 
 use super::bounds::Bounds;
+use super::commands::Running;
 use super::exit::Exit;
 use super::hunt::Hunting;
 use super::margin::Measuring;
@@ -20,6 +21,7 @@ pub(super) use super::units::{size, size_text, time, time_text};
 
 const EXAMPLES: &str = "\
 Examples:
+  overtake run --redis -- python3 job.py              Check two clients of your own program
   overtake list lock                                  Find scenarios about locks
   overtake check 'a write without a token'            Show the shortest counterexample
   overtake check 'predecessor lock' --expiries 1      Prove a lock with other bounds
@@ -37,6 +39,9 @@ Examples:
 pub(super) struct Cli {
     #[command(subcommand)]
     pub command: Option<Command>,
+    /// Take the scenarios from this file [default: overtake.toml, if it exists]
+    #[arg(long, value_name = "FILE", global = true)]
+    pub config: Option<PathBuf>,
     #[command(flatten)]
     pub search: Search,
     #[command(flatten)]
@@ -45,6 +50,8 @@ pub(super) struct Cli {
 
 #[derive(Debug, Subcommand)]
 pub(super) enum Command {
+    /// Check a program in any language: each client is a process that runs the command
+    Run(Box<Running>),
     /// List scenarios: name, bounds, expected verdict, description
     List {
         /// List only names that contain this text
@@ -199,6 +206,13 @@ pub(super) enum Command {
         /// Output folder
         folder: PathBuf,
     },
+}
+
+impl Command {
+    pub fn uses_scenarios(&self) -> bool {
+        use Command::*;
+        !matches!(self, Run(_) | Linearizable(_) | Serve { .. } | Completions { .. } | Man { .. })
+    }
 }
 
 /// How to search.

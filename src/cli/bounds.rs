@@ -135,6 +135,35 @@ impl<const PAUSES: bool> Bounds<PAUSES> {
     }
 }
 
+#[cfg(feature = "process")]
+impl Bounds {
+    pub fn clients(&self) -> Option<usize> {
+        self.clients
+    }
+
+    /// The flags for faults and time, without dashes in front, and their values.
+    pub fn pairs(&self) -> impl Iterator<Item = (&'static str, String)> {
+        let faults = self.faults.iter().map(|(flag, count)| (flag.name(), count.to_string()));
+        faults.chain(self.times.iter().map(|(flag, value)| (flag.name, value.clone())))
+    }
+
+    /// The inverse of [`pairs`](Self::pairs), for the keys of a file.
+    pub fn from_pairs<'a>(pairs: impl Iterator<Item = (&'a str, String)>) -> Outcome<Self> {
+        let mut bounds = Self::default();
+        for (key, value) in pairs {
+            if let Some(flag) = Self::time_flags().find(|flag| flag.name == key) {
+                bounds.times.push((flag, value));
+            } else if let Some(flag) = Self::flags().find(|flag| flag.name() == key) {
+                let invalid = |_| Failure::bad_input(format!("`{key}` takes a number, not {value:?}"));
+                bounds.faults.push((flag, value.parse().map_err(invalid)?));
+            } else {
+                return Err(Failure::bad_input(format!("unknown key {key:?}; the keys are the flags of `run`")));
+            }
+        }
+        Ok(bounds)
+    }
+}
+
 fn only_production(flag: &str, scenario: &Scenario, help: &str) -> Failure {
     let name = scenario.name();
     let evidence = format!("`--{flag}` applies only to production code: {name:?} already covers pauses at every point");

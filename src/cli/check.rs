@@ -50,6 +50,7 @@ pub(super) fn check(
         }
         let strict = Vec::from_iter(is_strict.then(|| "--strict".into()));
         let reproduce = [vec![line.command_for("check", scenario, bounds)], strict, search.typed()].concat().join(" ");
+        let reproduce = line.reproduce.clone().unwrap_or(reproduce);
         let checked = match watched(scenario, search, &options) {
             Ok(checked) => checked,
             Err(why) => {
@@ -75,7 +76,7 @@ pub(super) fn check(
                 field("source", scenario.link())?;
             }
             if matches!(checked.verdict, Verdict::Proved) && !output.verbose {
-                held(scenario)?;
+                held(scenario, &checked)?;
             }
             hint(line, scenario, bounds, &checked)?;
             if let Verdict::Falsified(findings) = &checked.verdict {
@@ -142,8 +143,10 @@ pub(super) fn watched(scenario: &Scenario, search: &Search, options: &Options) -
 }
 
 /// What was looked at, and what was seen to happen.
-fn held(scenario: &Scenario) -> Outcome<()> {
-    let (seen, held): (Vec<&Property>, Vec<_>) = scenario.all_properties().iter().partition(|p| p.is_sometimes());
+fn held(scenario: &Scenario, checked: &Checked) -> Outcome<()> {
+    let is_tested = |p: &&Property| !checked.coverage.iter().any(|coverage| coverage.untested.contains(&p.name));
+    let tested = scenario.all_properties().iter().filter(is_tested);
+    let (seen, held): (Vec<&Property>, Vec<_>) = tested.partition(|p| p.is_sometimes());
     let names = |of: &[&Property]| of.iter().map(|property| property.name).collect::<Vec<_>>().join("; ");
     field("holds", names(&held))?;
     if seen.is_empty() { Ok(()) } else { field("seen", names(&seen)) }
@@ -186,6 +189,9 @@ pub(super) fn verdict(result: &ScenarioResult, about: &str) -> Outcome<()> {
     }
     for assumption in &result.assumptions {
         paragraph(2, &format!("assumes: {assumption}"))?;
+    }
+    for property in result.coverage.iter().flat_map(|coverage| &coverage.untested) {
+        paragraph(2, &format!("not tested, because no run could have violated it: {property}"))?;
     }
     match &result.why {
         Some(why) => paragraph(2, why),

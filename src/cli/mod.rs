@@ -3,6 +3,12 @@
 mod args;
 mod bounds;
 mod check;
+#[cfg(feature = "process")]
+mod commands;
+#[cfg(not(feature = "process"))]
+#[path = "commands/absent.rs"]
+mod commands;
+mod config_flag;
 mod exit;
 mod explore;
 mod files;
@@ -35,7 +41,7 @@ use std::process::ExitCode;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use clap::{CommandFactory, FromArgMatches};
+use clap::{ArgMatches, CommandFactory, FromArgMatches};
 use overtake_checker::expected::Manifest;
 use overtake_models::Scenario;
 use overtake_threads::checker::Program;
@@ -61,7 +67,11 @@ pub struct CommandLine {
     corpus: PathBuf,
     report: Option<PathBuf>,
     threads: Vec<Program>,
+    default_config: Option<PathBuf>,
+    /// How to call this command line again.
     program: String,
+    /// Replaces the command that `check` prints for repeating a check.
+    reproduce: Option<String>,
 }
 
 impl CommandLine {
@@ -73,7 +83,9 @@ impl CommandLine {
             corpus: "corpus".into(),
             report: None,
             threads: Vec::new(),
+            default_config: None,
             program: "overtake".into(),
+            reproduce: None,
         }
     }
 
@@ -101,6 +113,12 @@ impl CommandLine {
         self
     }
 
+    /// Sets a file of scenarios, such as `overtake.toml`, that replace the given ones if the file exists.
+    pub fn default_config(mut self, path: impl Into<PathBuf>) -> Self {
+        self.default_config = Some(path.into());
+        self
+    }
+
     /// Runs the command given by the process's arguments.
     pub fn run(self) -> ExitCode {
         // The main thread's stack can be too small (`ulimit -s`, Windows).
@@ -116,11 +134,12 @@ impl CommandLine {
 
     /// Runs the command given by `args`, whose first item is the program name.
     pub fn run_from<A: Into<OsString>>(mut self, args: impl IntoIterator<Item = A>) -> Exit {
-        let args: Vec<OsString> = args.into_iter().map(Into::into).collect();
+        let mut args: Vec<OsString> = args.into_iter().map(Into::into).collect();
         if let Some(program) = args.first().and_then(|path| called_as(Path::new(path))) {
             self.program = quoted(&program);
         }
-        let parsed = self.command().try_get_matches_from(args);
+        let config = config_flag::take(&mut args);
+        let parsed = self.command().try_get_matches_from(&args);
         let (cli, matches) = match parsed.and_then(|matches| Ok((Cli::from_arg_matches(&matches)?, matches))) {
             Ok(parsed) => parsed,
             Err(error) => {
@@ -129,7 +148,8 @@ impl CommandLine {
                 return if usage { Exit::Usage } else { Exit::AsExpected };
             }
         };
-        match junit::begin(&matches).and_then(|()| self.dispatch(&cli)) {
+        let configured = junit::begin(&matches).and(config).and_then(|config| self.configure(config, &cli, &matches));
+        match configured.and_then(|()| self.dispatch(&cli, &args)) {
             Ok(exit) => exit,
             Err(failure) => {
                 screen::warn(format!("{} {}", styled(BAD, "error:"), failure.sentence));
@@ -143,7 +163,22 @@ impl CommandLine {
         Cli::command().name(name.clone()).bin_name(name)
     }
 
-    fn dispatch(&self, cli: &Cli) -> Outcome {
+    /// Replaces the scenarios with those of the given file, or of the default one.
+    fn configure(&mut self, given: Option<PathBuf>, cli: &Cli, matches: &ArgMatches) -> Outcome<()> {
+        let uses_scenarios = cli.command.as_ref().is_none_or(Command::uses_scenarios);
+        let default = || self.default_config.clone().filter(|path| uses_scenarios && path.exists());
+        let Some(path) = given.clone().or_else(default) else { return Ok(()) };
+        if !uses_scenarios || cli.config.is_some() {
+            return Err(Failure::new(Exit::Usage, "`--config` is given once, to a command that uses its scenarios"));
+        }
+        let matches = matches.subcommand().map_or(matches, |(_, matches)| matches);
+        let memory = matches.try_get_one::<usize>("memory").ok().flatten().copied().unwrap_or(cli.search.memory);
+        let flag = given.map(|path| format!(" --config {}", quoted(&path.to_string_lossy()))).unwrap_or_default();
+        *self = Self { program: format!("{}{flag}", self.program), ..Self::new(commands::load(&path, memory)?) };
+        Ok(())
+    }
+
+    fn dispatch(&self, cli: &Cli, typed: &[OsString]) -> Outcome {
         self.refuse_twins()?;
         match &cli.command {
             None => run_all::everything(self, cli),
@@ -155,6 +190,7 @@ impl CommandLine {
             Some(Command::Check { names, show: None, strict, bounds, search, output }) => {
                 check::check(self, names, *strict, bounds, search, output)
             }
+            Some(Command::Run(how)) => commands::run(self, how, typed),
             Some(Command::Replay(how)) => replay::replay(self, how),
             Some(Command::Threads { names, how, output }) => threads::threads(self, names, how, output),
             Some(Command::Snapshots(args)) => snapshots::snapshots(self, args),

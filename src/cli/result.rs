@@ -166,6 +166,7 @@ pub(super) fn coverage_json(coverage: &Coverage) -> Value {
         "horizon_seconds": seconds(coverage.horizon),
         "cut_in_wait_seconds": seconds(coverage.cut_in_wait),
         "idle_after_seconds": seconds(coverage.idle_after),
+        "untested_properties": coverage.untested,
         "lines": coverage.lines(),
     })
 }

@@ -44,6 +44,8 @@ pub struct Coverage {
     pub cut_in_wait: Option<Duration>,
     /// The earliest time after which idle clients were taken to stay idle forever.
     pub idle_after: Option<Duration>,
+    /// The default properties of commands that no run could have violated, such as one about a mark that is never set.
+    pub untested: Vec<&'static str>,
     lines: Vec<String>,
 }
 
@@ -52,6 +54,8 @@ impl Coverage {
         let (bounds, setup, millis) = (selection.bounds, world.setup(), Duration::from_millis);
         let random_streams = match setup.programs.iter().any(|program| program.has_drawn() || program.draws_numbers()) {
             true if scenario.draws_numbers() => scenario.streams().len(),
+            // Each history was verified with a second seed.
+            true if scenario.has_processes() => 2,
             // The extremes were tried on each history, and made no difference.
             true => 3,
             false => 0,
@@ -84,9 +88,10 @@ impl Coverage {
             horizon: cuts.horizon.map(millis),
             cut_in_wait: cuts.short_wait(bounds, false).map(millis),
             idle_after: cuts.stalled.map(millis),
+            untested: Vec::new(),
             lines: Vec::new(),
         };
-        coverage.lines = coverage.describe(setup.clients.len(), selection, cuts);
+        coverage.lines = coverage.describe(scenario, selection, cuts);
         coverage
     }
 
@@ -101,7 +106,8 @@ impl Coverage {
         (self.is_exhaustive, reached, self.waits_beside_pauses, self.depth.unwrap_or(u16::MAX), self.long_waits)
     }
 
-    fn describe(&self, clients: usize, selection: &Selection, cuts: &Cuts) -> Vec<String> {
+    fn describe(&self, scenario: &Scenario, selection: &Selection, cuts: &Cuts) -> Vec<String> {
+        let clients = scenario.size();
         let time = |time: Duration| seconds(time.as_millis() as u64);
         let count = |count: usize, noun: &str| format!("{count} {noun}{}", if count == 1 { "" } else { "s" });
         let pauses = match self.pauses {
@@ -139,11 +145,16 @@ impl Coverage {
             }
             None => format!("{} while another client is running", count(late, "late start")),
         });
+        let reorderings = count(self.reorderings.into(), "reordering");
+        let threads = scenario.has_processes().then(|| {
+            format!("a process's threads run until they block, the oldest first; in {reorderings}, the newest first")
+        });
         let others = [
-            format!("clock skew of {}", time(self.clock_skew)),
-            format!("{} of tasks or select! branches", count(self.reorderings.into(), "reordering")),
-            format!("{} of random numbers", count(self.random_streams, "sampled stream")),
+            Some(format!("clock skew of {}", time(self.clock_skew))),
+            threads.is_none().then(|| format!("{reorderings} of tasks or select! branches")),
+            Some(format!("{} of random numbers", count(self.random_streams, "sampled stream"))),
         ];
+        let others = others.into_iter().flatten().collect::<Vec<_>>();
         let cut = self.horizon.map(|horizon| match self.depth {
             Some(depth) => format!("the first {depth} steps of each client; some runs go on beyond that"),
             None => format!("the first {}; some runs go on beyond that", time(horizon)),
@@ -160,7 +171,7 @@ impl Coverage {
             format!("a wait without a stated bound spans at most {} polls or heartbeats", selection.wait_idle)
         });
         let selected = cuts.has_selected.then(|| "starts, work and pauses end at selected instants".into());
-        [Some(pauses), work, starts, Some(others.join(", ")), cut, short, horizon, capped, idle, selected]
+        [Some(pauses), work, starts, Some(others.join(", ")), threads, cut, short, horizon, capped, idle, selected]
             .into_iter()
             .flatten()
             .collect()

@@ -13,7 +13,7 @@ use super::evaluate::{self, Conclusion, Objection};
 use super::levels::Level;
 use super::reason::Reason;
 use super::rounds::Round;
-use super::{Options, timed_liveness, vacuity};
+use super::{Options, Vacuity, timed_liveness, vacuity};
 use crate::scenario::Scenario;
 use crate::search::space::WorldSpace;
 use crate::search::{Limits, Seen, Stopped, breadth_first};
@@ -177,13 +177,20 @@ impl<'a> Deepening<'a> {
         let Passed { level, cuts, mut seen, space } = passed;
         let (world, scenario) = (self.world, self.scenario);
         world.select(level.selection.clone());
-        let coverage = Coverage::new(scenario, world, &level.selection, &cuts);
+        let mut coverage = Coverage::new(scenario, world, &level.selection, &cuts);
         // A client that never ends cannot reach the default goal.
         if cuts.horizon.is_some() || cuts.stalled.is_some() {
             let goals = scenario.all_properties().iter().enumerate();
             goals.filter(|(_, goal)| goal.is_default_goal()).for_each(|(id, _)| seen.reached |= 1 << id);
         }
-        let vacuous = vacuity::find(scenario, world, &seen, &space);
+        let mut vacuous = vacuity::find(scenario, world, &seen, &space);
+        vacuous.retain(|vacuity| match vacuity {
+            Vacuity::Property(name, _) if scenario.is_optional(name) => {
+                coverage.untested.push(name);
+                false
+            }
+            _ => true,
+        });
         let conclusion = match () {
             () if !vacuous.is_empty() => Conclusion::Undecided(Reason::Vacuous(vacuous)),
             () if scenario.is_strict() && !coverage.is_exhaustive => {

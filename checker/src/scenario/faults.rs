@@ -186,7 +186,8 @@ impl Scenario {
     pub(crate) fn leaves_key_expiries_open(&self) -> bool {
         let states_no_pauses = self.counts_pauses() && self.faults.pauses_stated && self.budget().interrupts == 0;
         let states_no_time = self.time == TimeSettings::default();
-        states_no_pauses && states_no_time && !self.faults.key_expiries_stated && self.budget().key_expiries == 0
+        let states_no_expiries = !self.faults.key_expiries_stated && self.budget().key_expiries == 0;
+        states_no_pauses && states_no_time && states_no_expiries && !self.has_processes()
     }
 
     /// Whether [`pauses`](Self::pauses) count as faults. They do for production code; a model can already stall at any

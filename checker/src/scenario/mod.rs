@@ -105,6 +105,8 @@ pub struct Scenario {
     properties: Vec<Property>,
     /// The index of the property added last.
     last_property: Option<usize>,
+    /// The names of properties that may hold vacuously.
+    optional: Vec<&'static str>,
     /// The first builder call that had nothing to apply to.
     misuse: Option<Mistake>,
     /// Something was asked for that must be kept.

@@ -28,6 +28,21 @@ impl Scenario {
         })
     }
 
+    /// Adds a property if the scenario has the servers that it is about. If no run could have violated it, a pass says
+    /// so in `Coverage::untested` instead of being inconclusive.
+    #[doc(hidden)]
+    pub fn property_if_it_applies(mut self, property: Property) -> Self {
+        if property.requirement().is_some_and(|requirement| !self.provides(requirement)) {
+            return self;
+        }
+        self.optional.push(property.name);
+        self.property(property)
+    }
+
+    pub(crate) fn is_optional(&self, property: &str) -> bool {
+        self.optional.contains(&property)
+    }
+
     fn provides(&self, requirement: Requirement) -> bool {
         let stores = self.stores.resolve();
         let has_zookeeper = self.stores.has_zookeeper();

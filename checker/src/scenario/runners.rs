@@ -21,11 +21,32 @@ impl Scenario {
         self
     }
 
+    /// Names the clients that were added last.
+    #[doc(hidden)]
+    pub fn named(self, name: &str) -> Self {
+        self.last_group("named", |group| group.setup.name = name.into())
+    }
+
     pub(super) fn program_of(&self, group: &Group) -> Program {
         match self.host_runtime {
             Some(runtime) if !group.has_own_runner => group.program.clone().on(runtime),
             _ => group.program.clone(),
         }
+    }
+
+    /// A process is assumed to ignore the wall clock until a replay with a later one differs. That does not show whether
+    /// it compares its clock with a skewed one, or with the timestamps of another program.
+    pub(super) fn share_wall_clock(&self) {
+        let programs = || self.groups.iter().map(|group| &group.program);
+        if self.time.bounds().skew > 0 || programs().any(Program::reads_wall_clock) {
+            programs().filter(|program| program.profile().is_process).for_each(Program::assume_wall_clock);
+        }
+    }
+
+    /// Whether any client is an operating-system process.
+    #[doc(hidden)]
+    pub fn has_processes(&self) -> bool {
+        self.any_runner(|profile| profile.is_process)
     }
 
     /// Whether the runner of any group passes the test.

@@ -100,6 +100,7 @@ impl Scenario {
         if budget.node_losses > 0 {
             stores.redis = stores.redis.into_iter().map(Redis::with_replica).collect();
         }
+        self.share_wall_clock();
         let (mut clients, mut programs) = (Vec::new(), Vec::new());
         for group in &self.groups {
             let program = match only_stores {
@@ -112,6 +113,7 @@ impl Scenario {
                 }
                 let name = match group.setup.name.as_str() {
                     "client" => format!("client {}", clients.len() + 1),
+                    name if group.count > 1 && group.has_own_runner => format!("{name} {}", at + 1),
                     name => name.to_owned(),
                 };
                 clients.push(ClientSetup { name, program: programs.len() as u16 - 1, ..group.setup });

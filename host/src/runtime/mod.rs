@@ -5,7 +5,7 @@
 
 mod clockless;
 mod logs;
-mod network;
+pub mod network;
 mod random;
 mod tasks;
 

@@ -16,6 +16,7 @@ struct Route {
     server: u8,
 }
 
+/// The servers' ends of one client's connections.
 #[derive(Default)]
 pub struct Network {
     /// The open connections, oldest first.
@@ -25,6 +26,7 @@ pub struct Network {
 }
 
 impl Network {
+    /// Routes to the servers of the client's world.
     pub fn new(ctx: &Context) -> Self {
         let mut network = Self::default();
         for protocol in PROTOCOLS {

@@ -45,6 +45,8 @@ pub(super) type Known = Arc<(EdgeKey, Edge)>;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Replay {
     Exact,
+    /// The same, without any cache.
+    Repeated,
     /// With different values for the fields that clients must ignore.
     Masked,
     /// As `Masked`, and with the given variant of the clock and the random numbers.
@@ -243,7 +245,7 @@ impl Table {
 
     fn spec(&self, program: u16, slot: usize, born: u8, again: Replay) -> RunSpec {
         let hidden = match again {
-            Replay::Exact | Replay::SelectOrder(_) | Replay::HashKeys(_) => 0,
+            Replay::Exact | Replay::Repeated | Replay::SelectOrder(_) | Replay::HashKeys(_) => 0,
             Replay::Masked | Replay::Perturbed(0) => 7,
             Replay::Perturbed(variant) => variant.into(),
         };
@@ -263,12 +265,13 @@ impl Table {
                 },
             },
             perturbation: match again {
-                Replay::Exact | Replay::Masked => Perturbation::None,
+                Replay::Exact | Replay::Repeated | Replay::Masked => Perturbation::None,
                 Replay::Perturbed(variant) => Perturbation::All { variant, reorders_ids: !self.naming.literal_owners },
                 Replay::SelectOrder(variant) => Perturbation::SelectOrder(variant),
                 Replay::HashKeys(variant) => Perturbation::HashKeys(variant),
             },
             wall_offset: None,
+            is_repetition: again == Replay::Repeated,
         }
     }
 

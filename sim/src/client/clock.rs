@@ -7,6 +7,7 @@ use overtake_platform::environment;
 use super::context::Context;
 use super::observation::Obs;
 use super::operations::{Inner, Kind};
+use crate::runner::ProcessSetup;
 use crate::runner::process::{Input, LocalTime, Reordering};
 use crate::time::duration::MILLISECOND;
 
@@ -55,6 +56,16 @@ impl Context {
     /// Whether the search sets this client's clock.
     pub fn shares_clock(&self) -> bool {
         self.inner.borrow().clock.is_some()
+    }
+
+    /// The client's time.
+    pub fn local_millis(&self) -> u64 {
+        now()
+    }
+
+    /// The inputs of a client that is an operating-system process.
+    pub fn process_setup(&self) -> Option<ProcessSetup> {
+        self.inner.borrow().process
     }
 
     /// The order in which the client is to handle the current input.

@@ -16,6 +16,7 @@ use super::real_servers::RealServers;
 use super::uuids;
 use crate::base::fenced_write::Effect;
 use crate::names::{OwnerId, Text};
+use crate::runner::ProcessSetup;
 use crate::stores::deployment::Deployment;
 use crate::stores::{Call, HashTable};
 use crate::time::duration::MILLISECOND;
@@ -120,6 +121,8 @@ pub(crate) struct Inner {
     pub timed: bool,
     /// Set if the client runs under the shared clock.
     pub clock: Option<SharedClock>,
+    /// Set if the client is an operating-system process.
+    pub process: Option<ProcessSetup>,
     /// Requests made since the last observation.
     pub sent: Vec<usize>,
     /// Number of operations made.

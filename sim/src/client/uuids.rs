@@ -8,32 +8,42 @@ use overtake_recipes::Environment;
 
 use super::context::Context;
 use super::operations::Inner;
-use crate::names::is_unique_id;
+use crate::names::parse_id;
 
-/// The length of a hyphenated UUID.
-const LEN: usize = 36;
+const DIGITS: usize = 32;
+/// The digits before which a hyphenated UUID has a hyphen.
+const HYPHENS: [usize; 4] = [8, 12, 16, 20];
 
-/// A client's UUID and the world's id for it. They have the same length.
+/// The digits of a client's UUID and of the world's id for it.
 pub(crate) type Known = [String; 2];
+
+/// A UUID in the data.
+struct Found {
+    digits: String,
+    /// It may be a part of a longer number, such as a hash.
+    is_embedded: bool,
+}
 
 /// Replaces UUIDs with the world's ids in outgoing data.
 pub(crate) fn inside(inner: &Rc<RefCell<Inner>>, frame: &mut [u8]) {
-    each_uuid(frame, |uuid| {
-        if let Some([_, name]) = inner.borrow().uuids.iter().find(|known| known[0] == uuid) {
+    let is_process = inner.borrow().process.is_some();
+    each_uuid(frame, is_process, |Found { digits, is_embedded }| {
+        if let Some([_, name]) = inner.borrow().uuids.iter().find(|known| known[0] == digits) {
             return Some(name.clone());
         }
-        if is_unique_id(uuid) || !is_drawn(&inner.borrow(), uuid) {
+        if is_embedded || parse_id(digits.as_bytes()).is_some() || !is_drawn(&inner.borrow(), &digits) {
             return None;
         }
-        let name = Context::new(inner.clone()).unique_id();
-        inner.borrow_mut().uuids.push([uuid.into(), name.clone()]);
+        let name = Context::new(inner.clone()).unique_id().replace('-', "");
+        inner.borrow_mut().uuids.push([digits, name.clone()]);
         Some(name)
     });
 }
 
 /// Restores the client's UUIDs in incoming data.
 pub(crate) fn outside(inner: &Inner, frame: &mut [u8]) {
-    each_uuid(frame, |uuid| Some(inner.uuids.iter().find(|known| known[1] == uuid)?[0].clone()));
+    let original = |found: Found| Some(inner.uuids.iter().find(|known| known[1] == found.digits)?[0].clone());
+    each_uuid(frame, inner.process.is_some(), original);
 }
 
 /// Whether the UUID is random rather than a constant in the code.
@@ -41,26 +51,37 @@ fn is_drawn(inner: &Inner, uuid: &str) -> bool {
     inner.learnt.as_ref().is_some_and(|learnt| !learnt.draws() && learnt.is_drawn(uuid, inner.numbers))
 }
 
-/// Replaces each version 4 UUID for which `other` returns a substitute.
-fn each_uuid(frame: &mut [u8], mut other: impl FnMut(&str) -> Option<String>) {
-    let is_uuid = |bytes: &[u8]| {
-        bytes.iter().enumerate().all(|(at, byte)| match at {
-            8 | 13 | 18 | 23 => *byte == b'-',
-            14 => *byte == b'4',
-            19 => matches!(byte, b'8' | b'9' | b'a' | b'b'),
-            _ => matches!(byte, b'0'..=b'9' | b'a'..=b'f'),
-        })
-    };
+/// The position of a digit in a UUID.
+fn position(digit: usize, has_hyphens: bool) -> usize {
+    digit + if has_hyphens { HYPHENS.iter().filter(|before| **before <= digit).count() } else { 0 }
+}
+
+/// Replaces each UUID for which `other` returns a substitute.
+///
+/// Hosted Rust code gets most of its ids as random bytes, so only hyphenated UUIDs of version 4 count there. For a
+/// process, so do those of version 1 and those without hyphens.
+fn each_uuid(frame: &mut [u8], is_process: bool, mut other: impl FnMut(Found) -> Option<String>) {
+    let is_digit = |byte: &u8| matches!(byte, b'0'..=b'9' | b'a'..=b'f');
     let mut at = 0;
-    while at + LEN <= frame.len() {
-        let uuid = &mut frame[at..at + LEN];
-        if !is_uuid(uuid) {
+    while at + DIGITS <= frame.len() {
+        let has_hyphens = frame[at + HYPHENS[0]] == b'-';
+        let digit = |digit: usize| frame.get(at + position(digit, has_hyphens));
+        let len = position(DIGITS, has_hyphens);
+        let is_uuid = (has_hyphens || is_process)
+            && digit(12).is_some_and(|version| *version == b'4' || is_process && *version == b'1')
+            && digit(16).is_some_and(|variant| b"89ab".contains(variant))
+            && (0..DIGITS).all(|at| digit(at).is_some_and(is_digit))
+            && (!has_hyphens || HYPHENS.iter().all(|before| frame[at + position(*before, true) - 1] == b'-'));
+        let substitute = is_uuid.then(|| {
+            let digits: Vec<u8> = (0..DIGITS).filter_map(digit).copied().collect();
+            let is_embedded = !has_hyphens && frame[..at].last().into_iter().chain(frame.get(at + len)).any(is_digit);
+            other(Found { digits: from_utf8(&digits).expect("digits").into(), is_embedded })
+        });
+        let Some(substitute) = substitute.flatten() else {
             at += 1;
             continue;
-        }
-        if let Some(other) = other(from_utf8(uuid).expect("digits")) {
-            uuid.copy_from_slice(other.as_bytes());
-        }
-        at += LEN;
+        };
+        substitute.bytes().enumerate().for_each(|(digit, byte)| frame[at + position(digit, has_hyphens)] = byte);
+        at += len;
     }
 }

@@ -12,7 +12,7 @@ use overtake_platform::{panics, self_test};
 use super::closure::Closure;
 use super::executor::{Execution, Polling};
 use super::parked::Parked;
-use super::{Cost, Identity, Process, Profile, ProgramError, RunReport, RunRequest, Runner, clockless};
+use super::{Cost, Identity, Process, ProcessSetup, Profile, ProgramError, RunReport, RunRequest, Runner, clockless};
 use crate::client::context::Context;
 use crate::client::current::{Running, unique_bytes};
 use crate::client::operations;
@@ -55,6 +55,7 @@ impl Runner for HostedRunner {
             controls_select: true,
             unchecked_statics: true,
             captures_logs: true,
+            is_process: false,
         }
     }
 
@@ -75,6 +76,7 @@ impl HostedRunner {
         let execution = Execution::new(request, Polling::Always, Identity::History);
         execution.inner.borrow_mut().learnt = Some(request.program.learnt.clone());
         execution.inner.borrow_mut().numbers = seed(request);
+        execution.inner.borrow_mut().process = request.program.profile().is_process.then(|| ProcessSetup::of(request));
         let running = Running::new(execution.inner.clone());
         (execution, running)
     }
@@ -107,7 +109,7 @@ pub(super) fn entropy(request: &RunRequest<'_>) -> Entropy {
 }
 
 /// A perturbed run gets other random numbers, unless the program is already known to depend on them.
-fn seed(request: &RunRequest<'_>) -> u64 {
+pub(super) fn seed(request: &RunRequest<'_>) -> u64 {
     let (learnt, spec) = (&request.program.learnt, request.spec);
     let perturbed = match spec.perturbation {
         Perturbation::All { variant, .. } if !learnt.draws() => u64::from(variant) + 1,

@@ -2,10 +2,11 @@
 //!
 //! The search is stateless with respect to clients, in the sense of VeriSoft (Godefroid, POPL 1997): it never copies a
 //! client, and reaches a client's state by replaying its history. The [`Runner`] trait is all that the search knows
-//! about that. There are three runners:
+//! about that. There are four runners:
 //!
 //! - `model` polls code written against the `Context`, and identifies its state by a snapshot of its heap;
 //! - `hosted` runs production code with its own runtime and client libraries;
+//! - `external` runs an operating-system process;
 //! - [`ScriptedRunner`] computes the next action from the history, for tests.
 //!
 //! This module is not part of the stable API.
@@ -14,6 +15,7 @@ mod clockless;
 mod closure;
 pub(crate) mod error;
 mod executor;
+pub(crate) mod external;
 pub(crate) mod history;
 pub(crate) mod hosted;
 mod model;
@@ -29,6 +31,7 @@ pub(crate) mod state;
 mod wakers;
 
 pub(crate) use error::ProgramError;
+pub use external::{ProcessSetup, Purpose};
 pub use process::{Input, Process, Reordering};
 pub use profile::{Cost, Identity, Profile};
 pub(crate) use program::{Program, ProgramResult};

@@ -18,7 +18,8 @@ type Reports = (Vec<RunReport>, Option<ProgramError>);
 
 pub(super) struct Parked {
     name: Arc<str>,
-    closure: Closure,
+    /// `None` for the driver of a process, which shares a cache on purpose.
+    closure: Option<Closure>,
     /// `None` once the client is told to end.
     inputs: Option<Sender<Batch>>,
     reports: Receiver<Reports>,
@@ -45,7 +46,7 @@ impl Parked {
         let thread = sandbox::spawn_hosted(spec.perturbation, entropy(request), live);
         Ok(Self {
             name: request.program.name.clone(),
-            closure: runner.closure.clone(),
+            closure: (!request.program.profile().is_process).then(|| runner.closure.clone()),
             inputs: Some(inputs),
             reports,
             thread: Some(thread.map_err(|refusal| request.refuse(&refusal))?),
@@ -59,7 +60,10 @@ impl Process for Parked {
             self.inputs.as_ref()?.send((inputs, reports)).ok()?;
             self.reports.recv().ok()
         };
-        let (result, has_changed) = self.closure.watching_captures(exchange);
+        let (result, has_changed) = match &self.closure {
+            Some(closure) => closure.watching_captures(exchange),
+            None => (exchange(), false),
+        };
         let Some((reports, error)) = result else {
             // Only a panic of the simulator ends the thread early.
             let ended = self.thread.take().and_then(|thread| thread.join().ok());
@@ -80,11 +84,13 @@ impl Drop for Parked {
 /// The client's thread.
 fn serve(runner: &HostedRunner, request: &RunRequest<'_>, batches: &Receiver<Batch>, results: &Sender<Reports>) {
     let (mut execution, running) = runner.execution(request);
-    let learnt = &request.program.learnt;
+    let (learnt, is_process) = (&request.program.learnt, request.program.profile().is_process);
     while let Ok((inputs, wanted)) = sandbox::outside(|| batches.recv()) {
         let mut reports = Vec::new();
         let error = inputs.iter().enumerate().find_map(|(at, input)| {
-            let handled = watchdog::watched(&request.program.name, || handle(runner, &mut execution, input));
+            let mut handle = || handle(runner, &mut execution, input);
+            // A process that never yields can be killed.
+            let handled = if is_process { handle() } else { watchdog::watched(&request.program.name, handle) };
             if handled.is_ok() && at + wanted >= inputs.len() {
                 reports.push(RunReport { usage: environment::usage(), ..execution.report() });
             }

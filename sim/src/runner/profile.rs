@@ -42,6 +42,9 @@ pub struct Profile {
     pub unchecked_statics: bool,
     /// Reports contain what the client logs.
     pub captures_logs: bool,
+    /// The client is an operating-system process. Its runtime always reads the clock and draws random numbers, so only
+    /// a replay shows whether the client depends on them. Each other seed or start time costs a start of the runtime.
+    pub is_process: bool,
 }
 
 impl Profile {
@@ -57,6 +60,7 @@ impl Profile {
         controls_select: false,
         unchecked_statics: false,
         captures_logs: false,
+        is_process: false,
     };
 
     /// Whether the client's state is known only through its history.

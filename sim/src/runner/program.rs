@@ -5,13 +5,17 @@ use std::future::Future;
 use std::sync::Arc;
 
 use super::closure::Closure;
-use super::hosted::{HIGH_STREAM, HostedRunner, LOW_STREAM, Machine};
+use super::external::ExternalRunner;
+use super::hosted::{Ends, HIGH_STREAM, HostedRunner, LOW_STREAM, Machine};
 use super::model::ModelRunner;
 use super::{Profile, Runner};
 use crate::client::context::Context;
 use crate::client::learnt::Learnt;
 use crate::stores::Stores;
 use crate::stores::deployment::{Deployment, ServerKind};
+
+/// How many streams of random numbers a process gets.
+const PROCESS_STREAMS: u64 = 2;
 
 /// The return type of a program: `()`, or a `Result` whose error is reported as a failure.
 pub trait ProgramResult {
@@ -54,6 +58,12 @@ impl Program {
     {
         let closure = Closure::new(body);
         Self { closure: Some(closure.clone()), ..Self::with_runner(name, Arc::new(ModelRunner(closure))) }
+    }
+
+    /// A program whose clients are operating-system processes, each of which a future of `driver` runs.
+    #[doc(hidden)]
+    pub fn external(name: impl Into<Arc<str>>, driver: impl Fn(Context) -> Ends + Send + Sync + 'static) -> Self {
+        Self::with_runner(name, Arc::new(ExternalRunner::new(Closure::new(driver))))
     }
 
     /// A program whose clients the given runner runs.
@@ -111,6 +121,10 @@ impl Program {
     /// The streams of random numbers under which the program is checked.
     #[doc(hidden)]
     pub fn streams(&self) -> Vec<u64> {
+        // No seed is known that makes the generators of other runtimes start with an extreme.
+        if self.profile().is_process {
+            return (0..if self.learnt.draws_only_ids() { 1 } else { PROCESS_STREAMS }).collect();
+        }
         let sampled = match () {
             () if self.learnt.draws_only_ids() => 1,
             // Two clients may have the same order of a hash map under one stream.
@@ -137,6 +151,12 @@ impl Program {
     #[doc(hidden)]
     pub fn reads_wall_clock(&self) -> bool {
         self.learnt.reads_wall_clock()
+    }
+
+    /// Gives each client its true wall clock, without waiting for evidence that it matters.
+    #[doc(hidden)]
+    pub fn assume_wall_clock(&self) {
+        self.learnt.learn_wall_clock();
     }
 
     /// Switches the program to another stream of random numbers.

@@ -26,6 +26,8 @@ pub(crate) struct RunSpec {
     pub perturbation: Perturbation,
     /// Under the shared clock: the milliseconds by which the client's wall clock is ahead at its start.
     pub wall_offset: Option<i64>,
+    /// The run tests for nondeterminism, so a runner must not answer from a cache.
+    pub is_repetition: bool,
 }
 
 /// Asks a runner for one run.

@@ -15,7 +15,7 @@ use overtake_sim::names::Text;
 use overtake_sim::program::machine::{inside, outside};
 use overtake_sim::program::{Context, SimWatch, SimZooKeeper};
 use overtake_sim::stores::unsupported::Unsupported;
-use overtake_sim::zookeeper::{Request, Response, WatchTable, WatcherType, Write};
+use overtake_sim::zookeeper::{Request, Response, Stat, WatchTable, WatcherType, Write};
 
 use super::wire::{self, Ask, Connect, Frame, Invalid, unsupported};
 use super::{access, reply};
@@ -72,6 +72,29 @@ fn uses_system_nodes(request: &Request) -> bool {
         | Request::GetChildren { path, .. }
         | Request::GetChildren2 { path, .. } => is_system(path),
         _ => false,
+    }
+}
+
+/// The reply to a read of the ensemble's configuration, which Curator watches. It is empty and never changes.
+fn read_config(ask: &Ask) -> Option<Response> {
+    let is_config = |path: &Text| path.full() == "/zookeeper/config";
+    let stat = Stat {
+        czxid: 0,
+        mzxid: 0,
+        pzxid: 0,
+        version: 0,
+        cversion: 0,
+        aversion: -1,
+        owner: None,
+        data_length: 0,
+        children: 0,
+    };
+    match ask {
+        Ask::Request(Request::GetData { path, .. }) if is_config(path) => {
+            Some(Response::Data(Some(Text::new("")), stat))
+        }
+        Ask::CheckWatches(path, _) | Ask::RemoveWatches(path, _) if is_config(path) => Some(Response::Done),
+        _ => None,
     }
 }
 
@@ -218,6 +241,7 @@ impl Connection {
         let refuse = |what: &str| Err(unsupported(format!("{what} in a check")));
         match &frame.ask {
             _ if !frame.acls.iter().all(|acls| access::is_open(acls)) => refuse("restrictive ACLs"),
+            ask if read_config(ask).is_some() => Ok(None),
             Ask::Request(request) if uses_system_nodes(request) => refuse("the nodes under /zookeeper"),
             Ask::Request(request) => Ok(Some(request.clone())),
             Ask::Auth(scheme, _) if scheme != "digest" => refuse(&format!("the authentication scheme {scheme}")),
@@ -302,9 +326,9 @@ impl Connection {
     }
 
     fn answer(&mut self) -> bool {
-        let Some((_, answer)) = self.calls.front_mut() else { return false };
+        let Some((frame, answer)) = self.calls.front_mut() else { return false };
         let answer = match answer {
-            None => Ok((Response::Done, None)),
+            None => Ok((read_config(&frame.ask).unwrap_or(Response::Done), None)),
             Some(answer) => match answer.as_mut().now_or_never() {
                 Some(answer) => answer,
                 None => return false,
@@ -326,7 +350,9 @@ impl Connection {
         {
             client.watch(table, path, events);
         }
-        if let Ask::CheckWatches(path, kind) | Ask::RemoveWatches(path, kind) = frame.ask {
+        if let Ask::CheckWatches(path, kind) | Ask::RemoveWatches(path, kind) = frame.ask
+            && read_config(&frame.ask).is_none()
+        {
             // Events precede the reply, so the list holds exactly the watches that had not fired at the server.
             let is_meant = |watched: &Watched| watched.path == path && kind.covers(watched.table);
             answer = client.watches.iter().any(is_meant).then_some(Response::Done).ok_or(ZkError::NoWatcher);

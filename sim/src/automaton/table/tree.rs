@@ -333,7 +333,10 @@ impl Table {
 
     /// A parked client may hold something in a static, such as a pool. The search restarts with one client at a time.
     fn blame_parking(&self, program: u16) -> Result<(), ProgramError> {
-        self.programs[usize::from(program)].learnt.learn_shared_statics();
+        let blamed = &self.programs[usize::from(program)];
+        if !blamed.profile().is_process {
+            blamed.learnt.learn_shared_statics();
+        }
         self.ensure_same_setup(program)
     }
 

@@ -7,7 +7,7 @@
 use std::collections::BTreeSet;
 use std::sync::atomic::Ordering;
 
-use super::{Growth, Vertex, VertexId, fingerprint, inputs};
+use super::{Growth, Launch, Vertex, VertexId, fingerprint, inputs};
 use crate::automaton::canonical::landing_with_all;
 use crate::automaton::table::{NodeId, Replay, Table};
 use crate::names::{Id, VisitIds, slot_of};
@@ -25,6 +25,9 @@ pub(super) const SECOND_REPLAYS: usize = 64;
 /// A longer history is too expensive for the extra variants.
 const MAX_EXTRA_DEPTH: usize = 48;
 
+/// By how much the wall clock of a process is set ahead to see whether it matters: 100 days, and an odd time of day.
+const WALL_SHIFT: i64 = 100 * 86_400_000 + 45_296_789;
+
 /// How a replay differs from the first run.
 #[derive(Clone, Copy)]
 struct Variation {
@@ -36,6 +39,8 @@ struct Variation {
     /// Applies to the inputs in the range `reordered`, except where the search varies the order itself.
     reordering: Option<Reordering>,
     reordered: (usize, usize),
+    /// The milliseconds by which the wall clock is set ahead.
+    wall_shift: i64,
 }
 
 const EXACT: Variation = Variation {
@@ -44,6 +49,7 @@ const EXACT: Variation = Variation {
     relisted: None,
     reordering: None,
     reordered: (0, usize::MAX),
+    wall_shift: 0,
 };
 
 /// The first report of a replay that is not the recorded one.
@@ -88,9 +94,16 @@ impl Table {
         }
     }
 
-    fn verify_vertex(&self, growth: &mut Growth, vertex: VertexId) -> Result<(), ProgramError> {
+    /// The variants in which a leaf is replayed.
+    fn leaf_variants(&self, growth: &mut Growth, vertex: VertexId) -> Vec<u16> {
         let Vertex { launch, depth, .. } = growth.vertices[vertex as usize];
-        let learnt = &self.programs[usize::from(launch.program)].learnt;
+        let program = &self.programs[usize::from(launch.program)];
+        // Threads have more orders than the two that are tried.
+        if program.profile().is_process {
+            growth.has_sampled_orders = true;
+            return vec![0];
+        }
+        let learnt = &program.learnt;
         let mut variants = match learnt.has_drawn() && !learnt.draws() {
             true => vec![LOW_STREAM as u16, HIGH_STREAM as u16],
             false => vec![0],
@@ -108,6 +121,14 @@ impl Table {
                 None => growth.has_sampled_orders = true,
             }
         }
+        variants
+    }
+
+    fn verify_vertex(&self, growth: &mut Growth, vertex: VertexId) -> Result<(), ProgramError> {
+        let variants = self.leaf_variants(growth, vertex);
+        let program = &self.programs[usize::from(growth.vertices[vertex as usize].launch.program)];
+        let learnt = &program.learnt;
+        let wall_shift = if program.profile().is_process && !learnt.reads_wall_clock() { WALL_SHIFT } else { 0 };
         let path = growth.path(vertex);
         let reorderings = path.iter().filter(|vertex| vertex.reordering.is_some()).count();
         let may_reorder = reorderings < self.tree().max_reorderings.load(Ordering::Relaxed);
@@ -116,6 +137,7 @@ impl Table {
                 reordering: self.variation(variant).reordering.filter(|_| may_reorder),
                 // Once the order of hash maps is known to matter, the streams sample it.
                 environment: if learnt.has_turned() { Replay::Masked } else { Replay::Perturbed(variant) },
+                wall_shift,
                 ..self.variation(variant)
             };
             while let Some(divergence) = self.diverges(&path, variation())? {
@@ -155,8 +177,10 @@ impl Table {
         let observation = self.history_of(path).describe_last();
         let (name, first) = (self.program_name(program).to_owned(), self.behaviour(path[path.len() - 1]));
         // A nondeterministic client may match once by chance.
-        for _ in 0..3 {
-            if let Some(Divergence { behaviour: second, at, .. }) = self.diverges(path, EXACT)? {
+        let is_process = self.programs[usize::from(program)].profile().is_process;
+        for _ in 0..if is_process { 1 } else { 3 } {
+            let repeated = Variation { environment: Replay::Repeated, ..EXACT };
+            if let Some(Divergence { behaviour: second, at, .. }) = self.diverges(path, repeated)? {
                 self.blame_parking(program)?;
                 let (observation, first) = (self.history_of(&path[..=at]).describe_last(), self.behaviour(path[at]));
                 return Err(ProgramError::NotDeterministic { program: name, observation, first, second });
@@ -170,6 +194,12 @@ impl Table {
             if self.learn_site(path, cause, varied)? || kinds(varied).map(is_new).contains(&true) {
                 return Ok(());
             }
+        }
+        if varied.wall_shift != 0
+            && self.diverges(path, Variation { wall_shift: varied.wall_shift, ..EXACT })?.is_some()
+        {
+            learnt.learn_wall_clock();
+            return Err(ProgramError::LearntMore { program: name });
         }
         if !learnt.has_turned()
             && self.diverges(path, Variation { environment: Replay::HashKeys(variant), ..EXACT })?.is_some()
@@ -228,7 +258,7 @@ impl Table {
     /// Replays a path, and compares each report with the recorded one.
     fn diverges(&self, path: &[&Vertex], variation: Variation) -> Result<Option<Divergence>, ProgramError> {
         self.ensure_running()?;
-        let launch = path[0].launch;
+        let launch = Launch { wall_offset: path[0].launch.wall_offset + variation.wall_shift, ..path[0].launch };
         let original = self.history_of(path);
         let history =
             variation.renamed.map_or_else(|| original.clone(), |variant| original.renamed(self.naming, variant));

@@ -1,0 +1,178 @@
+//! Opening, reading, writing and closing descriptors.
+
+use crate::abi::error::{EACCES, EAGAIN, EBADF, EINTR};
+use crate::abi::{self, nr};
+use crate::control::{self, RESERVED};
+use crate::raw::context::Call;
+use crate::raw::sys::{self, input, output};
+use crate::raw::{Global, memory};
+use crate::threads::{self, Ended};
+use crate::wire::{Frame, Tag};
+use crate::{clock, identity, network};
+
+/// Files in which a runtime shares state with other processes. It works without them.
+const SHARED_STATE: [&[u8]; 2] = [b"hsperfdata_", b"/var/lib/libuuid/"];
+
+/// The device and inodes of the files that stand for standard output and error.
+static CAPTURED: Global<(u64, [u64; 2])> = Global::new((0, [0; 2]));
+
+pub fn capture(device: u64, inodes: [u64; 2]) {
+    CAPTURED.with(|it| *it = (device, inodes));
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Kind {
+    Pipe,
+    Socket,
+    /// `/dev/random` or `/dev/urandom`.
+    Random,
+    /// Standard output or error.
+    Captured {
+        is_error: bool,
+    },
+    /// An `eventfd` or the like, or a descriptor that is not open.
+    Anonymous,
+    File,
+}
+
+/// The kind and the inode of a descriptor.
+pub fn identify(descriptor: usize) -> (Kind, u64) {
+    let mut stat = [0u64; 18];
+    sys::call(nr::FSTAT, [descriptor, output(&mut stat)]);
+    let [device, inode, _, mode, _, special, ..] = stat;
+    let (captured_device, inodes) = CAPTURED.with(|it| *it);
+    let kind = match mode & 0o17_0000 {
+        0 => Kind::Anonymous,
+        0o1_0000 => Kind::Pipe,
+        0o14_0000 => Kind::Socket,
+        0o2_0000 if matches!(special, 0x108 | 0x109) => Kind::Random,
+        _ if device == captured_device && inodes.contains(&inode) => Kind::Captured { is_error: inode == inodes[1] },
+        _ => Kind::File,
+    };
+    (kind, inode)
+}
+
+/// `open`, `openat` and `mkdir`, whose path is the argument at this index.
+pub fn open(call: &Call<'_>, at: usize) -> isize {
+    let mut arguments = call.arguments();
+    let path = memory::read_text(arguments[at]);
+    if SHARED_STATE.iter().any(|name| path.windows(name.len()).any(|part| part == *name)) {
+        return EACCES;
+    }
+    let own = || format!("/proc/{}/", identity::process_id());
+    let rest = path.starts_with(b"/proc/").then(|| path.strip_prefix(own().as_bytes())).flatten();
+    let real = rest.map(|rest| [b"/proc/self/", rest, b"\0"].concat());
+    arguments[at] = real.as_deref().map_or(arguments[at], input);
+    sys::call(call.number(), arguments)
+}
+
+/// The address and length of each buffer of a read or write.
+fn buffers(call: &Call<'_>) -> Vec<[usize; 2]> {
+    let [_, address, len, ..] = call.arguments();
+    let list = |address: usize, len: usize| (0..len).map(|at| memory::read(address + 16 * at)).collect();
+    match call.number() {
+        nr::READV | nr::WRITEV => list(address, len),
+        nr::SENDMSG | nr::RECVMSG => list(memory::read(address + 16), memory::read(address + 24)),
+        _ => vec![[address, len]],
+    }
+}
+
+fn gather(call: &Call<'_>) -> Vec<u8> {
+    buffers(call).into_iter().flat_map(|[address, len]| memory::read_bytes(address, len)).collect()
+}
+
+/// Repeats an operation without blocking, and waits between attempts if the client's call would have blocked.
+fn blocking(call: &Call<'_>, timeout_option: usize, mut operation: impl FnMut() -> isize) -> isize {
+    let [descriptor, _, third, fourth, ..] = call.arguments();
+    let flags = sys::call(nr::FCNTL, [descriptor, abi::F_GETFL]) as usize;
+    let message_flags = match call.number() {
+        nr::RECVFROM | nr::SENDTO => fourth,
+        nr::RECVMSG | nr::SENDMSG => third,
+        _ => 0,
+    };
+    if flags & abi::O_NONBLOCK != 0 || message_flags & abi::MSG_DONTWAIT != 0 {
+        return operation();
+    }
+    let (mut timeout, mut len) = ([0i64; 2], 16u32);
+    sys::call(nr::GETSOCKOPT, [descriptor, abi::SOL_SOCKET, timeout_option, output(&mut timeout), output(&mut len)]);
+    let deadline = (timeout != [0; 2]).then(|| clock::after_timeval(timeout));
+    let mut attempt = || {
+        sys::call(nr::FCNTL, [descriptor, abi::F_SETFL, flags | abi::O_NONBLOCK]);
+        let result = operation();
+        sys::call(nr::FCNTL, [descriptor, abi::F_SETFL, flags]);
+        Some(result).filter(|result| *result != EAGAIN)
+    };
+    loop {
+        match threads::wait(deadline, call.signal_mask(), &mut attempt) {
+            Ok(result) => return result,
+            Err(Ended::TimedOut) => return EAGAIN,
+            Err(Ended::Interrupted { restarts: false }) => return EINTR,
+            Err(Ended::Interrupted { restarts: true }) => {}
+        }
+    }
+}
+
+const SO_RCVTIMEO: usize = 20;
+const SO_SNDTIMEO: usize = 21;
+
+pub fn read(call: &Call<'_>) -> isize {
+    match identify(call.arguments()[0]).0 {
+        Kind::Random => buffers(call).into_iter().map(|[address, len]| identity::fill_random(address, len)).sum(),
+        Kind::File | Kind::Captured { .. } => call.forward(),
+        _ => blocking(call, SO_RCVTIMEO, || call.forward()),
+    }
+}
+
+/// Nothing ever connects to a client.
+pub fn accept(call: &Call<'_>) -> isize {
+    blocking(call, SO_RCVTIMEO, || EAGAIN)
+}
+
+pub fn write(call: &Call<'_>) -> isize {
+    let descriptor = call.arguments()[0];
+    match identify(descriptor).0 {
+        Kind::File | Kind::Random => call.forward(),
+        Kind::Captured { is_error } => {
+            let frame = Frame::new(Tag::Output, [is_error.into()]).with_bytes(gather(call));
+            control::send(&frame);
+            frame.bytes.len() as isize
+        }
+        kind => {
+            let mut written = blocking(call, SO_SNDTIMEO, || call.forward());
+            let len = buffers(call).iter().map(|[_, len]| *len as isize).sum();
+            // A blocking write returns only when all bytes are written.
+            let bytes = if (1..len).contains(&written) { gather(call) } else { Vec::new() };
+            loop {
+                if kind == Kind::Socket {
+                    network::drain();
+                }
+                let Some(rest) = bytes.get(written as usize..).filter(|rest| !rest.is_empty()) else { return written };
+                threads::note_progress();
+                match blocking(call, SO_SNDTIMEO, || sys::call(nr::WRITE, [descriptor, input(rest), rest.len()])) {
+                    more @ 1.. => written += more,
+                    _ => return written,
+                }
+            }
+        }
+    }
+}
+
+/// A call that closes or replaces this descriptor.
+pub fn close(call: &Call<'_>, descriptor: usize) -> isize {
+    if RESERVED.contains(&(descriptor as u32 as usize)) { EBADF } else { call.forward() }
+}
+
+pub fn close_range(call: &Call<'_>) -> isize {
+    let [first, last, flags, ..] = call.arguments().map(|argument| argument as u32 as usize);
+    let parts = [(first, last.min(RESERVED.start - 1)), (first.max(RESERVED.end), last)];
+    let parts = parts.into_iter().filter(|(first, last)| first <= last);
+    parts.map(|(first, last)| sys::call(nr::CLOSE_RANGE, [first, last, flags])).min().unwrap_or(0)
+}
+
+/// Takes a file lock without waiting. Another run of the client may hold it, so a conflict says nothing.
+pub fn lock(number: usize, arguments: [usize; 3]) -> isize {
+    match sys::call(number, arguments) {
+        EAGAIN | EACCES => control::refuse(Tag::Unsupported, "a file lock that another process holds"),
+        result => result,
+    }
+}

@@ -1,0 +1,240 @@
+//! The client's threads, as coroutines on one kernel thread.
+//!
+//! A thread runs until it blocks. A blocked thread checks its own condition again whenever anything may have changed,
+//! which is after each system call of another thread and at the start of each turn. Threads take turns round-robin.
+
+use crate::abi::error::EINTR;
+use crate::abi::{self, nr};
+use crate::raw::context::{self, Call};
+use crate::raw::sys::{self, output};
+use crate::raw::{Global, memory};
+use crate::{clock, control, futex, identity, network, signals};
+
+/// Above every real thread id, so that an id in a copy of the process never meets a real one.
+const FIRST_ID: u32 = 6_000_000;
+
+/// The JVM's own threads. Their periodic timers do not concern the program, so time never passes just for them.
+const HOUSEKEEPING: [&[u8]; 10] = [
+    b"VM Thread",
+    b"VM Periodic",
+    b"C1 Compiler",
+    b"C2 Compiler",
+    b"Sweeper thread",
+    b"Monitor Deflat",
+    b"Service Thread",
+    b"Common-Cleaner",
+    b"GC Thread",
+    b"G1 ",
+];
+
+#[derive(Default)]
+struct Thread {
+    id: u32,
+    stack: usize,
+    thread_pointer: usize,
+    /// The futex that `pthread_join` waits on.
+    exit_futex: usize,
+    /// The epoch in which the thread last found that it cannot go on.
+    blocked_in: u64,
+    deadline: Option<u64>,
+    /// Signals from other threads.
+    signals: u64,
+    is_housekeeping: bool,
+}
+
+struct Scheduler {
+    /// The oldest comes first.
+    threads: Vec<Thread>,
+    current: u32,
+    /// Counts the events that may unblock a thread.
+    epoch: u64,
+    turn_began_in: u64,
+    is_newest_first: bool,
+    created: u32,
+}
+
+static SCHEDULER: Global<Scheduler> = Global::new(Scheduler {
+    threads: Vec::new(),
+    current: 0,
+    epoch: 1,
+    turn_began_in: 0,
+    is_newest_first: false,
+    created: 0,
+});
+
+impl Scheduler {
+    fn thread(&mut self, id: u32) -> Option<&mut Thread> {
+        self.threads.iter_mut().find(|thread| thread.id == id)
+    }
+
+    fn running(&mut self) -> &mut Thread {
+        self.thread(self.current).expect("the running thread exists")
+    }
+
+    /// The thread that runs after the given one, or first in a turn.
+    fn next(&self, after: Option<u32>) -> Option<&Thread> {
+        let ready = || self.threads.iter().filter(|thread| thread.blocked_in != self.epoch);
+        match self.is_newest_first {
+            false => ready().find(|thread| after.is_none_or(|id| thread.id > id)).or_else(|| ready().next()),
+            true => ready().rfind(|thread| after.is_none_or(|id| thread.id < id)).or_else(|| ready().next_back()),
+        }
+    }
+
+    fn deadline(&self) -> Option<u64> {
+        // The shortest waits of the JVM are back-offs, for which the program may be waiting.
+        let counts = |thread: &&Thread| !thread.is_housekeeping || thread.deadline == Some(clock::now() + 1);
+        self.threads.iter().filter(counts).filter_map(|thread| thread.deadline).chain(signals::alarm()).min()
+    }
+}
+
+/// Registers the only thread of a process that was just executed or forked.
+pub fn keep_only_this_one() {
+    let mut thread_pointer = 0;
+    sys::call(nr::ARCH_PRCTL, [abi::ARCH_GET_FS, output(&mut thread_pointer)]);
+    // The C library has already stored the real id.
+    let id = sys::call(nr::GETTID, []) as u32;
+    SCHEDULER.with(|it| (it.threads, it.current) = (vec![Thread { id, thread_pointer, ..Thread::default() }], id));
+}
+
+pub fn begin_turn(is_newest_first: bool) {
+    SCHEDULER.with(|it| {
+        it.epoch += 1;
+        (it.turn_began_in, it.is_newest_first) = (it.epoch, is_newest_first);
+    });
+}
+
+/// Notes that blocked threads may be able to go on.
+pub fn note_progress() {
+    SCHEDULER.with(|it| it.epoch += 1);
+}
+
+pub fn current() -> u32 {
+    SCHEDULER.with(|it| it.current)
+}
+
+/// The id that `gettid` returns. That of the main thread is the process id.
+pub fn public_id() -> isize {
+    let id = current();
+    (if id < FIRST_ID { identity::process_id() } else { id }) as isize
+}
+
+/// The thread that the client means by an id.
+pub fn find(id: usize) -> Option<u32> {
+    let is_main = id as u32 == identity::process_id();
+    let is_meant = |thread: &u32| if is_main { *thread < FIRST_ID } else { *thread == id as u32 };
+    SCHEDULER.with(|it| it.threads.iter().map(|thread| thread.id).find(is_meant))
+}
+
+pub fn set_name(name: &[u8]) {
+    SCHEDULER.with(|it| it.running().is_housekeeping = HOUSEKEEPING.iter().any(|known| name.starts_with(known)));
+}
+
+/// Queues a signal until the thread runs.
+pub fn post(id: u32, signal: usize) {
+    SCHEDULER.with(|it| it.thread(id).into_iter().for_each(|thread| thread.signals |= signals::bit(signal)));
+}
+
+/// `clone` with `CLONE_THREAD`.
+pub fn spawn(call: &Call<'_>) -> isize {
+    const PARENT_SETTID: usize = 0x10_0000;
+    const CHILD_CLEARTID: usize = 0x20_0000;
+    let [flags, stack, parent_id, child_id, thread_pointer, _] = call.arguments();
+    SCHEDULER.with(|it| {
+        let id = FIRST_ID + it.created;
+        it.created += 1;
+        if flags & PARENT_SETTID != 0 {
+            memory::write(parent_id, id);
+        }
+        let exit_futex = if flags & CHILD_CLEARTID != 0 { child_id } else { 0 };
+        it.threads.push(Thread { id, stack: call.duplicate(stack), thread_pointer, exit_futex, ..Thread::default() });
+        id as isize
+    })
+}
+
+pub fn exit(code: usize) -> ! {
+    let (exit_futex, is_last) = SCHEDULER.with(|it| {
+        let (exit_futex, current) = (it.running().exit_futex, it.current);
+        it.threads.retain(|thread| thread.id != current);
+        (exit_futex, it.threads.is_empty())
+    });
+    if is_last {
+        sys::exit(code);
+    }
+    memory::write(exit_futex, 0u32);
+    futex::wake(exit_futex, usize::MAX, u32::MAX);
+    loop {
+        schedule();
+    }
+}
+
+/// Lets the other threads run. A thread that does so over and over is waiting for time to pass, and sleeps instead.
+pub fn yield_now(mask: u64) {
+    const COST_IN_CLOCK_READS: u32 = 50;
+    if clock::is_spinning(COST_IN_CLOCK_READS) {
+        let _ = wait(Some(clock::end_of_spin()), mask, || None::<()>);
+    } else {
+        SCHEDULER.with(|it| it.running().blocked_in = 0);
+        schedule();
+    }
+}
+
+/// Why a wait ended without a result.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Ended {
+    TimedOut,
+    /// A signal handler has run.
+    Interrupted {
+        restarts: bool,
+    },
+}
+
+impl Ended {
+    /// The result of a call that is not restarted.
+    pub fn or_timed_out(self, result: isize) -> isize {
+        if self == Self::TimedOut { result } else { EINTR }
+    }
+}
+
+/// Blocks the running thread until `attempt` succeeds. Signals outside `mask` interrupt it.
+pub fn wait<T>(deadline: Option<u64>, mask: u64, mut attempt: impl FnMut() -> Option<T>) -> Result<T, Ended> {
+    loop {
+        if let Some(result) = attempt() {
+            return Ok(result);
+        }
+        if let Some(restarts) = signals::deliver(mask) {
+            return Err(Ended::Interrupted { restarts });
+        }
+        if deadline.is_some_and(|deadline| deadline <= clock::now()) {
+            return Err(Ended::TimedOut);
+        }
+        SCHEDULER.with(|it| (it.running().blocked_in, it.running().deadline) = (it.epoch, deadline));
+        schedule();
+        SCHEDULER.with(|it| it.running().deadline = None);
+    }
+}
+
+/// Runs other threads, and waits for the checker if there are none, until it is this thread's turn again.
+fn schedule() {
+    let mut after = Some(current());
+    let (id, stack, thread_pointer) = loop {
+        if let Some(next) = SCHEDULER.with(|it| it.next(after).map(|next| (next.id, next.stack, next.thread_pointer))) {
+            break next;
+        }
+        if network::drain() | network::flush() {
+            note_progress();
+            continue;
+        }
+        let (deadline, has_run) = SCHEDULER.with(|it| (it.deadline(), it.epoch != it.turn_began_in));
+        control::idle(deadline, has_run);
+        after = None;
+    };
+    if id != current() {
+        let mut unused = 0;
+        let save = SCHEDULER.with(|it| {
+            let previous = std::mem::replace(&mut it.current, id);
+            output(it.thread(previous).map_or(&mut unused, |thread| &mut thread.stack))
+        });
+        context::switch(save, stack, thread_pointer);
+    }
+    signals::raise_all(SCHEDULER.with(|it| std::mem::take(&mut it.running().signals)));
+}

@@ -1,0 +1,240 @@
+//! The tree of a command's turns and reactions, with processes parked at some of its nodes.
+//!
+//! A known turn costs nothing. A new one is given to the process that is parked at its node, or else to a copy of the
+//! nearest *snapshot* above it, which first repeats the turns in between. A snapshot is kept wherever that repetition
+//! has become more expensive than a copy. Parking affects only the cost: every repeated reaction must be the known one.
+
+use std::collections::{BTreeMap, HashMap};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::{Duration, Instant};
+
+use overtake_platform::Refusal;
+use overtake_platform::refusal::Cause;
+use overtake_sim::runner::{ProcessSetup, Purpose};
+
+use crate::Command;
+use crate::instance::{Instance, Launch, reap_dying, refusals};
+use crate::turn::{Reaction, Rest, Turn};
+
+/// A snapshot is kept where the turns since the last one took this many times as long as a copy.
+const SNAPSHOT_FACTOR: u32 = 4;
+/// Each parked process needs a descriptor of the checker.
+const MAX_PARKED: usize = 200;
+
+type NodeId = usize;
+
+/// Runs with the same lane share their results.
+type Lane = (Purpose, usize);
+
+struct Node {
+    /// `None` for a root, which stands for a process that has not started.
+    edge: Option<Edge>,
+    children: HashMap<(Lane, Turn), NodeId>,
+}
+
+struct Edge {
+    parent: NodeId,
+    turn: Turn,
+    reaction: Arc<Reaction>,
+}
+
+struct Parked {
+    instance: Instance,
+    /// A snapshot is only copied. Any other process moves on.
+    is_snapshot: bool,
+    /// How long it would take to get here from the nearest snapshot above.
+    cost: Duration,
+    bytes: usize,
+    /// The process with the lowest value is ended first.
+    worth: Duration,
+}
+
+#[derive(Default)]
+struct Tree {
+    nodes: Vec<Node>,
+    roots: HashMap<(Lane, Launch), NodeId>,
+    parked: BTreeMap<NodeId, Parked>,
+    /// The worth of the last process that was ended. Adding it ages the others (GreedyDual; Young, 1994).
+    inflation: Duration,
+    /// How long the fastest copy took.
+    copy_cost: Option<Duration>,
+    repetitions: usize,
+}
+
+pub struct Cache {
+    command: Command,
+    tree: Mutex<Tree>,
+}
+
+impl Cache {
+    pub fn new(command: Command) -> Self {
+        Self { command, tree: Mutex::default() }
+    }
+
+    fn tree(&self) -> MutexGuard<'_, Tree> {
+        self.tree.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+impl Drop for Cache {
+    fn drop(&mut self) {
+        self.tree().parked.clear();
+        reap_dying();
+    }
+}
+
+/// The position of one run in the tree.
+pub struct Cursor {
+    cache: Arc<Cache>,
+    launch: Launch,
+    lane: Lane,
+    node: NodeId,
+}
+
+impl Cursor {
+    pub fn new(cache: Arc<Cache>, launch: Launch, setup: ProcessSetup) -> Self {
+        let mut tree = cache.tree();
+        let is_repetition = setup.purpose == Purpose::Repetition;
+        tree.repetitions += usize::from(is_repetition);
+        let lane = (setup.purpose, if is_repetition { tree.repetitions } else { 0 });
+        // The start of the runtime is verified at one time of day, and not again for every late start.
+        let root_lane = if setup.is_shifted && !is_repetition { (Purpose::Search, 0) } else { lane };
+        let new = tree.nodes.len();
+        let node = *tree.roots.entry((root_lane, launch.clone())).or_insert(new);
+        if node == new {
+            tree.nodes.push(Node { edge: None, children: HashMap::new() });
+        }
+        drop(tree);
+        Self { cache, launch, lane, node }
+    }
+
+    /// Gives the client its next turn.
+    pub fn advance(&mut self, turn: Turn) -> Result<Arc<Reaction>, Refusal> {
+        let cache = self.cache.clone();
+        let mut tree = cache.tree();
+        let is_root = tree.nodes[self.node].edge.is_none();
+        let key = (if is_root { (Purpose::Search, 0) } else { self.lane }, turn);
+        self.node = match tree.nodes[self.node].children.get(&key) {
+            Some(child) => *child,
+            None => self.grow(&mut tree, key)?,
+        };
+        Ok(tree.edge(self.node).reaction.clone())
+    }
+
+    fn grow(&self, tree: &mut Tree, (lane, turn): (Lane, Turn)) -> Result<NodeId, Refusal> {
+        let (mut instance, mut cost) = self.reach(tree)?;
+        let reaction = Arc::new(timed(&mut cost, || instance.take_turn(&turn))?);
+        let (child, has_exited) = (tree.nodes.len(), matches!(reaction.rest, Rest::Exited(_)));
+        if let (None, Rest::Exited(result)) = (&tree.nodes[self.node].edge, &reaction.rest) {
+            return Err(refusals::never_connected(result, &reaction.log));
+        }
+        let edge = Edge { parent: self.node, turn: turn.clone(), reaction };
+        tree.nodes.push(Node { edge: Some(edge), children: HashMap::new() });
+        tree.nodes[self.node].children.insert((lane, turn), child);
+        if !has_exited {
+            tree.park(child, instance, cost, false, self.cache.command.memory)?;
+        }
+        Ok(child)
+    }
+
+    /// A process in the state of this cursor, and what it has cost since the last snapshot.
+    fn reach(&self, tree: &mut Tree) -> Result<(Instance, Duration), Refusal> {
+        let (mut path, mut at) = (Vec::new(), self.node);
+        let (mut instance, mut cost) = loop {
+            if let Some(found) = tree.unpark(at) {
+                break found;
+            }
+            let Some(edge) = &tree.nodes[at].edge else {
+                break (Instance::start(&self.cache.command, &self.launch)?, Duration::ZERO);
+            };
+            path.push(std::mem::replace(&mut at, edge.parent));
+        };
+        loop {
+            if cost > SNAPSHOT_FACTOR * tree.copy_cost.unwrap_or_default()
+                && let Some(copy) = tree.copy(&mut instance)
+            {
+                let original = std::mem::replace(&mut instance, copy);
+                tree.park(at, original, std::mem::take(&mut cost), true, self.cache.command.memory)?;
+            }
+            let Some(next) = path.pop() else { return Ok((instance, cost)) };
+            let reaction = timed(&mut cost, || instance.take_turn(&tree.edge(next).turn))?;
+            if !reaction.matches(&tree.edge(next).reaction) {
+                return Err(tree.difference(next, &reaction));
+            }
+            at = next;
+        }
+    }
+}
+
+fn timed<T>(total: &mut Duration, work: impl FnOnce() -> T) -> T {
+    let start = Instant::now();
+    let result = work();
+    *total += start.elapsed();
+    result
+}
+
+impl Tree {
+    fn edge(&self, node: NodeId) -> &Edge {
+        self.nodes[node].edge.as_ref().expect("the node is not a root")
+    }
+
+    fn copy(&mut self, instance: &mut Instance) -> Option<Instance> {
+        let mut cost = Duration::ZERO;
+        let copy = timed(&mut cost, || instance.copy())?;
+        self.copy_cost = Some(self.copy_cost.map_or(cost, |least| least.min(cost)));
+        Some(copy)
+    }
+
+    /// Takes the process at this node, or a copy if it is a snapshot.
+    fn unpark(&mut self, node: NodeId) -> Option<(Instance, Duration)> {
+        let mut parked = self.parked.remove(&node)?;
+        if !parked.is_snapshot {
+            return Some((parked.instance, parked.cost));
+        }
+        let copy = self.copy(&mut parked.instance)?;
+        self.parked.insert(node, Parked { worth: self.inflation + parked.cost, ..parked });
+        Some((copy, Duration::ZERO))
+    }
+
+    fn park(
+        &mut self,
+        node: NodeId,
+        instance: Instance,
+        cost: Duration,
+        is_snapshot: bool,
+        memory: usize,
+    ) -> Result<(), Refusal> {
+        let mut bytes = instance.resident_bytes();
+        if bytes > memory {
+            let evidence = format!("a client occupies {} MiB, and {} MiB are left for it", bytes >> 20, memory >> 20);
+            return Err(Refusal::limit(evidence, "raise `--memory`"));
+        }
+        let new = Parked { instance, is_snapshot, cost, bytes, worth: self.inflation + cost };
+        bytes += self.parked.values().map(|parked| parked.bytes).sum::<usize>();
+        while bytes > memory || self.parked.len() >= MAX_PARKED {
+            let least = self.parked.iter().min_by_key(|(_, parked)| parked.worth).map(|(node, _)| *node);
+            let ended = least.and_then(|node| self.parked.remove(&node)).expect("the excess is parked");
+            (bytes, self.inflation) = (bytes - ended.bytes, ended.worth);
+        }
+        self.parked.insert(node, new);
+        Ok(())
+    }
+
+    /// The transcripts of two runs that agree before this node.
+    fn difference(&self, node: NodeId, second: &Reaction) -> Refusal {
+        const MAX_TURNS_SHOWN: usize = 4;
+        let last = self.edge(node);
+        let before = std::iter::successors(Some(last), |edge| self.nodes[edge.parent].edge.as_ref()).skip(1);
+        let mut lines: Vec<_> =
+            before.take(MAX_TURNS_SHOWN).map(|it| format!("{}: {}", it.turn, it.reaction)).collect();
+        lines.reverse();
+        lines.push(format!("{}; the first run {}", last.turn, last.reaction));
+        lines.push(format!("the second run {second}"));
+        Refusal::new(
+            Cause::Unsupported,
+            "process is not deterministic",
+            lines.join("\n"),
+            "keep state only on the servers: a file that one run changes must not affect another",
+        )
+    }
+}

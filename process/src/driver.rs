@@ -1,0 +1,170 @@
+//! Relays between a client's process and the simulated servers, until both are quiescent.
+
+use std::collections::BTreeMap;
+use std::io::{ErrorKind, Read, Write};
+use std::os::fd::OwnedFd;
+use std::os::unix::net::UnixStream;
+use std::pin::Pin;
+use std::sync::Arc;
+use std::task::{Context as TaskContext, Poll};
+use std::time::Duration;
+
+use futures_util::FutureExt;
+use overtake_host::Network;
+use overtake_platform::{Refusal, environment, sandbox};
+use overtake_recipes::Environment;
+use overtake_sim::program::Context;
+use overtake_sim::program::machine::{inside, log, outside};
+use overtake_sim::stores::deployment::Endpoint;
+
+use crate::cache::{Cache, Cursor};
+use crate::instance::{Launch, refusals};
+use crate::output;
+use crate::turn::{ConnectionId, Event, Reaction, Rest, Turn};
+
+/// A client that exchanges this many messages with the servers without one step of the world is refused.
+const MAX_TURNS: usize = 10_000;
+
+/// The driver is polled after each observation, so it polls its operations without a waker.
+pub struct Driver {
+    ctx: Context,
+    cursor: Cursor,
+    network: Network,
+    /// The client's ends of its connections to the protocols.
+    ends: BTreeMap<ConnectionId, UnixStream>,
+    /// `None` before the first turn.
+    rest: Option<Rest>,
+    timer: Option<Pin<Box<dyn Future<Output = ()>>>>,
+}
+
+/// The variables that tell a client where the servers are.
+fn addresses(ctx: &Context) -> Vec<(&'static str, String)> {
+    let redis: Vec<_> = (0..ctx.servers_at(&Endpoint::REDIS) as u16).map(|at| ctx.redis_url_of(at)).collect();
+    let all = [
+        ("REDIS_URL", redis.first().cloned()),
+        ("REDIS_URLS", (!redis.is_empty()).then(|| redis.join(","))),
+        ("MONGODB_URI", ctx.has_documents().then(|| ctx.mongodb_url())),
+        ("ZOOKEEPER", ctx.has_zookeeper().then(|| ctx.zookeeper_address())),
+        ("MEMCACHED", (ctx.hash_table_nodes() > 0).then(|| ctx.memcached_addresses().join(","))),
+    ];
+    all.into_iter().filter_map(|(name, value)| Some((name, value?))).collect()
+}
+
+impl Driver {
+    pub fn new(ctx: Context, cache: Arc<Cache>) -> Self {
+        let setup = ctx.process_setup().expect("the client is a process");
+        // Every runtime seeds a generator.
+        environment::record(|usage| (usage.entropy, usage.random_numbers) = (true, true));
+        let launch = Launch { seed: setup.seed, wall_clock: setup.wall_clock, addresses: addresses(&ctx) };
+        let cursor = sandbox::outside(|| Cursor::new(cache, launch, setup));
+        Self { network: Network::new(&ctx), ctx, cursor, ends: BTreeMap::new(), rest: None, timer: None }
+    }
+
+    fn run(&mut self) -> Poll<Result<(), String>> {
+        self.timer.take().and_then(FutureExt::now_or_never);
+        let now = self.ctx.local_millis();
+        for _ in 0..MAX_TURNS {
+            let events = self.receive();
+            match self.rest {
+                Some(Rest::Idle(deadline)) if events.is_empty() && deadline.is_none_or(|it| it > now) => {
+                    if let Some(deadline) = deadline {
+                        let ctx = self.ctx.clone();
+                        let timer = Box::pin(async move { ctx.sleep(Duration::from_millis(deadline - now)).await });
+                        self.timer.insert(timer).now_or_never();
+                    }
+                    return Poll::Pending;
+                }
+                _ => {}
+            }
+            // The runtime starts in one order, so that all runs share that turn.
+            let is_newest_first = self.rest.is_some() && self.ctx.reordering().is_some_and(|it| it.tasks && !it.second);
+            let turn = Turn { now, is_newest_first, events };
+            let reaction = sandbox::outside(|| self.cursor.advance(turn)).unwrap_or_else(|refusal| refusal.raise());
+            self.apply(&reaction);
+            if let Rest::Exited(result) = &reaction.rest {
+                self.ends.clear();
+                self.serve();
+                return Poll::Ready(result.clone());
+            }
+        }
+        let evidence = "the client keeps sending commands that concern only its connection, such as `PING`";
+        Refusal::limit(evidence, "sleep between them").raise()
+    }
+
+    fn serve(&mut self) {
+        while self.network.work() {}
+    }
+
+    /// Takes what the servers have sent.
+    fn receive(&mut self) -> Vec<Event> {
+        let mut events = Vec::new();
+        for (id, mut end) in std::mem::take(&mut self.ends) {
+            let mut bytes = Vec::new();
+            let is_open = loop {
+                self.serve();
+                let before = bytes.len();
+                let is_open = end.read_to_end(&mut bytes).is_err_and(|error| error.kind() == ErrorKind::WouldBlock);
+                if !is_open || bytes.len() == before {
+                    break is_open;
+                }
+            };
+            outside(&mut bytes);
+            events.extend((!bytes.is_empty()).then_some(Event::Data(id, bytes)));
+            match is_open {
+                true => _ = self.ends.insert(id, end),
+                false => events.push(Event::Close(id)),
+            }
+        }
+        self.serve();
+        events
+    }
+
+    fn apply(&mut self, reaction: &Reaction) {
+        for event in &reaction.events {
+            match event {
+                Event::Open(id, port) => self.open(*id, *port),
+                Event::Data(id, bytes) => self.send(*id, bytes.clone()),
+                Event::Close(id) => _ = self.ends.remove(id),
+            }
+            self.serve();
+        }
+        reaction.directives.iter().for_each(|directive| output::obey(&self.ctx, directive));
+        reaction.log.iter().cloned().for_each(log);
+        self.rest = Some(reaction.rest.clone());
+    }
+
+    fn open(&mut self, id: ConnectionId, port: u16) {
+        if !self.network.ports().contains(&port) {
+            refusals::unreachable(&format!("port {port} of localhost")).raise();
+        }
+        let pair = UnixStream::pair().and_then(|(near, far)| {
+            near.set_nonblocking(true)?;
+            far.set_nonblocking(true)?;
+            Ok((near, far))
+        });
+        let (near, far) = pair.unwrap_or_else(|error| refusals::system("open a connection", &error).raise());
+        self.network.accept(port, OwnedFd::from(far).into());
+        self.ends.insert(id, near);
+    }
+
+    fn send(&mut self, id: ConnectionId, mut bytes: Vec<u8>) {
+        inside(&mut bytes);
+        let mut rest = &bytes[..];
+        while let Some(end) = self.ends.get_mut(&id).filter(|_| !rest.is_empty()) {
+            match end.write(rest) {
+                Ok(written) => rest = &rest[written..],
+                Err(error) if error.kind() == ErrorKind::WouldBlock && self.network.work() => {}
+                // The server has closed the connection, which `receive` reports.
+                Err(_) => break,
+            }
+        }
+    }
+}
+
+impl Future for Driver {
+    type Output = Result<(), String>;
+
+    fn poll(mut self: Pin<&mut Self>, _: &mut TaskContext<'_>) -> Poll<Self::Output> {
+        self.run()
+    }
+}

@@ -1,0 +1,83 @@
+//! Refuses a program into which the library cannot be preloaded, before it runs. It would reach real servers.
+
+use std::ffi::OsStr;
+use std::fs::File;
+use std::io::Read;
+use std::os::unix::ffi::OsStrExt;
+use std::os::unix::fs::PermissionsExt;
+use std::path::{Path, PathBuf};
+
+use object::elf::{EM_X86_64, FileHeader64};
+use object::read::ReadCache;
+use object::read::elf::{FileHeader, ProgramHeader};
+use object::{Endianness, Error};
+use overtake_platform::Refusal;
+
+use super::refusals::cannot_run;
+
+/// The kernel follows no more interpreters of scripts.
+const MAX_INTERPRETERS: usize = 5;
+
+/// Finds a program as a shell would.
+pub fn find(program: &OsStr, directory: &Path, search_path: &OsStr) -> Result<PathBuf, Refusal> {
+    let (candidates, place) = match program.as_bytes().contains(&b'/') {
+        true => (vec![directory.join(program)], ""),
+        false => (std::env::split_paths(search_path).map(|it| directory.join(it).join(program)).collect(), " on PATH"),
+    };
+    let is_program =
+        |path: &PathBuf| path.metadata().is_ok_and(|it| it.is_file() && it.permissions().mode() & 0o111 != 0);
+    candidates.into_iter().find(is_program).ok_or_else(|| {
+        let help = "give the program and its arguments as separate words, as in `-- python3 job.py`";
+        cannot_run(format!("there is no executable file {program:?}{place}"), help)
+    })
+}
+
+/// Inspects the program, or the interpreter of a script. Relative paths start at `directory`.
+pub fn inspect(program: &Path, directory: &Path) -> Result<(), Refusal> {
+    let mut path = program.to_owned();
+    for _ in 0..MAX_INTERPRETERS {
+        let refuse = |what: &str| {
+            let help = "use a program that links glibc dynamically, as Python, Node, Java and Rust do by default";
+            cannot_run(format!("{} {what}, so its clock and sockets cannot be controlled", path.display()), help)
+        };
+        let mut start = Vec::new();
+        let file =
+            File::open(directory.join(&path)).and_then(|file| (&file).take(256).read_to_end(&mut start).and(Ok(file)));
+        let file = match file {
+            Ok(file) => file,
+            // `exec` will fail.
+            Err(error) if error.kind() != std::io::ErrorKind::PermissionDenied => break,
+            Err(_) => return Err(refuse("is not readable")),
+        };
+        if let Some(line) = start.strip_prefix(b"#!") {
+            let interpreter = line.split(u8::is_ascii_whitespace).find(|word| !word.is_empty()).unwrap_or_default();
+            path = OsStr::from_bytes(interpreter).into();
+        } else if file.metadata().is_ok_and(|it| it.permissions().mode() & 0o6000 != 0) {
+            return Err(refuse("sets its user or group id"));
+        } else if start.starts_with(b"\x7fELF") {
+            return obstacle(file).unwrap_or(Some("is not a 64-bit program")).map_or(Ok(()), |what| Err(refuse(what)));
+        } else {
+            break;
+        }
+    }
+    Ok(())
+}
+
+fn obstacle(file: File) -> Result<Option<&'static str>, Error> {
+    let data = &ReadCache::new(file);
+    let header = FileHeader64::<Endianness>::parse(data)?;
+    let (endian, mut loader) = (header.endian()?, None);
+    for segment in header.program_headers(endian, data)? {
+        loader = loader.or(segment.interpreter(endian, data)?);
+        if let Ok(Some(mut notes)) = segment.notes(endian, data)
+            && std::iter::from_fn(|| notes.next().ok()?).any(|note| note.name() == b"Go")
+        {
+            return Ok(Some("is a Go program"));
+        }
+    }
+    Ok(match loader.map(String::from_utf8_lossy) {
+        _ if header.e_machine(endian) != EM_X86_64 => Some("is for another processor"),
+        None => Some("is statically linked"),
+        Some(loader) => (!loader.contains("ld-linux")).then_some("does not use glibc"),
+    })
+}

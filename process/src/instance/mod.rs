@@ -1,0 +1,254 @@
+//! One running client: the process that the checker started, and its descendants. One of them runs at a time.
+
+mod channel;
+mod child;
+mod executable;
+mod layout;
+mod patience;
+pub mod refusals;
+mod start;
+
+use std::collections::BTreeMap;
+use std::ffi::OsStr;
+use std::os::fd::{AsFd, OwnedFd};
+use std::os::unix::ffi::OsStrExt;
+use std::path::Path;
+use std::sync::Arc;
+
+use overtake_platform::Refusal;
+use rustix::event::{PollFd, PollFlags, poll};
+use rustix::process::{Pid, PidfdFlags, pidfd_open};
+
+use self::channel::{Channel, Received};
+use self::child::Child;
+pub use self::child::reap_dying;
+use self::patience::Patience;
+pub use self::start::Launch;
+use self::start::{Lineage, Started, Unwelcomed};
+use crate::Command;
+use crate::output::Lines;
+use crate::turn::{ConnectionId, Event, Reaction, Rest, Turn};
+use crate::wire::{Frame, NEVER, Tag};
+
+/// The most bytes that a client may send to the servers in one turn.
+const MAX_TURN_BYTES: usize = 256 << 20;
+
+struct Process {
+    id: Pid,
+    channel: Channel,
+    /// Becomes readable when a descendant has exited. The first process has none.
+    exit: Option<OwnedFd>,
+    state: State,
+}
+
+#[derive(Clone, Default)]
+struct State {
+    /// It waits for `Resume`. A new process waits for `Welcome` instead.
+    is_idle: bool,
+    deadline: Option<u64>,
+    /// Its open connections, by its own numbers for them.
+    connections: BTreeMap<u64, ConnectionId>,
+}
+
+/// What a copy inherits.
+#[derive(Clone, Default)]
+struct Progress {
+    lines: Lines,
+    greetings: u64,
+    connections: ConnectionId,
+    has_connected: bool,
+    cannot_be_copied: bool,
+}
+
+pub struct Instance {
+    child: Child,
+    /// The child comes first.
+    processes: Vec<Process>,
+    progress: Progress,
+    lineage: Arc<Lineage>,
+    unwelcomed: Option<Unwelcomed>,
+}
+
+/// How one process has ended its part of a turn.
+enum Stop {
+    Idle { has_run: bool },
+    Started,
+    Exited,
+}
+
+fn process_id(word: u64) -> Option<Pid> {
+    Pid::from_raw(i32::try_from(word).ok()?)
+}
+
+impl Instance {
+    pub fn start(command: &Command, launch: &Launch) -> Result<Self, Refusal> {
+        let Started { child, channel, lineage, unwelcomed } = start::start(command, launch)?;
+        let processes = vec![Process { id: child.id(), channel, exit: None, state: State::default() }];
+        Ok(Self {
+            child,
+            processes,
+            progress: Progress::default(),
+            lineage: lineage.into(),
+            unwelcomed: Some(unwelcomed),
+        })
+    }
+
+    pub fn resident_bytes(&self) -> usize {
+        self.processes.iter().map(|process| child::resident_bytes(process.id)).sum()
+    }
+
+    /// An independent client in the same state; `None` if it has several processes, or state that cannot be copied.
+    pub fn copy(&mut self) -> Option<Self> {
+        let [original] = &self.processes[..] else { return None };
+        if !original.state.is_idle || std::mem::replace(&mut self.progress.cannot_be_copied, true) {
+            return None;
+        }
+        let reply = |channel: &Channel| loop {
+            match channel.receive() {
+                Received::Frame(frame, _) => return Some(frame.words[0]).filter(|word| *word != 0),
+                Received::Nothing => {}
+                Received::Closed => return None,
+            }
+        };
+        let (channel, far_end) = Channel::pair().ok()?;
+        original.channel.send(&Frame::new(Tag::Copy, []), Some(far_end.as_fd()));
+        drop(far_end);
+        let child = Child::adopt(process_id(reply(&original.channel)?)?);
+        reply(&channel)?;
+        self.progress.cannot_be_copied = false;
+        let processes = vec![Process { id: child.id(), channel, exit: None, state: original.state.clone() }];
+        Some(Self {
+            child,
+            processes,
+            progress: self.progress.clone(),
+            lineage: self.lineage.clone(),
+            unwelcomed: None,
+        })
+    }
+
+    /// Runs the processes in turn until all are idle.
+    pub fn take_turn(&mut self, turn: &Turn) -> Result<Reaction, Refusal> {
+        turn.events.iter().for_each(|event| self.deliver(event));
+        let mut reaction =
+            Reaction { events: Vec::new(), directives: Vec::new(), log: Vec::new(), rest: Rest::Started };
+        let (mut patience, mut at, mut settled) = (Patience::new(), 0, 0);
+        while settled < self.processes.len() {
+            at %= self.processes.len();
+            match self.run(at, turn, &mut reaction, &mut patience)? {
+                Stop::Idle { has_run } => (at, settled) = (at + 1, if has_run { 1 } else { settled + 1 }),
+                Stop::Started => return Ok(reaction),
+                Stop::Exited if at == 0 => {
+                    if let Some(unwelcomed) = &self.unwelcomed {
+                        self.progress.lines.push(true, &unwelcomed.errors(), &mut reaction);
+                    }
+                    self.progress.lines.finish(&mut reaction);
+                    return Ok(Reaction { rest: Rest::Exited(self.child.wait()), ..reaction });
+                }
+                Stop::Exited => {
+                    let Process { exit, state, .. } = self.processes.remove(at);
+                    reaction.events.extend(state.connections.into_values().map(Event::Close));
+                    // Its other descriptors may close after its channel.
+                    exit.iter().for_each(|exit| while poll(&mut [PollFd::new(exit, PollFlags::IN)], None).is_err() {});
+                    settled = 0;
+                }
+            }
+        }
+        let deadline = self.processes.iter().filter_map(|process| process.state.deadline).min();
+        Ok(Reaction { rest: Rest::Idle(deadline), ..reaction })
+    }
+
+    fn deliver(&self, event: &Event) {
+        let (Event::Open(id, _) | Event::Data(id, _) | Event::Close(id)) = event;
+        for process in &self.processes {
+            let Some((number, _)) = process.state.connections.iter().find(|(_, open)| *open == id) else { continue };
+            let frame = match event {
+                Event::Data(_, bytes) => Frame::new(Tag::Data, [*number]).with_bytes(&bytes[..]),
+                _ => Frame::new(Tag::Close, [*number]),
+            };
+            process.channel.send(&frame, None);
+        }
+    }
+
+    /// Runs one process until it stops.
+    fn run(
+        &mut self,
+        at: usize,
+        turn: &Turn,
+        reaction: &mut Reaction,
+        patience: &mut Patience,
+    ) -> Result<Stop, Refusal> {
+        let resume = Frame::new(Tag::Resume, [turn.now, turn.is_newest_first.into()]);
+        if self.processes[at].state.is_idle {
+            self.processes[at].channel.send(&resume, None);
+        }
+        let mut sent = 0;
+        loop {
+            let Process { id, channel, state, .. } = &mut self.processes[at];
+            patience.check(*id)?;
+            let (Frame { tag, words, bytes }, descriptor) = match channel.receive() {
+                Received::Frame(frame, descriptor) => (frame, descriptor),
+                Received::Nothing => continue,
+                Received::Closed => return Ok(Stop::Exited),
+            };
+            match tag {
+                Tag::Idle => {
+                    (state.is_idle, state.deadline) = (true, Some(words[0]).filter(|it| *it != NEVER));
+                    self.progress.has_connected |= words[2] != 0;
+                    return Ok(if words[2] != 0 { Stop::Started } else { Stop::Idle { has_run: words[1] != 0 } });
+                }
+                Tag::Hello => {
+                    reaction.events.extend(std::mem::take(&mut state.connections).into_values().map(Event::Close));
+                    let Lineage { launch, streams: [device, stdout, stderr], .. } = &*self.lineage;
+                    self.progress.greetings += 1;
+                    let seed =
+                        launch.seed.wrapping_mul(0x2545_F491_4F6C_DD1D).rotate_left(29) ^ self.progress.greetings;
+                    let words =
+                        [seed, launch.wall_clock, self.progress.has_connected.into(), *device, *stdout, *stderr];
+                    let first = self.unwelcomed.take();
+                    channel.send(&Frame::new(Tag::Welcome, words), first.as_ref().map(|it| it.lifeline.as_fd()));
+                    channel.send(&resume, None);
+                }
+                Tag::Open => {
+                    state.connections.insert(words[0], self.progress.connections);
+                    reaction.events.push(Event::Open(self.progress.connections, words[1] as u16));
+                    self.progress.connections += 1;
+                }
+                Tag::Data => {
+                    sent += bytes.len();
+                    if sent > MAX_TURN_BYTES {
+                        let evidence = format!("the client has sent {} MiB without waiting", MAX_TURN_BYTES >> 20);
+                        return Err(refusals::never_yields(evidence));
+                    }
+                    match (state.connections.get(&words[0]), reaction.events.last_mut()) {
+                        (Some(id), Some(Event::Data(last, earlier))) if id == last => earlier.extend(bytes),
+                        (id, _) => reaction.events.extend(id.map(|id| Event::Data(*id, bytes))),
+                    }
+                }
+                Tag::Close => reaction.events.extend(state.connections.remove(&words[0]).map(Event::Close)),
+                Tag::Output => self.progress.lines.push(words[0] != 0, &bytes, reaction),
+                Tag::Exec => {
+                    let path = Path::new(OsStr::from_bytes(&bytes));
+                    let own = Path::new("/proc").join(id.to_string());
+                    let path = path.strip_prefix("/proc/self").map_or(path.into(), |rest| own.join(rest));
+                    executable::inspect(&path, &own.join("cwd"))?;
+                    channel.send(&Frame::new(Tag::Exec, []), None);
+                }
+                Tag::Forked => {
+                    self.adopt(words[0], descriptor).map_err(|error| refusals::system("follow a fork", &error))?
+                }
+                Tag::Unreachable => return Err(refusals::unreachable(&String::from_utf8_lossy(&bytes))),
+                Tag::Unsupported => return Err(refusals::unsupported(&String::from_utf8_lossy(&bytes))),
+                Tag::Welcome | Tag::Resume | Tag::Copy | Tag::Copied => {
+                    return Err(Refusal::internal(format!("a client sent the frame {tag:?}")));
+                }
+            }
+        }
+    }
+
+    fn adopt(&mut self, id: u64, channel: Option<OwnedFd>) -> std::io::Result<()> {
+        let (id, channel) = process_id(id).zip(channel).ok_or(std::io::ErrorKind::InvalidData)?;
+        let exit = Some(pidfd_open(id, PidfdFlags::empty())?);
+        self.processes.push(Process { id, channel: Channel::new(channel)?, exit, state: State::default() });
+        Ok(())
+    }
+}

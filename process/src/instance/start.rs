@@ -1,0 +1,123 @@
+//! Starts a command under the preloaded library.
+
+use std::ffi::OsString;
+use std::fs::File;
+use std::io::{self, Write};
+use std::os::fd::{AsRawFd, OwnedFd};
+use std::os::unix::fs::{FileExt, MetadataExt};
+use std::os::unix::process::CommandExt;
+use std::sync::OnceLock;
+
+use overtake_platform::Refusal;
+use rustix::fs::{MemfdFlags, memfd_create};
+use rustix::pipe::{PipeFlags, pipe_with};
+
+use super::channel::Channel;
+use super::child::Child;
+use super::{executable, refusals};
+use crate::Command;
+
+const LIBRARY: &[u8] = include_bytes!(concat!(env!("OUT_DIR"), "/preload.so"));
+
+/// Variables that may name a real server, and are set only for those that are simulated.
+const ADDRESSES: [&str; 5] = ["REDIS_URL", "REDIS_URLS", "MONGODB_URI", "ZOOKEEPER", "MEMCACHED"];
+
+/// A run is short and is copied often, so the optimising compiler does not pay.
+const JAVA_OPTIONS: &str = "-XX:TieredStopAtLevel=1 -XX:-UsePerfData";
+
+/// What determines a client's behaviour, besides its command and its turns.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub struct Launch {
+    pub seed: u64,
+    /// Milliseconds since 1970.
+    pub wall_clock: u64,
+    pub addresses: Vec<(&'static str, String)>,
+}
+
+/// What a process shares with its copies.
+pub struct Lineage {
+    pub launch: Launch,
+    /// The device and the inodes of the files that stand for standard output and error.
+    pub streams: [u64; 3],
+    /// The write end of a pipe. When it closes, even because the checker is killed, the kernel kills all processes.
+    _lifeline: OwnedFd,
+}
+
+/// A process that has not yet been welcomed.
+pub struct Started {
+    pub child: Child,
+    pub channel: Channel,
+    pub lineage: Lineage,
+    pub unwelcomed: Unwelcomed,
+}
+
+pub struct Unwelcomed {
+    pub lifeline: OwnedFd,
+    stderr: File,
+}
+
+impl Unwelcomed {
+    /// What the dynamic loader has printed.
+    pub fn errors(&self) -> Vec<u8> {
+        let mut text = vec![0; 4096];
+        let len = self.stderr.read_at(&mut text, 0).unwrap_or(0);
+        text[..len].into()
+    }
+}
+
+fn memory_file(name: &str) -> io::Result<File> {
+    Ok(memfd_create(name, MemfdFlags::CLOEXEC)?.into())
+}
+
+/// The path of the library, which is a file in the checker's memory.
+fn library() -> io::Result<String> {
+    overtake_platform::internal_static! {
+        static FILE: OnceLock<File> = OnceLock::new();
+    }
+    if FILE.get().is_none() {
+        let mut file = memory_file("overtake-preload")?;
+        file.write_all(LIBRARY)?;
+        let _ = FILE.set(file);
+    }
+    let own_id = std::fs::read_link("/proc/self")?;
+    Ok(format!("/proc/{}/fd/{}", own_id.display(), FILE.get().expect("it was set").as_raw_fd()))
+}
+
+pub fn start(command: &Command, launch: &Launch) -> Result<Started, Refusal> {
+    let variable = |name: &str| {
+        let given = command.environment.iter().rfind(|(given, _)| given == name);
+        given.map(|(_, value)| value.into()).or_else(|| std::env::var_os(name)).unwrap_or_default()
+    };
+    let prefixed = |first: &str, separator: &str, name: &str| {
+        let rest: OsString = variable(name);
+        [first.into(), if rest.is_empty() { "" } else { separator }.into(), rest].join(&OsString::new())
+    };
+    let word = command.words.first().cloned().unwrap_or_default();
+    let directory = std::path::absolute(&command.directory).unwrap_or_else(|_| command.directory.clone());
+    let program = executable::find(&word, &directory, &variable("PATH"))?;
+    executable::inspect(&program, &directory)?;
+
+    let prepare = || -> io::Result<_> {
+        let (stdout, stderr) = (memory_file("overtake-stdout")?, memory_file("overtake-stderr")?);
+        let streams = [stdout.metadata()?.dev(), stdout.metadata()?.ino(), stderr.metadata()?.ino()];
+        let ((channel, far_end), (lifeline, held)) = (Channel::pair()?, pipe_with(PipeFlags::CLOEXEC)?);
+        let mut process = std::process::Command::new(&program);
+        process.arg0(&word).args(&command.words[1..]).current_dir(&directory);
+        process.stdin(far_end).stdout(stdout).stderr(stderr.try_clone()?);
+        ADDRESSES.iter().for_each(|name| _ = process.env_remove(name));
+        process.envs(launch.addresses.iter().cloned()).env("PYTHONUNBUFFERED", "1");
+        process.envs(command.environment.iter().cloned());
+        process.env("JAVA_TOOL_OPTIONS", prefixed(JAVA_OPTIONS, " ", "JAVA_TOOL_OPTIONS"));
+        process.env("LD_PRELOAD", prefixed(&library()?, ":", "LD_PRELOAD"));
+        let lineage = Lineage { launch: launch.clone(), streams, _lifeline: held };
+        Ok((process, channel, lineage, Unwelcomed { lifeline, stderr }))
+    };
+    let (process, channel, lineage, unwelcomed) =
+        prepare().map_err(|error| refusals::system("start a client", &error))?;
+    let child = Child::spawn(process).map_err(|error| {
+        let help =
+            "make sure that the command works on its own; a script needs a `#!` line with an existing interpreter";
+        refusals::cannot_run(format!("{} did not start: {error}", program.display()), help)
+    })?;
+    Ok(Started { child, channel, lineage, unwelcomed })
+}

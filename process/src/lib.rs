@@ -1,0 +1,60 @@
+//! Runs operating-system processes as clients: programs in Python, Node, Java or any language that links glibc.
+//!
+//! A library that is preloaded into the process (`preload/`) owns its clock, random bytes, sockets and threads. The
+//! process is then a function from *turns*, each a time and some bytes from the servers, to *reactions*. `cache` keeps
+//! the tree of those, and `driver` connects it to the servers' protocols. This crate has no stable API.
+
+#[cfg(supported)]
+mod cache;
+#[cfg(supported)]
+mod driver;
+#[cfg(supported)]
+mod instance;
+#[cfg(supported)]
+mod output;
+#[cfg(supported)]
+mod turn;
+#[cfg(supported)]
+mod wire;
+
+use std::ffi::OsString;
+use std::path::PathBuf;
+
+use overtake_sim::program::Program;
+
+/// How to start a client.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Command {
+    /// The program and its arguments.
+    pub words: Vec<OsString>,
+    /// The working directory.
+    pub directory: PathBuf,
+    /// Variables that are added to the checker's own environment.
+    pub environment: Vec<(String, String)>,
+    /// The bytes of memory that the parked processes of this command may occupy.
+    pub memory: usize,
+}
+
+impl Command {
+    /// A command that runs in the current directory.
+    pub fn new(words: impl IntoIterator<Item = impl Into<OsString>>) -> Self {
+        let words = words.into_iter().map(Into::into).collect();
+        Self { words, directory: ".".into(), environment: Vec::new(), memory: 2 << 30 }
+    }
+
+    /// The program whose clients run this command. Nothing is started before a check needs it.
+    pub fn into_program(self) -> Program {
+        let name = self.words.iter().map(|word| word.to_string_lossy()).collect::<Vec<_>>().join(" ");
+        #[cfg(supported)]
+        {
+            let cache = std::sync::Arc::new(cache::Cache::new(self));
+            Program::external(name, move |ctx| Box::pin(driver::Driver::new(ctx, cache.clone())))
+        }
+        #[cfg(not(supported))]
+        Program::external(name, |_| {
+            let evidence = "commands can be checked only on Linux for x86-64 with glibc";
+            overtake_platform::Refusal::unsupported(evidence, "run the check there, such as in a container").raise()
+        })
+    }
+}

@@ -1,0 +1,95 @@
+//! The frames between the checker and the preloaded library. Both sides compile this file.
+
+/// A frame starts with its tag, its words and the length of its bytes.
+pub const HEADER_LEN: usize = 8 * (WORDS + 2);
+const WORDS: usize = 6;
+
+/// A deadline that never comes.
+pub const NEVER: u64 = u64::MAX;
+
+/// The kind of a frame. Its words are listed in order.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Tag {
+    /// From a process that was just executed or forked.
+    Hello,
+    /// The reply: seed, wall clock at the client's start in milliseconds, whether the client has connected before, and
+    /// the device and inodes of standard output and error. The first process also gets the lifeline's descriptor.
+    Welcome,
+    /// To a process: milliseconds since the client's start, and whether the newest thread runs first.
+    Resume,
+    /// From a process that waits for `Resume`: its next deadline, whether it has run since the last one, and whether it
+    /// stopped only to be copied.
+    Idle,
+    /// From a process: connection and port.
+    Open,
+    /// Either way: connection, with the bytes.
+    Data,
+    /// Either way: connection.
+    Close,
+    /// From a process: whether it is standard error, with the bytes.
+    Output,
+    /// From a process: the id of its new child, with the descriptor of that child's channel.
+    Forked,
+    /// From a process, with the path of the program that it wants to execute. The checker returns the frame to agree.
+    Exec,
+    /// To an idle process, with the descriptor of a channel for its copy.
+    Copy,
+    /// The reply: the id of the copy, or 0. The copy sends the same with whether it is complete.
+    Copied,
+    /// From a process, with an address or name that it must not reach.
+    Unreachable,
+    /// From a process, with the name of something that is not simulated.
+    Unsupported,
+}
+
+impl Tag {
+    const ALL: [Self; 14] = [
+        Self::Hello,
+        Self::Welcome,
+        Self::Resume,
+        Self::Idle,
+        Self::Open,
+        Self::Data,
+        Self::Close,
+        Self::Output,
+        Self::Forked,
+        Self::Exec,
+        Self::Copy,
+        Self::Copied,
+        Self::Unreachable,
+        Self::Unsupported,
+    ];
+}
+
+#[derive(Debug)]
+pub struct Frame {
+    pub tag: Tag,
+    pub words: [u64; WORDS],
+    pub bytes: Vec<u8>,
+}
+
+impl Frame {
+    pub fn new<const N: usize>(tag: Tag, first: [u64; N]) -> Self {
+        let mut words = [0; WORDS];
+        words[..N].copy_from_slice(&first);
+        Self { tag, words, bytes: Vec::new() }
+    }
+
+    pub fn with_bytes(self, bytes: impl Into<Vec<u8>>) -> Self {
+        Self { bytes: bytes.into(), ..self }
+    }
+
+    pub fn encode(&self) -> Vec<u8> {
+        let header = [self.tag as u64].into_iter().chain(self.words).chain([self.bytes.len() as u64]);
+        let mut encoded: Vec<u8> = header.flat_map(u64::to_le_bytes).collect();
+        encoded.extend_from_slice(&self.bytes);
+        encoded
+    }
+
+    /// The frame with this header. The caller reads its bytes into the buffer.
+    pub fn decode(header: &[u8; HEADER_LEN]) -> Option<Self> {
+        let word = |at: usize| u64::from_le_bytes(std::array::from_fn(|byte| header[8 * at + byte]));
+        let tag = Tag::ALL.into_iter().find(|tag| *tag as u64 == word(0))?;
+        Some(Self { tag, words: std::array::from_fn(|at| word(at + 1)), bytes: vec![0; word(WORDS + 1) as usize] })
+    }
+}

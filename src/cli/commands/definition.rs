@@ -1,0 +1,227 @@
+//! The description of a scenario of commands, as `overtake.toml` holds it and as `run` builds it from flags.
+
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+
+use overtake_checker::{Scenario, scenario};
+use overtake_models::properties;
+use overtake_process::Command;
+use overtake_sim::program::Program;
+use serde::{Deserialize, Serialize};
+
+use crate::cli::bounds::Bounds;
+use crate::cli::exit::{Failure, Outcome};
+
+/// The number of clients if none is given.
+const DEFAULT_CLIENTS: usize = 2;
+
+/// A program and its arguments.
+#[derive(Clone, Debug, Deserialize, Serialize)]
+#[serde(untagged, expecting = "a command: a string, or an array of strings")]
+pub enum Words {
+    /// Split as a shell would, but without expansions or operators.
+    Line(String),
+    List(Vec<String>),
+}
+
+/// Whether there is a kind of server, or how many.
+#[derive(Clone, Copy, Debug, Deserialize, Serialize)]
+#[serde(untagged, expecting = "true, false or a number of servers up to 255")]
+pub enum Servers {
+    Flag(bool),
+    Count(u8),
+}
+
+/// A property that is checked unless it is turned off.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, Serialize, clap::ValueEnum)]
+#[serde(rename_all = "kebab-case")]
+pub enum DefaultProperty {
+    /// Every client exits
+    Ends,
+    /// At most one client has the mark `holds`
+    Holds,
+    /// Nobody deletes, overwrites or renews another client's expiring key
+    Keys,
+    /// The final data is that of a serial order
+    Serial,
+}
+
+#[derive(Clone, Debug, Default, Deserialize, Serialize)]
+#[serde(rename_all = "kebab-case")]
+pub struct Definition {
+    pub name: String,
+    pub about: Option<String>,
+    /// The property that is expected to be violated.
+    pub violates: Option<String>,
+    /// Relative to the file.
+    pub directory: Option<PathBuf>,
+    pub redis: Option<Servers>,
+    pub memcached: Option<Servers>,
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub mongodb: bool,
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub zookeeper: bool,
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub zxids: bool,
+    pub command: Option<Words>,
+    pub clients: Option<usize>,
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub may_fail: bool,
+    pub hit_while: Option<String>,
+    pub setup: Option<Words>,
+    pub check: Option<Words>,
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub without: Vec<DefaultProperty>,
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub ignore: Vec<String>,
+    /// Every other key is a flag for a bound.
+    #[serde(flatten)]
+    pub bounds: toml::Table,
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub env: BTreeMap<String, String>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub client: Vec<Client>,
+}
+
+/// Clients with a command of their own.
+#[derive(Clone, Debug, Deserialize, Serialize)]
+#[serde(rename_all = "kebab-case", deny_unknown_fields)]
+pub struct Client {
+    name: Option<String>,
+    command: Words,
+    count: Option<usize>,
+    may_fail: Option<bool>,
+    #[serde(default)]
+    spared: bool,
+    hit_while: Option<String>,
+    #[serde(default)]
+    env: BTreeMap<String, String>,
+}
+
+fn is_default<T: Default + PartialEq>(value: &T) -> bool {
+    *value == T::default()
+}
+
+fn count(servers: Option<Servers>) -> u8 {
+    match servers {
+        None => 0,
+        Some(Servers::Flag(has)) => has.into(),
+        Some(Servers::Count(count)) => count,
+    }
+}
+
+impl Words {
+    fn split(&self) -> Outcome<Vec<String>> {
+        let words = match self {
+            Self::List(words) => words.clone(),
+            Self::Line(line) => {
+                let words = shlex::split(line);
+                let words =
+                    words.ok_or_else(|| Failure::bad_input(format!("the command {line:?} has an open quote")))?;
+                if let Some(operator) =
+                    words.iter().find(|word| ["&&", "||", "|", ";", ">", "<"].contains(&word.as_str()))
+                {
+                    let help = "no shell runs it, so write `sh -c '…'`";
+                    return Err(Failure::bad_input(format!("the command {line:?} contains `{operator}`; {help}")));
+                }
+                words
+            }
+        };
+        if words.is_empty() { Err(Failure::bad_input("a command is empty")) } else { Ok(words) }
+    }
+}
+
+impl Definition {
+    fn groups(&self) -> Outcome<Vec<Client>> {
+        match (&self.command, &self.client[..]) {
+            (Some(command), []) => Ok(vec![Client {
+                name: None,
+                command: command.clone(),
+                count: Some(self.clients.unwrap_or(DEFAULT_CLIENTS)),
+                may_fail: None,
+                spared: false,
+                hit_while: None,
+                env: BTreeMap::new(),
+            }]),
+            (None, [_, ..]) if self.clients.is_none() => Ok(self.client.clone()),
+            _ => Err(Failure::bad_input("give either `command` and `clients`, or `[[scenario.client]]` tables")),
+        }
+    }
+
+    fn with_servers(&self, mut scenario: Scenario) -> Outcome<Scenario> {
+        let (redis, memcached) = (count(self.redis), count(self.memcached));
+        if redis == 0 && memcached == 0 && !self.mongodb && !self.zookeeper {
+            return Err(Failure::bad_input("there is no server; add `redis`, `zookeeper`, `mongodb` or `memcached`"));
+        }
+        if redis > 0 {
+            scenario = scenario.redis_servers(redis.into());
+        }
+        if memcached > 0 {
+            scenario = scenario.memcached(memcached);
+        }
+        if self.mongodb {
+            scenario = scenario.mongodb();
+        }
+        if self.zookeeper {
+            // Programs parse sequence numbers, as in a fencing token.
+            scenario = scenario.zookeeper().literal_numbers();
+        }
+        Ok(if self.zxids { scenario.zxids() } else { scenario })
+    }
+
+    fn with_properties(&self, mut scenario: Scenario) -> Scenario {
+        let has = |property| !self.without.contains(&property);
+        if has(DefaultProperty::Holds) {
+            scenario = scenario.property_if_it_applies(properties::at_most_one_live_holder());
+        }
+        if has(DefaultProperty::Keys) {
+            scenario = scenario.property_if_it_applies(properties::nobody_takes_anothers_key());
+        }
+        if has(DefaultProperty::Ends) {
+            scenario = scenario.property_if_it_applies(properties::nobody_waits_forever());
+            scenario = scenario.property(properties::everybody_ends());
+        }
+        //SERIAL
+        scenario.property(properties::no_program_fails())
+    }
+
+    fn bounds(&self) -> Outcome<Bounds> {
+        let text = |value: &toml::Value| value.as_str().map_or_else(|| value.to_string(), str::to_owned);
+        Bounds::from_pairs(self.bounds.iter().map(|(key, value)| (key.as_str(), text(value))))
+    }
+
+    /// Builds the scenario. Its commands run in `base`, and their parked processes share half of `memory`.
+    pub fn scenario(&self, base: &Path, memory: usize) -> Outcome<Scenario> {
+        let groups = self.groups()?;
+        let program = |words: &Words, own: &BTreeMap<String, String>| -> Outcome<Program> {
+            let mut command = Command::new(words.split()?);
+            command.directory = self.directory.as_ref().map_or_else(|| base.into(), |directory| base.join(directory));
+            command.environment = self.env.clone().into_iter().chain(own.clone()).collect();
+            command.memory = memory / 2 / groups.len();
+            Ok(command.into_program())
+        };
+        let scenario = scenario(&self.name).about(self.about.clone().unwrap_or_default()).subject("commands");
+        let mut scenario = self.with_servers(scenario)?;
+        for group in &groups {
+            let (program, count) = (program(&group.command, &group.env)?, group.count.unwrap_or(1));
+            scenario = scenario.clients_running(count, program).named(group.name.as_deref().unwrap_or("client"));
+            if group.may_fail.unwrap_or(self.may_fail) {
+                scenario = scenario.may_fail();
+            }
+            if group.spared {
+                scenario = scenario.spared();
+            }
+            if let Some(mark) = group.hit_while.as_ref().or(self.hit_while.as_ref()) {
+                scenario = scenario.hit_while(mark.clone().leak());
+            }
+        }
+        scenario = self.with_properties(scenario);
+        //SETUP
+        if let Some(expected) = &self.violates {
+            let names: Vec<_> = scenario.all_properties().iter().map(|property| property.name).collect();
+            let unknown = || Failure::bad_input(format!("`violates` must be one of {names:?}, not {expected:?}"));
+            scenario = scenario.expect_violation(names.iter().find(|name| *name == expected).ok_or_else(unknown)?);
+        }
+        self.bounds()?.apply(&scenario)
+    }
+}

@@ -1,0 +1,8 @@
+//! Scenarios whose clients are commands: `run`, and the scenarios of `overtake.toml`.
+
+mod config;
+mod definition;
+mod run;
+
+pub(super) use config::load;
+pub(super) use run::{Running, run};

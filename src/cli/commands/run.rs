@@ -1,0 +1,125 @@
+//! `run`: checks one command, given with its servers and bounds on the command line.
+
+use std::ffi::OsString;
+use std::hash::{DefaultHasher, Hash, Hasher};
+use std::path::{Path, PathBuf};
+
+use super::config;
+use super::definition::{DefaultProperty, Definition, Servers, Words};
+use crate::cli::args::{Output, Search};
+use crate::cli::bounds::Bounds;
+use crate::cli::exit::{Exit, Failure, Outcome};
+use crate::cli::screen::quoted;
+use crate::cli::{CommandLine, check, files};
+use crate::traces::slug;
+
+#[derive(Debug, clap::Args)]
+#[command(group(clap::ArgGroup::new("server").required(true).multiple(true)))]
+pub struct Running {
+    /// The command of one client, after `--`
+    #[arg(last = true, required = true)]
+    command: Vec<String>,
+    /// Simulate Redis at REDIS_URL and localhost:6379, or N independent servers
+    #[arg(long, group = "server", value_name = "N", num_args = 0..=1, default_missing_value = "1")]
+    #[arg(help_heading = "Servers")]
+    redis: Option<u8>,
+    /// Simulate ZooKeeper at ZOOKEEPER and localhost:2181
+    #[arg(long, group = "server", help_heading = "Servers")]
+    zookeeper: bool,
+    /// Simulate MongoDB at MONGODB_URI and localhost:27017
+    #[arg(long, group = "server", help_heading = "Servers")]
+    mongodb: bool,
+    /// Simulate memcached at MEMCACHED and localhost:11211, or N nodes
+    #[arg(long, group = "server", value_name = "N", num_args = 0..=1, default_missing_value = "1")]
+    #[arg(help_heading = "Servers")]
+    memcached: Option<u8>,
+    /// Show ZooKeeper's transaction ids to a client that reads czxid or mzxid
+    #[arg(long, requires = "zookeeper", help_heading = "Servers")]
+    zxids: bool,
+    /// A command that creates the initial data
+    #[arg(long, value_name = "CMD", help_heading = "Properties")]
+    setup: Option<String>,
+    /// A command that must exit with 0 on the final data. It replaces the comparison with serial orders
+    #[arg(long, value_name = "CMD", help_heading = "Properties")]
+    check: Option<String>,
+    /// Leave matching keys, paths, collections or fields out of the comparison with serial orders
+    #[arg(long, value_name = "PATTERN", help_heading = "Properties")]
+    ignore: Vec<String>,
+    /// Turn off a default property
+    #[arg(long, value_name = "PROPERTY", value_delimiter = ',', help_heading = "Properties")]
+    without: Vec<DefaultProperty>,
+    /// Allow clients to exit with an error
+    #[arg(long, help_heading = "Properties")]
+    may_fail: bool,
+    /// Inject faults only while a client has this mark
+    #[arg(long, value_name = "MARK", help_heading = "Bounds")]
+    hit_while: Option<String>,
+    /// The scenario's name in traces and reports [default: the command]
+    #[arg(long, help_heading = "Output")]
+    name: Option<String>,
+    /// Write the scenario to this file, in the format of overtake.toml
+    #[arg(long, value_name = "FILE", help_heading = "Output")]
+    save: Option<PathBuf>,
+    #[command(flatten)]
+    bounds: Bounds,
+    #[command(flatten)]
+    search: Search,
+    #[command(flatten)]
+    output: Output,
+}
+
+impl Running {
+    fn definition(&self) -> Outcome<Definition> {
+        let directory = std::env::current_dir()
+            .map_err(|error| Failure::bad_input(format!("cannot read the current directory: {error}")))?;
+        let value = |text: String| text.parse().map_or(toml::Value::String(text), toml::Value::Integer);
+        Ok(Definition {
+            name: self.name.clone().unwrap_or_else(|| self.command.join(" ")),
+            directory: Some(directory),
+            redis: self.redis.map(Servers::Count),
+            memcached: self.memcached.map(Servers::Count),
+            mongodb: self.mongodb,
+            zookeeper: self.zookeeper,
+            zxids: self.zxids,
+            command: Some(Words::List(self.command.clone())),
+            clients: self.bounds.clients(),
+            may_fail: self.may_fail,
+            hit_while: self.hit_while.clone(),
+            setup: self.setup.clone().map(Words::Line),
+            check: self.check.clone().map(Words::Line),
+            without: self.without.clone(),
+            ignore: self.ignore.clone(),
+            bounds: self.bounds.pairs().map(|(flag, text)| (flag.into(), value(text))).collect(),
+            ..Definition::default()
+        })
+    }
+}
+
+/// A trace never names a command to run, so a counterexample is saved together with a file that defines its scenario.
+pub fn run(line: &CommandLine, how: &Running, typed: &[OsString]) -> Outcome {
+    let definition = how.definition()?;
+    let (scenario, text) = (definition.scenario(Path::new("."), how.search.memory)?, config::text(&definition)?);
+    let path = how.save.clone().unwrap_or_else(|| {
+        let mut hasher = DefaultHasher::new();
+        text.hash(&mut hasher);
+        how.output.out.join(format!("{}-{:06x}.toml", slug(&definition.name), hasher.finish() >> 40))
+    });
+    if how.save.is_some() {
+        if path.exists() && files::read(&path)? != text {
+            let sentence = format!("refusing to overwrite {}; give `--save` a new file", path.display());
+            return Err(Failure::new(Exit::CannotWrite, sentence));
+        }
+        files::write(&path, &text)?;
+    }
+    let arguments = typed.iter().skip(1).map(|word| quoted(&word.to_string_lossy()));
+    let own = CommandLine {
+        program: format!("{} --config {}", line.program, quoted(&path.to_string_lossy())),
+        reproduce: Some([line.program.clone()].into_iter().chain(arguments).collect::<Vec<_>>().join(" ")),
+        ..CommandLine::new(vec![scenario])
+    };
+    let exit = check::check(&own, &[definition.name], false, &Bounds::default(), &how.search, &how.output)?;
+    if matches!(exit, Exit::Falsified | Exit::Inconclusive) {
+        files::write(&path, &text)?;
+    }
+    Ok(exit)
+}
