@@ -6,6 +6,8 @@ use overtake_platform::self_test;
 use overtake_sim::program::Program;
 use overtake_sim::world::World;
 
+use crate::property::final_data::Judges;
+
 /// An assumption of a proof.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
@@ -26,6 +28,8 @@ pub enum Assumption {
     HitWhile(String, &'static str),
     /// Clients do not depend on these, which cannot be detected on this platform.
     Undetectable(Vec<&'static str>),
+    /// The comparison with serial orders has left these out.
+    NotCompared(Vec<String>),
 }
 
 impl fmt::Display for Assumption {
@@ -40,6 +44,7 @@ impl fmt::Display for Assumption {
             Self::SharedStatics => f.write_str("no static holds per-process state: all clients share one copy"),
             Self::Spared(client) => write!(f, "no fault hits {client}"),
             Self::HitWhile(client, mark) => write!(f, "faults hit {client} only while it has the mark {mark:?}"),
+            Self::NotCompared(data) => write!(f, "a serial order may differ in: {}", data.join("; ")),
             Self::Undetectable(sources) => {
                 write!(f, "clients do not depend on what this platform cannot detect: {}", sources.join(", "))
             }
@@ -60,6 +65,7 @@ pub(super) fn of_proof(searched: &World) -> Vec<Assumption> {
         setup.programs.iter().any(Program::reads_wall_clock).then_some(Assumption::StartDate),
         automaton.any_runner(|profile| profile.unchecked_statics).then_some(Assumption::SharedStatics),
         (!undetectable.is_empty()).then_some(Assumption::Undetectable(undetectable)),
+        Some(Judges::left_out(searched)).filter(|data| !data.is_empty()).map(Assumption::NotCompared),
     ];
     let of_clients = setup.clients.iter().map(|client| match client.victim {
         false => Some(Assumption::Spared(client.name.clone())),

@@ -1,5 +1,6 @@
 //! Properties: what must hold of a world.
 
+pub(crate) mod final_data;
 mod outcome;
 mod requirement;
 

@@ -46,6 +46,10 @@ pub(super) enum Mistake {
     /// This method states a bound on time, and the clients are models.
     NoClock(&'static str),
     TimeTooLong(&'static str),
+    /// This method runs a program under the clock, and the scenario has models.
+    NeedsProductionCode(&'static str),
+    /// What the setup program has done, as the predicate of a sentence.
+    SetupFailed(String),
     NoProperty,
     InapplicableProperty {
         property: &'static str,
@@ -107,6 +111,15 @@ impl fmt::Display for ScenarioError {
             Mistake::TimeTooLong(method) => {
                 invalid(&format!("passes more than a year to `.{method}(…)`"), "pass a shorter time")
             }
+            Mistake::NeedsProductionCode(method) => invalid(
+                &format!("calls `.{method}(…)`, which needs production code, but has models"),
+                &format!("remove `.{method}(…)`, or run production code with `.redis()` or another server"),
+            ),
+            Mistake::SetupFailed(evidence) => Diagnostic::new(
+                "setup failed",
+                format!("the setup of {name:?} {evidence}"),
+                "make the setup succeed on its own: it runs before any client, on the data that the scenario declares",
+            ),
             Mistake::NoProperty => {
                 invalid("has no property to check", "add one with `.property(…)`, `.always(…)` or `.at_rest(…)`")
             }

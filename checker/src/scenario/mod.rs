@@ -1,9 +1,12 @@
 //! Scenarios: clients, servers, fault bounds, properties and the expected verdict.
 
+mod auxiliary;
 mod error;
 mod faults;
+mod final_data;
 mod requirements;
 mod runners;
+mod setup;
 mod stores;
 mod time;
 #[doc(hidden)]
@@ -22,6 +25,8 @@ use overtake_sim::zookeeper::ensemble::Quirks;
 use self::error::Mistake;
 pub(crate) use self::error::ScenarioError;
 use self::faults::FaultSettings;
+use self::final_data::FinalDataSettings;
+use self::setup::SetupSettings;
 use self::stores::StoreSettings;
 pub(crate) use self::time::TimeSettings;
 use crate::property::{Property, no_program_fails, no_program_panics};
@@ -99,6 +104,8 @@ pub struct Scenario {
     quirks: Quirks,
     resource: bool,
     stores: StoreSettings,
+    setup: SetupSettings,
+    final_data: FinalDataSettings,
     /// Runs the closures of a scenario for production code.
     host_runtime: Option<Machine>,
     may_grow: bool,

@@ -7,9 +7,8 @@ use super::error::{Lack, Mistake};
 use crate::property::{Property, Requirement};
 
 impl Scenario {
-    /// The initial stores, set up to track what the properties read.
-    pub(super) fn stores_for_properties(&self) -> Stores {
-        let mut stores = self.stores.resolve();
+    /// The stores, set up to track what the properties read.
+    pub(super) fn stores_for_properties(&self, mut stores: Stores) -> Stores {
         for requirement in self.properties.iter().filter_map(Property::requirement) {
             match requirement {
                 Requirement::ExpiringKeys => stores.dht = stores.dht.map(HashTable::tracking_holders),

@@ -21,6 +21,7 @@ impl Scenario {
         self.reject(self.invalid_node())?;
         self.reject(self.excessive_fault())?;
         self.reject(self.invalid_time())?;
+        self.reject(self.needs_production_code())?;
         self.reject(self.inapplicable_property())
     }
 

@@ -96,7 +96,8 @@ impl Scenario {
         if self.tree.is_empty() {
             zookeeper.set_counter(Text::new("/"), 0);
         }
-        let mut stores = self.stores_for_properties();
+        let (zookeeper, stores) = self.initial_data(zookeeper, naming)?;
+        let mut stores = self.stores_for_properties(stores);
         if budget.node_losses > 0 {
             stores.redis = stores.redis.into_iter().map(Redis::with_replica).collect();
         }
@@ -132,6 +133,8 @@ impl Scenario {
             calls_are_steps: self.calls_are_steps,
             zxids,
         };
-        Ok(if self.has_clock() { World::with_clock(setup, self.time.bounds()) } else { World::new(setup) })
+        let mut world = if self.has_clock() { World::with_clock(setup, self.time.bounds()) } else { World::new(setup) };
+        self.attach_judges(&mut world);
+        Ok(world)
     }
 }

@@ -2,6 +2,8 @@
 
 mod builder_order;
 mod clients;
+#[cfg(all(feature = "host", target_os = "linux", target_env = "gnu"))]
+mod final_data;
 mod limits;
 mod manual;
 #[cfg(all(feature = "host", target_os = "linux", target_env = "gnu"))]

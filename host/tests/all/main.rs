@@ -3,6 +3,7 @@
 
 mod addresses;
 mod bad_input;
+mod final_data;
 mod machine;
 mod memcached_reference;
 mod memcached_world;

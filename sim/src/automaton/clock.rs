@@ -25,6 +25,11 @@ impl Automaton {
         Self { table: Arc::new(table), classes: None }
     }
 
+    /// Another handle on the same tree.
+    pub(crate) fn share(&self) -> Self {
+        Self { table: Arc::clone(&self.table), classes: None }
+    }
+
     /// The transition into the initial node of a client.
     pub(crate) fn launch(&self, launch: Launch) -> Step {
         let (to, sent) = self.table.launch(launch);

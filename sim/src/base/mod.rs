@@ -3,3 +3,6 @@
 pub mod access_log;
 pub mod fault;
 pub mod fenced_write;
+pub(crate) mod footprints;
+pub(crate) mod glob;
+pub(crate) mod record;

@@ -11,7 +11,9 @@ mod contents;
 pub mod deployment;
 pub mod dht;
 pub mod documents;
+mod handover;
 pub mod messages;
+mod records;
 pub mod redis;
 mod seized;
 #[doc(hidden)]

@@ -91,6 +91,10 @@ impl World {
         };
         let late = client.late_calls.iter().filter(|late| late.life == life);
         services.stores.expect_late_calls(caller(slot, life), &call, late.map(|late| &late.call));
+        let is_tracked = services.ensemble.footprints.ignored().is_some();
+        if is_tracked {
+            services.stores.track_writes();
+        }
         let mut begun = false;
         let mut answer = loop {
             match self.within_limits(slot, || services.stores.serve(caller(slot, life), &call, progress.as_ref())) {
@@ -106,6 +110,10 @@ impl World {
         };
         let reply = answer.as_mut().and_then(|result| result.as_mut().ok());
         let other_ways = services.stores.finish_way(way, &before.stores, &call, reply);
+        if is_tracked {
+            let reply = answer.as_ref().and_then(|result| result.as_ref().ok());
+            services.stores.note_writes(&before.stores, slot, (&call, reply), &mut services.ensemble.footprints);
+        }
         let mut client = client.clone();
         let (mut own, mut going) = (answer.clone(), progress);
         if let Some(Ok(answer)) = &mut own {

@@ -14,19 +14,24 @@ mod imagined;
 mod intern;
 pub mod resource;
 mod serve;
+mod server_data;
 mod services;
+mod solo;
 mod stable_hash;
 mod started_waits;
 mod step;
 mod symmetry_and_renumbering;
 mod view;
 
-use std::sync::Mutex;
+use std::any::Any;
+use std::sync::{Arc, Mutex};
 
 use overtake_platform::Refusal;
 
 pub use crate::base::access_log as looks;
 pub use crate::base::fault::{Budget, Fault};
+#[doc(hidden)]
+pub use crate::base::record::{Ignored, Life, Record, Shape};
 pub use client::{CRASHED, Client, Flight, Frame, LateCall, Link};
 #[doc(hidden)]
 pub use clock::{Cuts, Selection, TimeBounds, seconds};
@@ -34,6 +39,10 @@ pub use detail::{Action, Detail, NODE_FIRST, UNPOLLED, Unanswered, server_name};
 pub use engine::{Engine, EngineStats, StepFacts};
 pub use imagined::Imagined;
 pub use intern::{Interner, Memo, prefetch};
+#[doc(hidden)]
+pub use server_data::ServerData;
+#[doc(hidden)]
+pub use solo::{Ending, Solo, SoloRun};
 pub use step::{Step, StepKind};
 pub use view::{ClientView, View};
 
@@ -188,6 +197,8 @@ pub struct World {
     timekeeping: Option<clock::Timekeeping>,
     /// The numbers of the `services` that no search has reached, because they are [`Imagined`].
     imagined_services: Mutex<Vec<u32>>,
+    /// What the properties keep for as long as this world exists.
+    attachment: Option<Arc<dyn Any + Send + Sync>>,
 }
 
 impl World {
@@ -293,7 +304,20 @@ impl World {
             initial,
             timekeeping: None,
             imagined_services: Mutex::default(),
+            attachment: None,
         }
+    }
+
+    /// Keeps a value for the properties, which find it through their view.
+    #[doc(hidden)]
+    pub fn attach(&mut self, value: impl Any + Send + Sync) {
+        self.attachment = Some(Arc::new(value));
+    }
+
+    /// The [attached](Self::attach) value.
+    #[doc(hidden)]
+    pub fn attachment<T: Any>(&self) -> Option<&T> {
+        self.attachment.as_ref()?.downcast_ref()
     }
 
     /// Whether some state had a key in a store that may expire.

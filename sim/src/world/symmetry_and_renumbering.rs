@@ -126,7 +126,7 @@ impl Engine<'_> {
         let mut bare = client.clone();
         bare.names(&mut |name| {
             if let Id::Owner(w) = name
-                && slot_of(*w) != OWN
+                && slot_of(*w) < MOST_CLIENTS
             {
                 foreign |= 1 << slot_of(*w);
                 *w = who(OWN - 1, *w as usize % 16);

@@ -198,7 +198,7 @@ impl<'a> View<'a> {
         queues.unacknowledged(queue).map(|message| outside(message.body)).collect()
     }
 
-    fn services(&self) -> &'a Services {
+    pub(super) fn services(&self) -> &'a Services {
         self.world.services.get(self.words[1])
     }
 

@@ -19,9 +19,11 @@
 
 mod display;
 pub mod ensemble;
+mod handover;
 mod order;
 mod protocol;
 mod reconnect;
+mod records;
 mod seed;
 mod service;
 mod sessions;

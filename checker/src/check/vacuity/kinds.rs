@@ -32,6 +32,8 @@ pub(crate) enum Vacuity {
 #[derive(Clone, Debug)]
 pub(crate) enum Untested {
     NeverQuiescent,
+    /// It is about the final data, and no run ends.
+    NeverEnds,
     NobodyNotified,
     HoldsInitially,
     TooFewClients {
@@ -105,6 +107,10 @@ impl Untested {
             Self::NeverQuiescent => (
                 "is checked in quiescent states, and there is none".into(),
                 "bound the clients' loops, or state it as an invariant with `.always(…)`".into(),
+            ),
+            Self::NeverEnds => (
+                "is checked when all clients have ended, and they never have".into(),
+                "bound the clients' loops, or raise `.depth(…)` if they need many steps".into(),
             ),
             Self::NobodyNotified => {
                 ("counts watch events, and none was sent".into(), "add a client that waits on a watch".into())

@@ -8,6 +8,7 @@ use overtake_sim::world::{Imagined, View, World};
 
 use super::ever_sets;
 use super::kinds::{Untested, Vacuity};
+use crate::property::final_data::Judges;
 use crate::property::{Guard, Kind, Property};
 use crate::search::Seen;
 use crate::search::space::WorldSpace;
@@ -37,6 +38,7 @@ pub(super) fn find(properties: &[Property], world: &World, seen: &Seen, space: &
 
 fn never_evaluated(property: &Property, world: &World, space: &WorldSpace<'_>) -> Option<Untested> {
     match &property.kind {
+        _ if Judges::never_judged(world, property) => Some(Untested::NeverEnds),
         Kind::AtRest(_) if !space.has_rested() => Some(Untested::NeverQuiescent),
         Kind::AtMostNotified(_) if !space.was_woken() => Some(Untested::NobodyNotified),
         Kind::Eventually(goal) if goal(&world.view(world.initial())) => Some(Untested::HoldsInitially),

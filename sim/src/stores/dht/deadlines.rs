@@ -8,8 +8,8 @@ use crate::names::{Id, OwnerId, Text, VisitIds};
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Deadlines {
-    now: i64,
-    items: Vec<ItemDeadline>,
+    pub now: i64,
+    pub items: Vec<ItemDeadline>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]

@@ -5,6 +5,7 @@
 //! start again.
 
 mod deadlines;
+mod handover;
 mod holders;
 #[doc(hidden)]
 pub mod memcached;

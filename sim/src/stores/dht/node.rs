@@ -56,6 +56,10 @@ impl NodeState {
         self.items.retain_mut(|item| keep(&mut item.data));
     }
 
+    pub(super) fn items_mut(&mut self) -> &mut [Item] {
+        &mut self.items
+    }
+
     /// The item of a key.
     pub fn item(&self, key: Text) -> Option<&Item> {
         self.items.iter().find(|item| item.key == key)

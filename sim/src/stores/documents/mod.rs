@@ -11,6 +11,7 @@ pub(super) mod describe;
 mod expressions;
 mod extra_operators_and_stages;
 mod filter;
+mod handover;
 mod index;
 pub mod language;
 #[doc(hidden)]

@@ -410,6 +410,7 @@ impl Redis {
 
     /// A key has changed.
     pub(super) fn touched(&mut self, db: usize, key: &Data) {
+        self.note_write(db, key);
         for connection in &mut self.connections {
             connection.touched |=
                 connection.watched.iter().any(|(watched, name)| usize::from(*watched) == db && name == key);

@@ -198,6 +198,9 @@ fn add_to(turn: &mut Turn<'_>, options: Options, from: usize) -> Done {
     }
     if new + changed > 0 {
         turn.changed(b'z', if adds { "zincr" } else { "zadd" }, key);
+    } else if last != Reply::Nil {
+        let db = turn.db();
+        turn.redis.note_write(db, key);
     }
     match () {
         () if failed => error("resulting score is not a number (NaN)"),

@@ -420,6 +420,19 @@ impl VisitIds for Stream {
     }
 }
 
+impl Stream {
+    /// The fields and values of each entry, the oldest first.
+    pub(crate) fn contents(&self) -> impl Iterator<Item = &[Data]> {
+        self.entries.values().map(Vec::as_slice)
+    }
+
+    /// Each group, with the number of entries that it has not acknowledged.
+    pub(crate) fn backlogs(&self) -> impl Iterator<Item = (&Data, usize)> {
+        let unread = |group: &Group| self.entries.keys().filter(|id| **id > group.last).count();
+        self.groups.iter().map(move |(name, group)| (name, group.pending.len() + unread(group)))
+    }
+}
+
 impl fmt::Display for Stream {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let entries = self.entries.values().map(|fields| {

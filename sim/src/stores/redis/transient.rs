@@ -16,6 +16,8 @@ pub(super) struct Transient {
     pub follows_clock: bool,
     /// Keys by deadline, built when the clock first moves. An entry is stale if its key was renewed or removed since.
     pub deadlines: Option<BTreeSet<(i64, Data)>>,
+    /// The keys that were written, by database, while somebody [asks](Redis::track_writes).
+    pub written: Option<Vec<(usize, Data)>>,
 }
 
 impl PartialEq for Transient {
@@ -31,6 +33,20 @@ impl Hash for Transient {
 }
 
 impl Redis {
+    /// Starts to note which keys are written, even with the value that they have.
+    pub(crate) fn track_writes(&mut self) {
+        self.transient.written = Some(Vec::new());
+    }
+
+    pub(super) fn note_write(&mut self, db: usize, key: &Data) {
+        self.transient.written.iter_mut().for_each(|written| written.push((db, key.clone())));
+    }
+
+    /// Ends the tracking.
+    pub(crate) fn take_writes(&mut self) -> Vec<(usize, Data)> {
+        self.transient.written.take().unwrap_or_default()
+    }
+
     /// Must be called whenever a key gets a deadline.
     pub(super) fn index_deadline(&mut self, key: &Data, deadline: i64) {
         if let Some(deadlines) = &mut self.transient.deadlines {

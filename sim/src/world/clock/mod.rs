@@ -43,6 +43,13 @@ impl Timekeeping {
         let selection = RwLock::new(Arc::new(Selection::unlimited(bounds)));
         Self { clocks: Interner::default(), selection, cuts: Mutex::default() }
     }
+
+    /// For a client that runs alone, with this patience or else the highest.
+    pub fn solo(patience: Option<u32>) -> Self {
+        let mut selection = Selection::unlimited(TimeBounds::default());
+        selection.patience = patience.unwrap_or(selection.patience);
+        Self { selection: RwLock::new(Arc::new(selection)), ..Self::new(TimeBounds::default()) }
+    }
 }
 
 #[doc(hidden)]

@@ -22,6 +22,7 @@ pub use quirks::Quirks;
 
 use smallvec::SmallVec;
 
+use crate::base::footprints::Footprints;
 use crate::names::{Id, OwnerId, Text, VisitIds, slot_of};
 use crate::zookeeper::{Notification, Reply, Request, ZooKeeper};
 
@@ -61,6 +62,8 @@ pub struct Ensemble {
     pub(super) owners: Vec<(OwnerId, u8)>,
     /// Writes on their way to a standalone server whose connection is gone: it may still take them, or never read them.
     pub adrift: Vec<(OwnerId, Request)>,
+    /// What each client has written, in the stores too. The released types around this one cannot gain a field.
+    pub(crate) footprints: Footprints,
 }
 
 impl Ensemble {
@@ -71,7 +74,8 @@ impl Ensemble {
     pub fn new(leader: ZooKeeper, followers: usize) -> Self {
         assert!(followers == 0 || leader.tracks_zxids(), "servers compare zxids, so a world of several tracks them");
         let follower = Follower { zookeeper: leader.clone(), behind: Vec::new(), forwarded: Vec::new() };
-        Self { leader, followers: vec![follower; followers], owners: Vec::new(), adrift: Vec::new() }
+        let (owners, adrift, footprints) = Default::default();
+        Self { leader, followers: vec![follower; followers], owners, adrift, footprints }
     }
 
     /// Number of servers.
@@ -201,9 +205,12 @@ impl Ensemble {
         let mut events = Vec::new();
         let mut counters =
             if self.followers.is_empty() { SmallVec::new() } else { commit::counters(&self.leader, request) };
+        let before = (self.footprints.ignored().is_some() && request.is_write()).then(|| self.leader.clone());
         let reply = self.leader.apply(session, request, &mut events);
         if reply.result.is_err() {
             counters.clear();
+        } else if let Some(before) = before {
+            self.leader.note_writes(&before, slot_of(session), &mut self.footprints);
         }
         out.extend(events.into_iter().map(Sent::Event));
         if *request == Request::OpenSession && self.owner(session) != LEADER {
@@ -267,6 +274,7 @@ impl Ensemble {
         self.followers.iter_mut().for_each(|f| f.zookeeper.normalise());
         self.owners.sort_unstable();
         self.adrift.sort_by_key(|adrift| adrift.0);
+        self.footprints.normalise();
     }
 }
 
@@ -274,6 +282,7 @@ impl VisitIds for Ensemble {
     fn names(&mut self, visit: &mut dyn FnMut(Id<'_>)) {
         self.leader.names(visit);
         self.followers.names(visit);
+        self.footprints.names(visit);
         for (session, _) in &mut self.owners {
             visit(Id::Owner(session));
         }

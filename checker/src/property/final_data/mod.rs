@@ -1,0 +1,85 @@
+//! Properties of the data that the clients leave. They run programs, so each world has its own judges.
+
+mod check;
+mod compare;
+mod orders;
+mod pattern;
+mod serial;
+mod timestamps;
+
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Mutex, PoisonError};
+
+use overtake_platform::Refusal;
+use overtake_sim::program::ProgramError;
+use overtake_sim::world::looks::Looks;
+use overtake_sim::world::{View, World};
+
+pub(crate) use self::check::{FinalCheck, with_log};
+pub(crate) use self::serial::SerialOrders;
+use super::Property;
+
+pub(crate) const CHECK_PASSES: &str = "the check passes";
+pub(crate) const SERIALIZABLE: &str = "the final data is that of a serial order";
+
+/// Why the data violates a property, if it does. An error makes the scenario not checkable.
+type Judgement = Result<Option<String>, ProgramError>;
+
+/// What a scenario attaches to its world for these properties.
+pub(crate) struct Judges {
+    check: Option<Mutex<FinalCheck>>,
+    serial: Option<Mutex<SerialOrders>>,
+    has_judged: AtomicBool,
+}
+
+impl Judges {
+    pub fn new(check: Option<FinalCheck>, serial: Option<SerialOrders>) -> Self {
+        Self { check: check.map(Mutex::new), serial: serial.map(Mutex::new), has_judged: AtomicBool::new(false) }
+    }
+
+    /// Whether this is one of the properties, and no state was final.
+    pub fn never_judged(world: &World, property: &Property) -> bool {
+        let is_idle = |judges: &Self| !judges.has_judged.load(Ordering::Relaxed);
+        [CHECK_PASSES, SERIALIZABLE].contains(&property.name) && world.attachment().is_some_and(is_idle)
+    }
+
+    /// What the comparisons with serial orders have left out.
+    pub fn left_out(world: &World) -> Vec<String> {
+        let serial = world.attachment::<Self>().and_then(|judges| judges.serial.as_ref());
+        serial.map_or_else(Vec::new, |serial| serial.lock().unwrap_or_else(PoisonError::into_inner).left_out())
+    }
+}
+
+pub(crate) fn check_passes() -> Property {
+    of_final_states(CHECK_PASSES, |judges| judges.check.as_ref(), FinalCheck::judge)
+}
+
+pub(crate) fn serializable() -> Property {
+    of_final_states(SERIALIZABLE, |judges| judges.serial.as_ref(), SerialOrders::judge)
+}
+
+fn of_final_states<J: 'static>(
+    name: &'static str,
+    select: fn(&Judges) -> Option<&Mutex<J>>,
+    judge: fn(&mut J, &View<'_>) -> Judgement,
+) -> Property {
+    let holds = move |view: &View<'_>| {
+        if !view.everybody_is_done() || view.world().error().is_some() {
+            return Ok(());
+        }
+        let Some((judges, own)) = view.world().attachment().and_then(|judges| Some((judges, select(judges)?))) else {
+            let evidence = format!("the property {name:?} was copied from another scenario");
+            Refusal::invalid_scenario(evidence, "add it with `.serializable()` or `.final_check(…)`").raise()
+        };
+        judges.has_judged.store(true, Ordering::Relaxed);
+        // What the programs read is not what the property reads.
+        match Looks::default().note(|| judge(&mut own.lock().unwrap_or_else(PoisonError::into_inner), view)) {
+            Ok(violation) => violation.map_or(Ok(()), Err),
+            Err(error) => {
+                view.world().automaton().fail(error);
+                Ok(())
+            }
+        }
+    };
+    Property::always(name, "", holds).seen_to_fail().symmetric()
+}

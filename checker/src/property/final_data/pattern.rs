@@ -1,0 +1,201 @@
+//! Values as patterns, in which timestamps match within a tolerance and random words match any word.
+
+use std::collections::BTreeMap;
+
+use overtake_sim::world::Shape;
+
+use super::timestamps;
+
+/// The characters that do not end a word, so that it may be a UUID, a decimal fraction or Base64.
+const JOINERS: [char; 5] = ['-', '_', '+', '/', '.'];
+
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Pattern {
+    /// A run of letters and digits, or one other character.
+    Word(String),
+    /// A Unix time in milliseconds.
+    Time(i64),
+    /// Matches any word with this prefix and this suffix.
+    AnyWord(String, String),
+    /// Matches anything.
+    Any,
+    /// A string, as its words.
+    Text(Vec<Pattern>),
+    List(Vec<Pattern>),
+    Set(Vec<Pattern>),
+}
+
+impl Pattern {
+    pub fn of(shape: &Shape) -> Self {
+        match shape {
+            Shape::Text(text) => Self::text(text),
+            Shape::List(elements) => Self::List(elements.iter().map(Self::of).collect()),
+            Shape::Set(elements) => Self::Set(elements.iter().map(Self::of).collect()),
+            Shape::Field(name, value) => Self::List(vec![Self::text(name), Self::of(value)]),
+        }
+    }
+
+    pub fn text(mut text: &str) -> Self {
+        let mut words = Vec::new();
+        while let Some(time) = timestamps::find(text) {
+            push_words(&text[..time.start], &mut words);
+            words.push(Self::Time(time.millis));
+            text = &text[time.end..];
+        }
+        push_words(text, &mut words);
+        Self::Text(words)
+    }
+
+    /// Whether the value fits this pattern. Timestamps may differ by `slack` milliseconds.
+    pub fn matches(&self, value: &Self, slack: u64) -> bool {
+        match (self, value) {
+            (Self::Any, _) => true,
+            (Self::Word(own), Self::Word(other)) => own == other,
+            (Self::AnyWord(prefix, suffix), Self::Word(word)) => word.starts_with(prefix) && word.ends_with(suffix),
+            (Self::Time(own), Self::Time(other)) => own.abs_diff(*other) <= slack,
+            (Self::Text(own), Self::Text(other)) | (Self::List(own), Self::List(other)) => {
+                own.len() == other.len() && own.iter().zip(other).all(|(own, other)| own.matches(other, slack))
+            }
+            (Self::Set(own), Self::Set(other)) => {
+                own.len() == other.len() && unpaired(own, other, |own, other| own.matches(other, slack)).0.is_empty()
+            }
+            _ => false,
+        }
+    }
+
+    /// Replaces the words of at least `min_len` bytes in which the twin differs with wildcards. Returns how many
+    /// there were.
+    pub fn blur(&mut self, twin: &Self, min_len: usize) -> usize {
+        let may_blur = self.len() >= min_len && self != twin;
+        match (&mut *self, twin) {
+            (Self::Text(own), Self::Text(other)) | (Self::List(own), Self::List(other)) if own.len() == other.len() => {
+                own.iter_mut().zip(other).map(|(own, other)| own.blur(other, min_len)).sum()
+            }
+            (Self::Set(own), Self::Set(other)) => blur_all(own, other, min_len).into_iter().sum(),
+            (Self::Word(own), Self::Word(other)) if may_blur => {
+                *self = common_ends(own, other);
+                1
+            }
+            // Random bytes fall into different numbers of words.
+            (Self::Text(_), Self::Text(_)) if may_blur => {
+                *self = Self::Any;
+                1
+            }
+            _ => 0,
+        }
+    }
+
+    pub fn contains(&self, test: &impl Fn(&Self) -> bool) -> bool {
+        match self {
+            Self::Text(parts) | Self::List(parts) | Self::Set(parts) => parts.iter().any(|part| part.contains(test)),
+            leaf => test(leaf),
+        }
+    }
+
+    fn len(&self) -> usize {
+        match self {
+            Self::Word(word) => word.len(),
+            Self::Text(words) => words.iter().map(Self::len).sum(),
+            _ => 0,
+        }
+    }
+}
+
+/// Keeps the parts that both words begin and end with, such as the count in `3-9f86d081`.
+fn common_ends(word: &str, twin: &str) -> Pattern {
+    let joints = || word.match_indices(JOINERS).map(|(at, _)| at);
+    let prefix = joints().map(|at| &word[..=at]).rfind(|prefix| twin.starts_with(prefix));
+    let suffix = joints().map(|at| &word[at..]).find(|suffix| twin.ends_with(suffix));
+    Pattern::AnyWord(prefix.unwrap_or_default().into(), suffix.unwrap_or_default().into())
+}
+
+fn push_words(mut text: &str, words: &mut Vec<Pattern>) {
+    while let Some(first) = text.chars().next() {
+        let len = text.find(|c: char| !c.is_alphanumeric() && !JOINERS.contains(&c)).unwrap_or(text.len());
+        let (word, rest) = text.split_at(len.max(first.len_utf8()));
+        words.push(Pattern::Word(word.into()));
+        text = rest;
+    }
+}
+
+/// Blurs each element that the twins lack by the most similar twin. Returns the number of words for each element.
+pub(super) fn blur_all(elements: &mut [Pattern], twins: &[Pattern], min_len: usize) -> Vec<usize> {
+    let mut counts = vec![0; elements.len()];
+    let (own, mut others) = unpaired(elements, twins, |own, other| own.matches(other, u64::MAX));
+    for at in own {
+        let attempts = others.iter().enumerate().map(|(index, other)| {
+            let mut blurred = elements[at].clone();
+            let count = blurred.blur(&twins[*other], min_len);
+            (!blurred.matches(&twins[*other], u64::MAX), count, index, blurred)
+        });
+        if let Some((_, count, index, blurred)) = attempts.filter(|attempt| attempt.1 > 0).min() {
+            (elements[at], counts[at]) = (blurred, count);
+            others.remove(index);
+        }
+    }
+    counts
+}
+
+/// The indices on each side that a maximum matching leaves over. Equal elements are paired first.
+pub(super) fn unpaired<T: Ord>(left: &[T], right: &[T], fits: impl Fn(&T, &T) -> bool) -> (Vec<usize>, Vec<usize>) {
+    let mut by_value = BTreeMap::<_, Vec<_>>::new();
+    right.iter().enumerate().for_each(|(at, value)| by_value.entry(value).or_default().push(at));
+    let mut open: Vec<_> = (0..left.len()).collect();
+    open.retain(|at| by_value.get_mut(&left[*at]).and_then(Vec::pop).is_none());
+    let mut partners: Vec<_> = by_value.into_values().flatten().map(|at| (at, None)).collect();
+    partners.sort_unstable();
+    let fits = |own: usize, other: usize| fits(&left[own], &right[other]);
+    open.retain(|at| !augment(*at, &mut vec![false; partners.len()], &mut partners, &fits));
+    (open, partners.into_iter().filter(|(_, partner)| partner.is_none()).map(|(at, _)| at).collect())
+}
+
+/// One step of Kuhn's algorithm: finds a partner for `own`, and new ones for those that it displaces.
+fn augment(
+    own: usize,
+    seen: &mut [bool],
+    partners: &mut [(usize, Option<usize>)],
+    fits: &impl Fn(usize, usize) -> bool,
+) -> bool {
+    for at in 0..partners.len() {
+        let (other, rival) = partners[at];
+        if seen[at] || !fits(own, other) {
+            continue;
+        }
+        seen[at] = true;
+        if rival.is_none_or(|rival| augment(rival, seen, partners, fits)) {
+            partners[at].1 = Some(own);
+            return true;
+        }
+    }
+    false
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_random_token_does_not_hide_the_counter_beside_it() {
+        let json = |count, token| Pattern::text(&format!(r#"{{"token":"{token}","count":{count}}}"#));
+        let mut pattern = json(2, "k3-Jx_9a2bQ");
+        assert_eq!(pattern.blur(&json(7, "Zq81mm-4TTa"), 8), 1);
+        assert!(pattern.matches(&json(2, "aaaaaaaaaaa"), 0));
+        assert!(!pattern.matches(&json(1, "k3-Jx_9a2bQ"), 0));
+    }
+
+    #[test]
+    fn a_random_part_does_not_hide_the_rest_of_its_word() {
+        let mut pattern = Pattern::text("2-9f86d081.a");
+        pattern.blur(&Pattern::text("2-60303ae2.a"), 8);
+        let fits = ["2-fd61a03a.a", "1-fd61a03a.a", "2-fd61a03a.b"].map(|it| pattern.matches(&Pattern::text(it), 0));
+        assert_eq!(fits, [true, false, false]);
+    }
+
+    #[test]
+    fn a_wildcard_yields_the_element_that_another_needs() {
+        let set = |words: [Pattern; 2]| Pattern::Set(words.into());
+        let pattern = set([Pattern::Any, Pattern::Time(10)]);
+        assert!(pattern.matches(&set([Pattern::Time(11), Pattern::Time(50)]), 1));
+        assert!(!pattern.matches(&set([Pattern::Time(12), Pattern::Time(50)]), 1));
+    }
+}

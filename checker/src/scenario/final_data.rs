@@ -1,0 +1,137 @@
+//! The properties of the final data, which need no code beside ordinary programs.
+
+use overtake_sim::program::{Context, Program, ProgramResult};
+use overtake_sim::world::{Ignored, Setup, World};
+
+use super::Scenario;
+use super::auxiliary::Auxiliary;
+use super::error::Mistake;
+use crate::property::final_data::{self, FinalCheck, Judges, SerialOrders};
+
+/// The stream of random numbers of the check, which no client uses.
+const CHECK_STREAM: u64 = 201;
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct FinalDataSettings {
+    check: Option<Auxiliary>,
+    is_serializable: bool,
+    ignored: Vec<String>,
+}
+
+impl Scenario {
+    /// Adds the property "the check passes": whenever all clients have ended, `check` runs alone against a copy of the
+    /// data, and must return without an error or a panic. A counterexample shows what it has logged.
+    ///
+    /// The check is production code like the clients, and reaches the servers in the same way. It sees no ephemeral
+    /// nodes and no open transactions. It also runs after clients have failed or crashed, and its writes are discarded.
+    /// A later call replaces the check.
+    ///
+    /// ```
+    /// # async fn increment(_: String) {}
+    /// # async fn read_counter(_: String) -> i64 { 2 }
+    /// # #[cfg(feature = "host")]
+    /// overtake_checker::scenario("a counter")
+    ///     .redis()
+    ///     .clients(2, |host| increment(host.redis_url()))
+    ///     .final_check(|host| async move { assert_eq!(read_counter(host.redis_url()).await, 2) });
+    /// ```
+    pub fn final_check<F, Fut>(self, check: F) -> Self
+    where
+        F: Fn(Context) -> Fut + Send + Sync + 'static,
+        Fut: Future + 'static,
+        Fut::Output: ProgramResult,
+    {
+        self.with_final_check(Auxiliary::new(Program::new("the check", check), false, CHECK_STREAM))
+    }
+
+    /// Like [`final_check`](Self::final_check), for a program that brings its own runner.
+    #[doc(hidden)]
+    pub fn final_check_running(self, check: Program) -> Self {
+        self.with_final_check(Auxiliary::new(check, true, CHECK_STREAM))
+    }
+
+    fn with_final_check(mut self, check: Auxiliary) -> Self {
+        match self.final_data.check.replace(check) {
+            Some(_) => self,
+            None => self.property(final_data::check_passes()),
+        }
+    }
+
+    /// Adds the property "the final data is that of a serial order": whenever all clients have ended, the data must be
+    /// what they leave when they run one after another, in some order and without faults. This finds lost updates in
+    /// production code without any further specification.
+    ///
+    /// The order may omit a client that
+    ///
+    /// - failed or crashed;
+    /// - ended with the mark `"skipped"`;
+    /// - left no write, because its writes were refused, or it took them back as with a lock. Overwriting a value with
+    ///   the same value is a write.
+    ///
+    /// An order in which a client waits forever, such as a consumer before its producer, does not count. If all orders
+    /// are like that, the scenario is not checkable.
+    ///
+    /// The comparison leaves out generated ids, random words of eight or more characters, versions, TTLs, ephemeral
+    /// nodes, empty parent nodes, the sequence numbers of nodes, and the order of documents and of a set's members.
+    /// Timestamps may differ by the length of the runs. Data with a TTL is compared only if both sides have it and it
+    /// cannot have expired during the run. Use [`ignoring`](Self::ignoring) for anything else, such as a counter of
+    /// attempts. A pass lists what was left out among its assumptions.
+    ///
+    /// ```
+    /// # async fn increment(_: String) {}
+    /// # #[cfg(feature = "host")]
+    /// overtake_checker::scenario("a counter").redis().clients(2, |host| increment(host.redis_url())).serializable();
+    /// ```
+    pub fn serializable(mut self) -> Self {
+        match std::mem::replace(&mut self.final_data.is_serializable, true) {
+            true => self,
+            false => self.property(final_data::serializable()),
+        }
+    }
+
+    /// Leaves data out of the comparison of [`serializable`](Self::serializable). Each call adds a glob pattern, with
+    /// `*`, `?` and `[…]` as in Redis's `KEYS`.
+    ///
+    /// | server | the pattern matches |
+    /// |---|---|
+    /// | Redis | `key`, or `key.field` for a hash, a sorted set or a stream |
+    /// | memcached | `key` |
+    /// | MongoDB | `collection` or `collection.field.subfield`, with or without the database in front |
+    /// | ZooKeeper | the path of a node, which includes its descendants |
+    ///
+    /// ```
+    /// overtake_checker::scenario("jobs").serializable().ignoring("stats:*").ignoring("jobs.attempts");
+    /// ```
+    pub fn ignoring(mut self, pattern: impl Into<String>) -> Self {
+        self.final_data.ignored.push(pattern.into());
+        self
+    }
+
+    /// Finds a method that only applies to production code in a scenario of models.
+    pub(super) fn needs_production_code(&self) -> Option<Mistake> {
+        let has_models = self.any_runner(|profile| !profile.shared_clock);
+        let is_model = |it: &Option<Auxiliary>| {
+            it.as_ref().is_some_and(|it| has_models || !self.auxiliary_program(it).profile().shared_clock)
+        };
+        let methods = [
+            ("setup", is_model(&self.setup.program)),
+            ("final_check", is_model(&self.final_data.check)),
+            ("serializable", self.final_data.is_serializable && has_models),
+        ];
+        methods.into_iter().find(|(_, is_wrong)| *is_wrong).map(|(method, _)| Mistake::NeedsProductionCode(method))
+    }
+
+    pub(super) fn attach_judges(&self, world: &mut World) {
+        let FinalDataSettings { check, is_serializable, ignored } = &self.final_data;
+        let Setup { naming, zxids, .. } = *world.setup();
+        let check = check.as_ref().map(|check| FinalCheck::new(self.alone(check, naming, zxids)));
+        let serial = is_serializable.then(|| {
+            let ignored = Ignored::new(ignored, !naming.literal_numbers);
+            world.track_writes(ignored.clone());
+            SerialOrders::new(world, ignored, self.time.bounds().skew)
+        });
+        if check.is_some() || serial.is_some() {
+            world.attach(Judges::new(check, serial));
+        }
+    }
+}

@@ -1,0 +1,95 @@
+//! Lets a program create the initial data.
+
+use std::sync::{Arc, Mutex, PoisonError};
+
+use overtake_sim::program::{Context, Naming, Outcome, Program, ProgramResult};
+use overtake_sim::stores::Stores;
+use overtake_sim::world::{Ending, ServerData, Setup, Solo};
+use overtake_sim::zookeeper::{Config, ZooKeeper};
+
+use super::auxiliary::Auxiliary;
+use super::error::Mistake;
+use super::{Scenario, ScenarioError};
+use crate::property::final_data::with_log;
+
+/// The stream of random numbers of the setup, which no client uses.
+const SETUP_STREAM: u64 = 202;
+
+/// What the program has left, or why it has not ended well.
+type SetupResult = Result<(ZooKeeper, Stores), String>;
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct SetupSettings {
+    pub program: Option<Auxiliary>,
+    /// The result for each declared data. Clones of the scenario share it, and may declare other data.
+    results: Arc<Mutex<Vec<(ServerData, SetupResult)>>>,
+}
+
+impl Scenario {
+    /// Runs `setup` before the clients, alone and without faults. What it leaves is their initial data: keys with their
+    /// remaining TTLs, documents, indexes, loaded scripts and persistent nodes.
+    ///
+    /// It is production code like the clients, and starts from the data that the scenario declares. Its result is
+    /// computed when it is first needed, and shared by the scenario's clones. If it fails, panics or does not end, the
+    /// check ends with an error that shows what it has logged. A later call replaces the program.
+    ///
+    /// The clients' clock starts when that of the setup did, even if the setup sleeps.
+    ///
+    /// ```
+    /// # async fn create_account(_: String, _: i64) {}
+    /// # async fn withdraw(_: String, _: i64) {}
+    /// # #[cfg(feature = "host")]
+    /// overtake_checker::scenario("withdrawals")
+    ///     .redis()
+    ///     .setup(|host| create_account(host.redis_url(), 100))
+    ///     .clients(2, |host| withdraw(host.redis_url(), 60))
+    ///     .serializable();
+    /// ```
+    pub fn setup<F, Fut>(self, setup: F) -> Self
+    where
+        F: Fn(Context) -> Fut + Send + Sync + 'static,
+        Fut: Future + 'static,
+        Fut::Output: ProgramResult,
+    {
+        self.with_setup(Auxiliary::new(Program::new("the setup", setup), false, SETUP_STREAM))
+    }
+
+    /// Like [`setup`](Self::setup), for a program that brings its own runner.
+    #[doc(hidden)]
+    pub fn setup_running(self, setup: Program) -> Self {
+        self.with_setup(Auxiliary::new(setup, true, SETUP_STREAM))
+    }
+
+    fn with_setup(self, program: Auxiliary) -> Self {
+        Self { setup: SetupSettings { program: Some(program), results: Arc::default() }, ..self }
+    }
+
+    /// The declared tree and stores, as the setup program leaves them.
+    pub(super) fn initial_data(&self, tree: ZooKeeper, naming: Naming) -> Result<(ZooKeeper, Stores), ScenarioError> {
+        let (stores, config) = (self.stores.resolve(), Config { track_zxids: tree.tracks_zxids() });
+        let Some(program) = &self.setup.program else { return Ok((tree, stores)) };
+        // The result must not depend on the bounds, which decide whether zxids are tracked.
+        let data = ServerData::initial(tree.into_seed(Config { track_zxids: true }), stores);
+        let mut results = self.setup.results.lock().unwrap_or_else(PoisonError::into_inner);
+        let at = results.iter().position(|(known, _)| *known == data).unwrap_or_else(|| {
+            let result = run(self.alone(program, naming, true), &data);
+            results.push((data, result));
+            results.len() - 1
+        });
+        let failure = |evidence| ScenarioError { scenario: self.name.clone(), mistake: Mistake::SetupFailed(evidence) };
+        let (tree, stores) = results[at].1.clone().map_err(failure)?;
+        Ok((tree.into_seed(config), stores))
+    }
+}
+
+fn run(setup: Setup, data: &ServerData) -> SetupResult {
+    let run = Solo::new(setup).run(0, data).map_err(|error| format!("cannot be run: {error}"))?;
+    let evidence = match run.ending {
+        Ending::Ended(Outcome::Finished) => return Ok(run.data.into_initial()),
+        Ending::Ended(Outcome::Failed(error)) => format!("ended with the error “{error}”"),
+        Ending::Ended(Outcome::Panicked(message)) => format!("panicked: {message}"),
+        Ending::Hangs(why) => format!("never ends: {why}"),
+        Ending::Cut => format!("has not ended within {} steps", Solo::MAX_STEPS),
+    };
+    Err(with_log(evidence, &run.logged))
+}

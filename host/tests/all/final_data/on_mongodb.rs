@@ -1,0 +1,84 @@
+use mongodb::bson::{Document, doc};
+use mongodb::error::Result;
+use mongodb::options::IndexOptions;
+use mongodb::{Client, Collection, IndexModel};
+use overtake_checker::{Scenario, scenario};
+use overtake_sim::program::Context;
+
+use super::*;
+
+async fn items(host: &Context) -> Result<Collection<Document>> {
+    Ok(Client::with_uri_str(host.mongodb_url()).await?.database("shop").collection("items"))
+}
+
+async fn count(items: &Collection<Document>) -> Result<i32> {
+    Ok(items.find_one(doc! {}).await?.expect("the item").get_i32("n").expect("a number"))
+}
+
+/// Each client passes the count that it has read to `write`, which returns a filter and an update.
+fn counter(write: fn(i32) -> [Document; 2]) -> Scenario {
+    let setup = async |host: Context| items(&host).await?.insert_one(doc! { "n": 10 }).await.map(drop);
+    scenario("an item").mongodb().setup(setup).clients(2, move |host: Context| async move {
+        let items = items(&host).await?;
+        let [filter, update] = write(count(&items).await?);
+        items.update_one(filter, update).await.map(drop)
+    })
+}
+
+fn racy() -> Scenario {
+    counter(|n| [doc! {}, doc! { "$set": { "n": n + 1 } }])
+}
+
+async fn is_twelve(host: Context) -> Result<()> {
+    assert_eq!(count(&items(&host).await?).await?, 12);
+    Ok(())
+}
+
+#[test]
+fn a_lost_update_is_found() {
+    assert_contains(&violates(SERIAL, racy().serializable()), "n: 11}, and would be {");
+    violates(CHECK, racy().final_check(is_twelve));
+    let atomic = counter(|_| [doc! {}, doc! { "$inc": { "n": 1 }, "$currentDate": { "at": true } }]);
+    assert_contains(&passes(atomic.serializable().final_check(is_twelve)), "timestamps (shop.items)");
+}
+
+#[test]
+fn a_refused_optimistic_write_is_no_write() {
+    passes(counter(|n| [doc! { "n": n }, doc! { "$set": { "n": n + 1 } }]).serializable());
+}
+
+#[test]
+fn collections_and_fields_can_be_ignored() {
+    for pattern in ["shop.items", "items.n"] {
+        passes(racy().serializable().ignoring(pattern));
+    }
+    violates(SERIAL, racy().serializable().ignoring("items.m"));
+}
+
+#[test]
+fn a_duplicate_is_found_unless_the_setup_creates_an_index() {
+    let registers = async |host: Context| {
+        let items = items(&host).await?;
+        if items.find_one(doc! { "name": "a" }).await?.is_none() {
+            _ = items.insert_one(doc! { "name": "a" }).await;
+        }
+        Result::Ok(())
+    };
+    let base = scenario("a name").mongodb().clients(2, registers).serializable();
+    assert_contains(&violates(SERIAL, base.clone()), "shop.items <id> is {");
+    passes(base.setup(async |host: Context| {
+        let index =
+            IndexModel::builder().keys(doc! { "name": 1 }).options(IndexOptions::builder().unique(true).build());
+        items(&host).await?.create_index(index.build()).await.map(drop)
+    }));
+}
+
+#[test]
+fn the_order_of_documents_is_incidental() {
+    let inserts = async |host: Context| {
+        let items = items(&host).await?;
+        items.insert_one(doc! { "step": 1 }).await?;
+        items.insert_one(doc! { "step": 2 }).await.map(drop)
+    };
+    passes(scenario("a log").mongodb().clients(2, inserts).serializable());
+}

@@ -1,0 +1,33 @@
+//! The nodes that outlive their sessions, as records.
+
+use super::ZooKeeper;
+use super::tree::{Kind, Node};
+use crate::base::footprints::Footprints;
+use crate::base::record::{Ignored, Life, Record, Shape};
+
+impl ZooKeeper {
+    /// A pattern that covers a node covers its descendants too.
+    pub(crate) fn records(&self, ignored: &Ignored) -> Vec<Record> {
+        let is_ignored = |node: &Node| {
+            let mut paths = std::iter::successors(Some(node.path), |path| path.parent());
+            !ignored.patterns().is_empty() && paths.any(|path| ignored.covers(&Ignored::path(path)))
+        };
+        let lasting = self.nodes.iter().filter(|node| node.kind.owner().is_none() && !is_ignored(node));
+        let record = |node: &Node| {
+            let is_parent = node.kind == Kind::Container || node.sequential || node.counter != 0;
+            let life = if node.data_length == 0 { Life::EmptyNode { is_parent } } else { Life::Lasting };
+            let value = Shape::string(&node.data.map(|data| ignored.text(data)).unwrap_or_default());
+            let name = Ignored::path(node.path);
+            Record { group: name.clone(), name, value, life, is_cached: false }
+        };
+        lasting.map(record).collect()
+    }
+
+    /// Credits what has changed since `before` to the client at `slot`.
+    pub(super) fn note_writes(&self, before: &Self, slot: usize, footprints: &mut Footprints) {
+        let Some(ignored) = footprints.ignored().cloned() else { return };
+        let was_set = |node: &&Node| before.find(node.path).is_some_and(|at| before.nodes[at].version != node.version);
+        let written: Vec<_> = self.nodes.iter().filter(was_set).map(|node| Ignored::path(node.path)).collect();
+        footprints.record(slot, &before.records(&ignored), &self.records(&ignored), &written);
+    }
+}
