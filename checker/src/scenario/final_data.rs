@@ -89,6 +89,14 @@ impl Scenario {
         }
     }
 
+    /// Like [`serializable`](Self::serializable), as a [default property](Self::property_if_it_applies): clients that
+    /// never end leave it untested.
+    #[doc(hidden)]
+    pub fn serializable_if_it_applies(mut self) -> Self {
+        self.optional.push(final_data::SERIALIZABLE);
+        self.serializable()
+    }
+
     /// Leaves data out of the comparison of [`serializable`](Self::serializable). Each call adds a glob pattern, with
     /// `*`, `?` and `[…]` as in Redis's `KEYS`.
     ///

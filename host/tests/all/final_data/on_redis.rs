@@ -250,7 +250,13 @@ fn orders_that_do_not_end_are_skipped() {
 
 #[test]
 fn clients_that_never_end_prove_nothing() {
-    assert_contains(&refusal(two("BLPOP jobs 0").serializable()), "they never have");
+    let endless = scenario("a worker").redis().horizon(3 * SECOND).clients(1, async |host: Context| {
+        while sends(host.clone(), "INCR n").await.is_ok() {
+            sleep(SECOND).await;
+        }
+    });
+    assert_contains(&refusal(endless.clone().serializable()), "they never have");
+    passes(endless.serializable_if_it_applies());
 }
 
 #[test]
