@@ -1,7 +1,7 @@
 //! The virtual clock. It counts milliseconds since the client's start, and only the checker advances it.
 
 use std::sync::atomic::Ordering::Relaxed;
-use std::sync::atomic::{AtomicU32, AtomicU64};
+use std::sync::atomic::{AtomicBool, AtomicU32, AtomicU64};
 
 use crate::raw::context::Call;
 use crate::raw::memory;
@@ -28,6 +28,15 @@ static SPINS: AtomicU32 = AtomicU32::new(0);
 /// How often the present busy wait has slept.
 static SPIN_SLEEPS: AtomicU64 = AtomicU64::new(0);
 
+static IS_HOUSEKEEPING: AtomicBool = AtomicBool::new(false);
+/// The JVM's own threads spin for some microseconds before they yield. Each of their reads adds one to their clock.
+static HOUSEKEEPING_MICROS: AtomicU64 = AtomicU64::new(0);
+
+/// Says whether the running thread is one of the JVM's own.
+pub fn set_housekeeping(is_housekeeping: bool) {
+    IS_HOUSEKEEPING.store(is_housekeeping, Relaxed);
+}
+
 /// The uptime follows from the seed, because Java seeds its generators with it.
 pub fn start(wall: u64, seed: u64) {
     WALL_AT_START.store(wall, Relaxed);
@@ -47,12 +56,14 @@ fn origin(clock: i32) -> u64 {
     if matches!(clock, REALTIME | REALTIME_COARSE | TAI) { &WALL_AT_START } else { &UPTIME_AT_START }.load(Relaxed)
 }
 
-pub fn timespec(millis: u64) -> Timespec {
+fn timespec(millis: u64) -> Timespec {
     [(millis / 1000) as i64, (millis % 1000) as i64 * MILLISECOND as i64]
 }
 
 pub fn read(clock: i32) -> Timespec {
-    timespec(origin(clock) + now())
+    let ahead = if IS_HOUSEKEEPING.load(Relaxed) { HOUSEKEEPING_MICROS.fetch_add(1, Relaxed) } else { 0 };
+    let micros = 1000 * (origin(clock) + now()) + ahead;
+    [(micros / 1_000_000) as i64, (micros % 1_000_000) as i64 * 1000]
 }
 
 fn nanos([seconds, nanos]: Timespec) -> i128 {
@@ -100,7 +111,8 @@ pub fn reset_spins() {
 
 /// Sleeps, and stores the time that is left if a signal interrupts that.
 pub fn sleep(call: &Call<'_>, deadline: u64, remaining: usize) -> isize {
-    if deadline <= now() {
+    // The JVM backs off with short sleeps while it waits for other threads to reach a safepoint.
+    if deadline <= now() + u64::from(IS_HOUSEKEEPING.load(Relaxed)) {
         threads::yield_now(call.signal_mask());
         return 0;
     }

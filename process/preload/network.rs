@@ -223,6 +223,7 @@ pub fn drain() -> bool {
         has_drained = true;
         if received <= 0 {
             sys::call(nr::CLOSE, [socket.far_end]);
+            snapshot::note_lone_socket(socket.inode);
             return false;
         }
     };

@@ -40,6 +40,11 @@ pub fn note_socket_pair(call: &Call<'_>) -> isize {
     result
 }
 
+/// A socket that the client has shut down, and whose far end is closed.
+pub fn note_lone_socket(inode: u64) {
+    PAIRS.with(|pairs| pairs.push([inode, 0]));
+}
+
 /// The client's `mmap`.
 pub fn note_mapping(call: &Call<'_>) -> isize {
     const PROT_WRITE: usize = 2;

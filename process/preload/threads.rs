@@ -81,9 +81,8 @@ impl Scheduler {
     }
 
     fn deadline(&self) -> Option<u64> {
-        // The shortest waits of the JVM are back-offs, for which the program may be waiting.
-        let counts = |thread: &&Thread| !thread.is_housekeeping || thread.deadline == Some(clock::now() + 1);
-        self.threads.iter().filter(counts).filter_map(|thread| thread.deadline).chain(signals::alarm()).min()
+        let counted = self.threads.iter().filter(|thread| !thread.is_housekeeping);
+        counted.filter_map(|thread| thread.deadline).chain(signals::alarm()).min()
     }
 }
 
@@ -126,7 +125,9 @@ pub fn find(id: usize) -> Option<u32> {
 }
 
 pub fn set_name(name: &[u8]) {
-    SCHEDULER.with(|it| it.running().is_housekeeping = HOUSEKEEPING.iter().any(|known| name.starts_with(known)));
+    let is_housekeeping = HOUSEKEEPING.iter().any(|known| name.starts_with(known));
+    SCHEDULER.with(|it| it.running().is_housekeeping = is_housekeeping);
+    clock::set_housekeeping(is_housekeeping);
 }
 
 /// Queues a signal until the thread runs.
@@ -232,6 +233,7 @@ fn schedule() {
         let mut unused = 0;
         let save = SCHEDULER.with(|it| {
             let previous = std::mem::replace(&mut it.current, id);
+            clock::set_housekeeping(it.running().is_housekeeping);
             output(it.thread(previous).map_or(&mut unused, |thread| &mut thread.stack))
         });
         context::switch(save, stack, thread_pointer);

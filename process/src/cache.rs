@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, HashMap};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
-use overtake_platform::Refusal;
+use overtake_platform::{Refusal, io};
 use overtake_platform::refusal::Cause;
 use overtake_sim::runner::{ProcessSetup, Purpose};
 
@@ -17,9 +17,8 @@ use crate::instance::{Instance, Launch, reap_dying, refusals};
 use crate::turn::{Reaction, Rest, Turn};
 
 /// A snapshot is kept where the turns since the last one took this many times as long as a copy.
-const SNAPSHOT_FACTOR: u32 = 4;
-/// Each parked process needs a descriptor of the checker.
-const MAX_PARKED: usize = 200;
+const SNAPSHOT_FACTOR: u32 = 6;
+const MAX_PARKED: usize = 1000;
 
 type NodeId = usize;
 
@@ -56,7 +55,7 @@ struct Tree {
     parked: BTreeMap<NodeId, Parked>,
     /// The worth of the last process that was ended. Adding it ages the others (GreedyDual; Young, 1994).
     inflation: Duration,
-    /// How long the fastest copy took.
+    /// The moving average of the time that a copy takes.
     copy_cost: Option<Duration>,
     repetitions: usize,
 }
@@ -181,7 +180,7 @@ impl Tree {
     fn copy(&mut self, instance: &mut Instance) -> Option<Instance> {
         let mut cost = Duration::ZERO;
         let copy = timed(&mut cost, || instance.copy())?;
-        self.copy_cost = Some(self.copy_cost.map_or(cost, |least| least.min(cost)));
+        self.copy_cost = Some(self.copy_cost.map_or(cost, |average| (7 * average + cost.min(2 * average)) / 8));
         Some(copy)
     }
 
@@ -199,19 +198,21 @@ impl Tree {
     fn park(
         &mut self,
         node: NodeId,
-        instance: Instance,
+        mut instance: Instance,
         cost: Duration,
         is_snapshot: bool,
         memory: usize,
     ) -> Result<(), Refusal> {
-        let mut bytes = instance.resident_bytes();
+        let mut bytes = instance.memory();
         if bytes > memory {
             let evidence = format!("a client occupies {} MiB, and {} MiB are left for it", bytes >> 20, memory >> 20);
             return Err(Refusal::limit(evidence, "raise `--memory`"));
         }
         let new = Parked { instance, is_snapshot, cost, bytes, worth: self.inflation + cost };
         bytes += self.parked.values().map(|parked| parked.bytes).sum::<usize>();
-        while bytes > memory || self.parked.len() >= MAX_PARKED {
+        // Each parked process needs a descriptor of the checker.
+        let max_parked = (io::max_descriptors() / 8).clamp(1, MAX_PARKED);
+        while bytes > memory || self.parked.len() >= max_parked {
             let least = self.parked.iter().min_by_key(|(_, parked)| parked.worth).map(|(node, _)| *node);
             let ended = least.and_then(|node| self.parked.remove(&node)).expect("the excess is parked");
             (bytes, self.inflation) = (bytes - ended.bytes, ended.worth);

@@ -79,22 +79,22 @@ pub fn reap_dying() {
     DYING.lock().unwrap_or_else(PoisonError::into_inner).drain(..).for_each(|id| _ = reap(id));
 }
 
-fn fields(id: Pid, file: &str) -> Vec<u64> {
-    let text = std::fs::read_to_string(format!("/proc/{id}/{file}")).unwrap_or_default();
-    // In `stat`, the program's name comes first, in parentheses.
-    text.rsplit(')').next().unwrap_or_default().split_whitespace().map(|field| field.parse().unwrap_or(0)).collect()
+fn read(id: Pid, file: &str) -> String {
+    std::fs::read_to_string(format!("/proc/{id}/{file}")).unwrap_or_default()
 }
 
 pub fn cpu_time(id: Pid) -> Duration {
     const TICK_MILLIS: u64 = 10;
-    Duration::from_millis(TICK_MILLIS * fields(id, "stat").iter().skip(11).take(2).sum::<u64>())
+    let text = read(id, "stat");
+    // The program's name comes first, in parentheses.
+    let fields = text.rsplit(')').next().unwrap_or_default().split_whitespace();
+    Duration::from_millis(TICK_MILLIS * fields.skip(11).take(2).flat_map(str::parse::<u64>).sum::<u64>())
 }
 
-/// The memory of a process without mapped files. Pages that it shares with its copies count fully.
-pub fn resident_bytes(id: Pid) -> usize {
-    const PAGE: u64 = 4096;
-    match fields(id, "statm")[..] {
-        [_, resident, files, ..] => (PAGE * resident.saturating_sub(files)) as usize,
-        _ => 0,
-    }
+/// The bytes of a process's memory, without mapped files. A page that it shares with its copies counts in part.
+pub fn memory(id: Pid) -> usize {
+    /// Page tables and the kernel's other records.
+    const OVERHEAD: usize = 512 << 10;
+    let kibibytes = |text: &str| text.split_once("Pss_Anon:")?.1.split_whitespace().next()?.parse::<usize>().ok();
+    OVERHEAD + 1024 * kibibytes(&read(id, "smaps_rollup")).unwrap_or(0)
 }

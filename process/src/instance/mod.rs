@@ -67,6 +67,8 @@ pub struct Instance {
     progress: Progress,
     lineage: Arc<Lineage>,
     unwelcomed: Option<Unwelcomed>,
+    /// The last measurement of its memory, and how often that was used.
+    memory: Option<(usize, u32)>,
 }
 
 /// How one process has ended its part of a turn.
@@ -89,12 +91,17 @@ impl Instance {
             processes,
             progress: Progress::default(),
             lineage: lineage.into(),
-            unwelcomed: Some(unwelcomed),
+            unwelcomed: Some(unwelcomed), memory: None,
         })
     }
 
-    pub fn resident_bytes(&self) -> usize {
-        self.processes.iter().map(|process| child::resident_bytes(process.id)).sum()
+    /// The bytes that the client occupies. Measuring that takes as long as a turn, so the value may be some turns old.
+    pub fn memory(&mut self) -> usize {
+        const MAX_USES: u32 = 8;
+        let measure = || (self.processes.iter().map(|process| child::memory(process.id)).sum(), 0);
+        let (bytes, uses) = self.memory.filter(|(_, uses)| *uses < MAX_USES).unwrap_or_else(measure);
+        self.memory = Some((bytes, uses + 1));
+        bytes
     }
 
     /// An independent client in the same state; `None` if it has several processes, or state that cannot be copied.
@@ -122,7 +129,7 @@ impl Instance {
             processes,
             progress: self.progress.clone(),
             lineage: self.lineage.clone(),
-            unwelcomed: None,
+            unwelcomed: None, memory: None,
         })
     }
 

@@ -181,7 +181,9 @@ impl Definition {
             scenario = scenario.property_if_it_applies(properties::nobody_waits_forever());
             scenario = scenario.property(properties::everybody_ends());
         }
-        //SERIAL
+        if has(DefaultProperty::Serial) && self.check.is_none() {
+            scenario = self.ignore.iter().fold(scenario.serializable_if_it_applies(), |scenario, pattern| scenario.ignoring(pattern));
+        }
         scenario.property(properties::no_program_fails())
     }
 
@@ -216,7 +218,12 @@ impl Definition {
             }
         }
         scenario = self.with_properties(scenario);
-        //SETUP
+        if let Some(setup) = &self.setup {
+            scenario = scenario.setup_running(program(setup, &BTreeMap::new())?);
+        }
+        if let Some(check) = &self.check {
+            scenario = scenario.final_check_running(program(check, &BTreeMap::new())?);
+        }
         if let Some(expected) = &self.violates {
             let names: Vec<_> = scenario.all_properties().iter().map(|property| property.name).collect();
             let unknown = || Failure::bad_input(format!("`violates` must be one of {names:?}, not {expected:?}"));
