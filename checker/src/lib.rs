@@ -1,12 +1,11 @@
-//! Does it ever go wrong: scenarios, the searches over them, verdicts and findings.
+//! Scenarios, the searches that check them, verdicts and counterexamples.
 mod batch;
 pub mod check;
 mod compat;
 mod decide;
 pub mod expected;
-#[cfg(feature = "explorer")]
 pub mod explorer;
-/// Findings: traces as files, replayed step by step, used as regression tests, and made small.
+/// Counterexamples as trace files: replaying, shrinking and regression tests.
 pub mod finding {
     #[doc(hidden)]
     pub mod former;

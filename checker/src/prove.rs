@@ -1,4 +1,4 @@
-//! Scenarios inside tests: a claim that passes or panics, with everything in the message that is needed to go on.
+//! Checking scenarios in tests: `prove` and `falsify` pass, or panic with a full report.
 
 use std::fmt::Write as _;
 use std::hash::BuildHasher as _;
@@ -13,6 +13,7 @@ use rustc_hash::FxBuildHasher;
 
 use crate::check::{Checked, Finding, Options, Verdict, check};
 use crate::expected::{as_expected, expected_finding};
+use crate::explorer::{ExploreError, explore_finding};
 use crate::finding::trace::Trace;
 use crate::output::{escape, files};
 use crate::property::no_program_fails;
@@ -20,14 +21,18 @@ use crate::scenario::Scenario;
 use crate::search::now_and_then;
 use crate::story::{Timeline, headline, opening, page_with_command, sentences, standing};
 
-/// Where `prove` saves traces, if the environment names a folder.
+/// The environment variable that names the directory in which `prove` saves traces.
 pub const OUT: &str = "OVERTAKE_OUT";
+
+/// The environment variable that makes `prove` and `falsify` open their counterexample in the explorer. `1` picks a
+/// free port, and a number from 1024 up names one.
+pub const EXPLORE: &str = "OVERTAKE_EXPLORE";
 
 impl Scenario {
     /// Checks the scenario with [`Options::default`].
     ///
     /// # Panics
-    /// When it makes no world: the message says why.
+    /// If the scenario is invalid. The message says why.
     #[track_caller]
     pub fn check(&self) -> Checked {
         self.check_with(&Options::default())
@@ -36,7 +41,7 @@ impl Scenario {
     /// Checks the scenario.
     ///
     /// # Panics
-    /// When it makes no world: the message says why.
+    /// If the scenario is invalid. The message says why.
     #[track_caller]
     pub fn check_with(&self, options: &Options) -> Checked {
         match told(self, options) {
@@ -54,9 +59,9 @@ impl Scenario {
     /// Proves the scenario, for use in a test.
     ///
     /// # Panics
-    /// Unless the verdict is [`Verdict::Proved`]: a search that was cut off, or that never saw what it must see, is
-    /// no proof. The message tells the shortest story of each violation, saves it as a trace (in the folder that
-    /// [`OUT`] names, or in `target/overtake`) and says how to go on.
+    /// Unless the verdict is [`Verdict::Proved`]. A search that hit a limit or missed a `sometimes` goal is not a
+    /// proof. The message shows the shortest counterexample, which is also saved as a trace in `target/overtake` or in
+    /// the directory named by [`OUT`]. If [`EXPLORE`] is set, the test serves the counterexample instead of ending.
     #[track_caller]
     pub fn prove(&self) {
         let checked = self.check();
@@ -65,15 +70,19 @@ impl Scenario {
                 println!("{}", annotation(Location::caller(), self, &checked));
                 summarise(&message);
             }
+            if let Verdict::Falsified(findings) = &checked.verdict {
+                findings.iter().take(1).for_each(|finding| explore_if_asked(self, &checked, finding, &message));
+            }
             panic!("{}", escape::terminal(&message));
         }
         println!("{}", escape::terminal(&proof(self, &checked)));
     }
 
-    /// Checks that the property of that name is violated, and answers how, for use in a test. It prints the story of it (`cargo test -- --show-output`).
+    /// Asserts that the named property is violated, for use in a test. Returns the counterexample and prints it (`cargo
+    /// test -- --show-output`), or serves it if [`EXPLORE`] is set.
     ///
     /// # Panics
-    /// When it is not.
+    /// If no violation of that property is found.
     #[track_caller]
     pub fn falsify(&self, property: &str) -> Finding {
         let property = self.current_property_name(property);
@@ -90,14 +99,45 @@ impl Scenario {
         let expecting = self.clone().expect_violation(known.name);
         let Some(finding) = expected_finding(&expecting, &checked) else {
             let why = as_expected(&expecting, &checked).unwrap_err();
-            let message = format!("{property:?} was not seen to be violated in {:?}: {why}", self.name());
+            let message = format!("{property:?} was expected to be violated in {:?}: {why}", self.name());
             panic!("{}", escape::terminal(&message));
         };
         let mut out = String::new();
         violation(&mut out, &checked, finding, &folder());
+        explore_if_asked(self, &checked, finding, &out);
         println!("{}", escape::terminal(&out));
         finding.clone()
     }
+}
+
+/// If [`EXPLORE`] is set, prints the report and serves the finding until the process ends. Returns if the explorer
+/// cannot start, so that the test ends as it would have.
+fn explore_if_asked(scenario: &Scenario, checked: &Checked, finding: &Finding, report: &str) {
+    // The test harness holds back `eprintln!` until the test ends, and this one does not end.
+    let tell = |text: String| drop(writeln!(std::io::stderr(), "{}", escape::terminal(&text)));
+    let value = std::env::var(EXPLORE).unwrap_or_default();
+    let port = match value.parse::<u16>() {
+        _ if value.is_empty() => return,
+        Ok(0) => return,
+        Ok(1) => 0,
+        Ok(port @ 1024..) => port,
+        _ => return tell(format!("overtake: {EXPLORE} is {value:?}; set it to 1, or to a port from 1024 to 65535")),
+    };
+    let ready = |link: &str| {
+        tell(format!(
+            "{report}
+exploring {:?} until Ctrl-C:
+  {link}",
+            scenario.name()
+        ))
+    };
+    let Err(error) = explore_finding(scenario, &checked.world, &finding.trace, port, ready);
+    let why = match error {
+        ExploreError::Port(why) => format!("port {port}: {why}; {EXPLORE}=1 picks a free port"),
+        ExploreError::Stale(stale) => stale.to_string(),
+        ExploreError::Scenario(why) => why,
+    };
+    tell(format!("overtake: the explorer cannot start: {why}"));
 }
 
 /// Checks the scenario, and says now and then how far a long search is. Tests show what they print only at their end, and only where they
@@ -110,7 +150,7 @@ fn told(scenario: &Scenario, options: &Options) -> Result<Checked, String> {
             let start = Instant::now();
             now_and_then(&is_over, || {
                 let line = format!(
-                    "overtake: {:?} has been searched for {} s: {} states, depth {}\n",
+                    "overtake: {:?} has been running for {} s: {} states, depth {}\n",
                     scenario.name(),
                     start.elapsed().as_secs(),
                     progress.states.load(Ordering::Relaxed),
@@ -228,7 +268,8 @@ fn violation(out: &mut String, checked: &Checked, finding: &Finding, folder: &Pa
     let (world, taken) = (&checked.world, &finding.taken);
     let steps = if taken.len() == 1 { "1 step".into() } else { format!("{} steps", taken.len()) };
     let _ = writeln!(out, "\n{}", headline(&finding.because));
-    let may_fail = if finding.property == no_program_fails().name { " (if it may, say .may_fail())" } else { "" };
+    let may_fail =
+        if finding.property == no_program_fails().name { " (if errors are expected, add .may_fail())" } else { "" };
     let _ = writeln!(out, "violates: {}{may_fail}", finding.property);
     let which = if finding.cycle == 0 { "The shortest" } else { "A" };
     let _ = writeln!(out, "\n{which} counterexample ({steps}):\n");
@@ -255,9 +296,10 @@ fn saved(out: &mut String, checked: &Checked, finding: &Finding, folder: &Path) 
     if std::fs::write(&html, page).is_ok() {
         let _ = writeln!(out, "step through it in a browser: {}", html.display());
     }
+    let _ = writeln!(out, "explore other orders of events: {EXPLORE}=1 {}", reproduce());
 }
 
-/// Saves the trace of the running test in the folder, and says where; or shows the whole of it where that cannot be done.
+/// Saves the running test's trace in `folder` and appends its path to `out`. If saving fails, appends the whole trace.
 pub fn save(out: &mut String, trace: &Trace, folder: &Path) -> Option<PathBuf> {
     let file = place(folder, trace);
     match files::store_trace(&file, &trace.to_string()) {
@@ -287,7 +329,7 @@ fn place(folder: &Path, trace: &Trace) -> PathBuf {
     folder.join(trace.file_name(&format!("{:06x}", of >> 40)))
 }
 
-/// Where traces are saved: in the folder that [`OUT`] names, or in `overtake` in Cargo's target folder, which a workspace has only once.
+/// The directory for traces: the one named by [`OUT`], or `overtake` in Cargo's target directory.
 pub fn folder() -> PathBuf {
     if let Some(folder) = std::env::var_os(OUT) {
         return folder.into();
@@ -407,7 +449,7 @@ mod tests {
     }
 
     #[test]
-    #[should_panic = "\"no program fails\" was not seen to be violated"]
+    #[should_panic = "\"no program fails\" was expected to be violated"]
     fn what_holds_is_not_falsified() {
         no_lock().falsify("no program fails");
     }

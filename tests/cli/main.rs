@@ -9,6 +9,7 @@ mod command_line_odds;
 mod command_line_own;
 mod command_line_threads;
 mod documents;
+mod explore_from_tests;
 mod flags;
 mod frozen_commands;
 mod frozen_hunts;

@@ -1,8 +1,10 @@
-//! The explorer: a browser on this machine walks through the runs of a scenario, or from a trace to its neighbours.
+//! The explorer: a local web server for stepping through the runs of a scenario, or branching from a trace.
 //!
-//! Each run has an address: the numbers of its steps among those that were possible. It is shown as the [page](crate::story::page) of a
-//! finding is, and what else could have happened is a link to the run in which it does. Stateright's own explorer is there, too.
+//! A run's URL lists the index of each of its steps among the enabled ones. The run is shown on the same
+//! [page](crate::story::page) as a counterexample, with links to the alternative steps. The feature `explorer` adds
+//! stateright's own explorer.
 
+#[cfg(feature = "explorer")]
 mod stateright;
 
 use std::convert::Infallible;
@@ -19,6 +21,7 @@ use crate::property::{Kind, Property};
 use crate::scenario::Scenario;
 use crate::story::{headline, linked_page};
 
+#[cfg(feature = "explorer")]
 pub use self::stateright::WorldModel;
 
 /// Why the explorer does not run.
@@ -28,12 +31,12 @@ pub enum ExploreError {
     Port(io::Error),
     /// A step of the trace is no longer possible.
     Stale(Stale),
-    /// The scenario makes no world: a sentence.
+    /// The scenario is invalid; the message says why.
     Scenario(String),
 }
 
-/// Serves a scenario to browsers on this machine until the process ends. With a trace, whose bounds the scenario has already, `ready`
-/// gets the link to its end, else that to the start. Port 0 takes any that is free.
+/// Serves the explorer on loopback until the process ends. `ready` receives the link to the end of `trace`, or to the
+/// initial state if there is none. The scenario must already have the trace's bounds. Port 0 picks a free port.
 ///
 /// # Errors
 /// When it does not start, or a step of the trace is no longer possible.
@@ -52,31 +55,27 @@ pub fn explore(
     let scenario = if trace.is_some_and(is_clockless) { &clockless } else { scenario };
     let world = scenario.world().map_err(ExploreError::Scenario)?;
     let recorded = trace.map(|trace| replay(&world, &trace.all_steps())).transpose().map_err(ExploreError::Stale)?;
-    let behind = stateright::serve(scenario).map_err(ExploreError::Scenario)?;
-    let explorer = Explorer { scenario, world: &world, recorded: recorded.zip(trace) };
-    let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, port)).map_err(ExploreError::Port)?;
-    let own = listener.local_addr().map_err(ExploreError::Port)?;
-    let server = Server::from_listener(listener, None).map_err(|why| ExploreError::Port(io::Error::other(why)))?;
-    ready(&format!("http://{own}{}", explorer.start()));
-    loop {
-        if let Ok(request) = server.recv() {
-            let (code, kind, page) = match explorer.refusal(own, &request) {
-                Some(refusal) => (403, HTML.into(), refusal.into_bytes()),
-                None if stateright::is_its(request.url()) => {
-                    let answer = stateright::ask(behind, request.method().as_str(), request.url());
-                    answer.unwrap_or_else(|why| (503, HTML.into(), why.to_string().into_bytes()))
-                }
-                None => {
-                    let (code, page) = explorer.answer(&request);
-                    (code, HTML.into(), page.into_bytes())
-                }
-            };
-            let kind = Header::from_bytes("Content-Type", kind).expect("it is one");
-            // A browser that has gone needs no answer.
-            let _ = request.respond(Response::from_data(page).with_status_code(code).with_header(kind));
-        }
-    }
+    #[cfg(feature = "explorer")]
+    let other_routes = stateright::routes(scenario).map_err(ExploreError::Scenario)?;
+    #[cfg(not(feature = "explorer"))]
+    let other_routes = |_: &Request| None;
+    Explorer { scenario, world: &world, recorded: recorded.zip(trace) }.serve(port, other_routes, ready)
 }
+
+/// Serves a counterexample in the world in which the check found it, whose bounds may exceed the scenario's.
+pub(crate) fn explore_finding(
+    scenario: &Scenario,
+    world: &World,
+    trace: &Trace,
+    port: u16,
+    ready: impl FnOnce(&str),
+) -> Result<Infallible, ExploreError> {
+    let taken = replay(world, &trace.all_steps()).map_err(ExploreError::Stale)?;
+    Explorer { scenario, world, recorded: Some((taken, trace)) }.serve(port, |_| None, ready)
+}
+
+/// The status code, content type and body of an HTTP response.
+type Reply = (u16, String, Vec<u8>);
 
 const HTML: &str = "text/html; charset=utf-8";
 
@@ -87,6 +86,31 @@ struct Explorer<'a> {
 }
 
 impl Explorer<'_> {
+    fn serve(
+        &self,
+        port: u16,
+        other_routes: impl Fn(&Request) -> Option<Reply>,
+        ready: impl FnOnce(&str),
+    ) -> Result<Infallible, ExploreError> {
+        let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, port)).map_err(ExploreError::Port)?;
+        let own = listener.local_addr().map_err(ExploreError::Port)?;
+        let server = Server::from_listener(listener, None).map_err(|why| ExploreError::Port(io::Error::other(why)))?;
+        ready(&format!("http://{own}{}", self.start()));
+        loop {
+            let Ok(request) = server.recv() else { continue };
+            let (code, kind, page) = match self.refusal(own, &request) {
+                Some(refusal) => (403, HTML.into(), refusal.into_bytes()),
+                None => other_routes(&request).unwrap_or_else(|| {
+                    let (code, page) = self.answer(&request);
+                    (code, HTML.into(), page.into_bytes())
+                }),
+            };
+            let kind = Header::from_bytes("Content-Type", kind).expect("it is one");
+            // A browser that has gone needs no answer.
+            let _ = request.respond(Response::from_data(page).with_status_code(code).with_header(kind));
+        }
+    }
+
     /// The address of the run to begin with.
     fn start(&self) -> String {
         let Some((taken, _)) = &self.recorded else { return "/".into() };

@@ -8,7 +8,9 @@ use std::sync::{Mutex, PoisonError};
 
 use overtake_sim::world::{Engine, Reductions, World};
 use stateright::{Model, Path, Property};
+use tiny_http::Request;
 
+use super::{HTML, Reply};
 use crate::finding::replay::{Taken, enabled};
 use crate::property::Property as Rule;
 use crate::scenario::Scenario;
@@ -108,8 +110,17 @@ impl Model for WorldModel {
     }
 }
 
+/// Starts stateright's server, and returns a handler that forwards the requests for its routes.
+pub(super) fn routes(scenario: &Scenario) -> Result<impl Fn(&Request) -> Option<Reply>, String> {
+    let server = serve(scenario)?;
+    Ok(move |request: &Request| {
+        let reply = is_its(request.url()).then(|| ask(server, request.method().as_str(), request.url()))?;
+        Some(reply.unwrap_or_else(|why| (503, HTML.into(), why.to_string().into_bytes())))
+    })
+}
+
 /// Starts the server on a port of its own.
-pub(super) fn serve(scenario: &Scenario) -> Result<SocketAddr, String> {
+fn serve(scenario: &Scenario) -> Result<SocketAddr, String> {
     let model = WorldModel::new(scenario)?;
     let free = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).and_then(|free| free.local_addr());
     let address = free.map_err(|why| format!("no free port: {why}"))?;
@@ -118,7 +129,7 @@ pub(super) fn serve(scenario: &Scenario) -> Result<SocketAddr, String> {
 }
 
 /// What the server answers to a request without a body: its code, the type of the answer, and the answer.
-pub(super) fn ask(server: SocketAddr, method: &str, path: &str) -> io::Result<(u16, String, Vec<u8>)> {
+fn ask(server: SocketAddr, method: &str, path: &str) -> io::Result<Reply> {
     let path = if path == "/stateright" { "/" } else { path };
     let mut stream = TcpStream::connect(server)?;
     write!(stream, "{method} {path} HTTP/1.0\r\nHost: {server}\r\nContent-Length: 0\r\nConnection: close\r\n\r\n")?;
@@ -133,6 +144,6 @@ pub(super) fn ask(server: SocketAddr, method: &str, path: &str) -> io::Result<(u
 }
 
 /// Whether stateright's server answers to that path.
-pub(super) fn is_its(path: &str) -> bool {
+fn is_its(path: &str) -> bool {
     matches!(path, "/stateright" | "/app.css" | "/app.js" | "/knockout-3.5.0.js") || path.starts_with("/.")
 }

@@ -7,7 +7,6 @@ mod standing;
 mod steps;
 mod timeline;
 
-#[cfg(feature = "explorer")]
 pub(crate) use page::linked_page;
 pub use page::{page, page_with_command, text_page};
 pub use timeline::Timeline;

@@ -52,7 +52,6 @@ pub fn page_with_command(world: &World, taken: &[Taken], trace: &Trace, command:
 
 /// The same for the explorer: with notes on the run, each with whether it is bad news, and with links to the runs beside it. The address
 /// of a run is made of the numbers of its steps among those that were possible.
-#[cfg(feature = "explorer")]
 pub(crate) fn linked_page(world: &World, taken: &[Taken], trace: &Trace, notes: &[(bool, String)]) -> String {
     write(world, taken, trace, None, Some(notes))
 }
