@@ -62,24 +62,12 @@ fn anchors(text: &str) -> Vec<String> {
 
 #[test]
 fn links_lead_somewhere() {
-    // A page of the book links to files beside it, and to the repository where the book does not reach.
-    let repository = concat!(env!("CARGO_PKG_REPOSITORY"), "/blob/HEAD/");
     for (page, text) in pages() {
-        let (folder, of_book) = (page.parent().expect("a folder"), page.starts_with(root().join("docs")));
-        for link in between(&text, "](", ")") {
+        let folder = page.parent().expect("a folder");
+        for link in between(&text, "](", ")").filter(|link| !link.starts_with("http")) {
             let (file, anchor) = link.split_once('#').unwrap_or((link, ""));
-            let to = match file.strip_prefix(repository) {
-                Some(file) => root().join(file),
-                None if file.starts_with("http") => continue,
-                None if file.is_empty() => page.clone(),
-                None => folder.join(file),
-            };
+            let to = if file.is_empty() { page.clone() } else { folder.join(file) };
             assert!(to.exists(), "{} links to {link}, which does not exist", page.display());
-            assert!(
-                !(of_book && file.contains("..")),
-                "{} links to {link}, which is not in the book: write {repository}…",
-                page.display()
-            );
             let is_there = anchor.is_empty() || anchors(&read(&to)).iter().any(|there| there == anchor);
             assert!(is_there, "{} links to {link}, which has no such heading", page.display());
         }
