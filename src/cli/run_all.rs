@@ -1,5 +1,7 @@
 //! The main job: every scenario, and a summary by subject.
 
+mod lessons;
+
 use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
 
@@ -203,9 +205,13 @@ pub(super) fn summary(
     say(format!("{}: {counts}; {end}; {states} {} in {}", counted(all, kind.name), kind.unit, seconds(time)))
 }
 
-/// Shows one result: an unexpected one, or a scenario from the documentation, or any that has a counterexample.
+/// Shows an unexpected result if there is one, and otherwise what the built-in scenarios teach or any counterexample.
 fn look_closer(line: &CommandLine, results: &[&ScenarioResult]) -> Outcome<()> {
     let surprise = results.iter().find(|result| result.unexpected.is_some());
+    if surprise.is_none() && lessons::print(results)? {
+        let commands = format!("{0} replay FILE, {0} explore FILE, {0} check NAME, {0} list", line.program);
+        return say(styled(FAINT, format!("\nlook closer: {commands}")));
+    }
     let drawn = PICTURES.iter().find_map(|(_, name, _)| results.iter().find(|result| result.name == *name));
     let falsified = results.iter().find(|result| !result.findings.is_empty());
     let Some(one) = surprise.or(drawn).or(falsified).or(results.first()) else { return Ok(()) };

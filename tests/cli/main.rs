@@ -16,6 +16,7 @@ mod frozen_hunts;
 mod frozen_traces;
 mod guard;
 mod linearizable;
+mod main_job;
 mod malformed_traces;
 mod stored_files;
 mod time;
