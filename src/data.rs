@@ -1,15 +1,14 @@
 //! Stores for data: a hash table, documents, queues, a search endpoint.
 //!
-//! A program asks its [`Context`](crate::Context) for a client; what the client can do stands in the traits [`HashTableClient`],
-//! [`DocumentsClient`], [`QueuesClient`] and [`SearchClient`]. A scenario says what there is at the start
-//! ([`Scenario::hash_table`](crate::Scenario::hash_table) and its neighbours), and a property reads it from its
-//! [`View`](crate::View), all in ordinary values.
+//! A program gets a client from its [`Context`](crate::Context). The traits [`HashTableClient`], [`DocumentsClient`],
+//! [`QueuesClient`] and [`SearchClient`] list the operations. A scenario sets the initial contents, for example with
+//! [`Scenario::hash_table`](crate::Scenario::hash_table), and a property reads them from its [`View`](crate::View).
 //!
 //! ```
 //! use overtake::data::*;
 //! use overtake::{Context, Property, property, scenario};
 //!
-//! /// Reads, adds one, and writes: whoever writes in between is overwritten.
+//! /// Reads, adds one and writes back, overwriting any write in between.
 //! async fn adds_one(ctx: Context) -> Result<(), StoreError> {
 //!     let table = ctx.hash_table();
 //!     let count = table.get("count").await?.map_or(0, |item| item.data.int(""));

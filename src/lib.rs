@@ -1,12 +1,15 @@
 //! A model checker for distributed locks and compare-and-set loops.
 //!
-//! You write the code of one client as ordinary `async` Rust against a [`Context`]. Overtake runs it against simulated
-//! servers, in every order of requests, answers and faults. You get a proof within the bounds you set, or the shortest
-//! counterexample, as a file that replays.
+//! Write a client as ordinary async Rust. Overtake runs several copies against simulated servers and explores the
+//! orderings of requests, replies and faults. You get a proof within your bounds, or the shortest counterexample as a
+//! trace that you can replay.
 //!
-//! Everything that a crate with recipes of its own needs is here: [`scenario()`] and its builder, the properties of
-//! [`property`], the client traits of [`recipes`], stores for [`data`], the search in [`check()`], and the whole command line
-//! over the crate's own scenarios in [`command_line`].
+//! - [`scenario()`] starts a [`Scenario`]: servers, clients, faults and properties.
+//! - [`Scenario::prove`] checks it in a test, and [`check()`] returns the verdict instead of panicking.
+//! - [`property`] has the built-in properties, and [`Property`] builds your own.
+//! - [`Context`] is a client's handle to the simulation. With the feature `host`, it provides the addresses to which
+//!   unmodified client libraries connect. Models use the traits in [`recipes`] and [`data`] instead.
+//! - [`command_line`] runs the `overtake` commands on your own scenarios.
 //!
 //! ```
 //! use overtake::recipes::ZooKeeper;
@@ -53,17 +56,17 @@ pub use overtake_sim::program::machine::RealServers;
 pub use overtake_sim::program::{Context, JoinHandle, Program, ProgramResult};
 pub use overtake_sim::world::{Budget, Reductions, View, World};
 
-/// Every scenario that comes with Overtake: locks and other recipes on ZooKeeper, data in stores, public bug reports.
+/// All built-in scenarios: ZooKeeper recipes, updates to stored data, and public bug reports.
 #[cfg(feature = "command")]
 pub use overtake_models::all as scenarios;
 
-/// The searches behind the facade.
+/// The checker: searches, verdicts and traces.
 pub use overtake_checker as checker;
 /// The built-in scenarios.
 pub use overtake_models as models;
-/// The deterministic world behind the facade.
+/// The deterministic simulator.
 pub use overtake_sim as sim;
-/// Blocking recipes for threads, and the searches over their schedules.
+/// Blocking locks, and the checker for thread schedules.
 #[cfg(feature = "threads")]
 pub use overtake_threads as threads;
 

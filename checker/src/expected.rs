@@ -230,7 +230,7 @@ impl Manifest {
             }
         }
         for Entry { name, .. } in self.entries.iter().filter(|kept| fresh.get(&kept.name).is_none()) {
-            differences.push(format!("{name:?} is in the manifest and is no scenario"));
+            differences.push(format!("{name:?} is in the manifest but is not a scenario"));
         }
         differences
     }

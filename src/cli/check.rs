@@ -212,7 +212,7 @@ fn numbers(result: &ScenarioResult) -> Outcome<()> {
         "programs",
         format!("run {} times, {:.3} ms each", grouped(result.program_runs as usize), 1e3 * each.as_secs_f64()),
     )?;
-    field("collision", format!("{} that two states were mistaken for one", odds(result.collision_odds)))
+    field("collision", format!("probability of a hash collision: {}", odds(result.collision_odds)))
 }
 
 /// Who searches more states than that is told of random runs.

@@ -4,16 +4,16 @@ use std::process::ExitCode;
 
 use clap::ValueEnum;
 
-/// What the command line ends with, from what matters least to what matters most. `--help` prints what stands at each code here.
+/// Exit codes, from the least to the most severe. `--help` prints the doc comment of each.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
 #[repr(u8)]
 pub enum Exit {
-    /// proved; without a command: every verdict is as its scenario expects; the trace violates what it says
+    /// proved; without a command, every verdict is as expected; for replay, the trace reproduces
     #[default]
     AsExpected = 0,
     /// inconclusive: no violation and no proof either
     Inconclusive = 3,
-    /// nothing breaks any more: a trace violates nothing or something else, or a mutant is proved
+    /// expected violation not found: a trace violates nothing or something else, or a mutant is proved
     NothingBreaks = 9,
     /// stale trace: one of its steps is no longer possible
     Stale = 4,
@@ -25,13 +25,13 @@ pub enum Exit {
     BadInput = 5,
     /// not checkable: the client is nondeterministic, depends on concrete ids, or never yields
     NotCheckable = 6,
-    /// a port is taken
+    /// a port is already in use
     PortTaken = 7,
     /// a file or the output cannot be written
     CannotWrite = 8,
-    /// the command line was not understood
+    /// invalid command line
     Usage = 2,
-    /// interrupted; findings written until then stay
+    /// interrupted; findings written so far are kept
     Interrupted = 130,
 }
 
@@ -44,7 +44,7 @@ impl Exit {
         all.into_iter().map(move |exit| (exit, meaning(&exit).unwrap_or_default()))
     }
 
-    /// Of two ends of one command the one that matters more.
+    /// The more severe of two exit codes.
     pub fn worse(self, other: Exit) -> Exit {
         let rank = |exit: Exit| Self::value_variants().iter().position(|other| *other == exit);
         if rank(self) < rank(other) { other } else { self }

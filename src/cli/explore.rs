@@ -17,12 +17,12 @@ pub(super) fn explore(line: &CommandLine, what: &str, bounds: &Bounds, port: u16
     let is_file = path.is_file() || path.extension().is_some_and(|extension| extension == "trace");
     let (scenario, trace) = if is_file {
         if bounds.any() {
-            return Err(Failure::new(Exit::Usage, format!("{what} has the bounds of its trace; leave yours out")));
+            return Err(Failure::new(Exit::Usage, format!("{what} sets its own bounds; remove the flags for bounds")));
         }
         let trace = stored::open(line, path)?;
         if stored::program_of(line, &trace).is_some() {
             return Err(Failure::bad_input(format!(
-                "{what}: the trace is of a program of threads, which the explorer does not show; use `replay`"
+                "{what}: the explorer cannot show the trace of a thread program; use `replay`"
             )));
         }
         let in_file = |why| Failure::bad_input(format!("{what}: {why}"));
@@ -33,7 +33,7 @@ pub(super) fn explore(line: &CommandLine, what: &str, bounds: &Bounds, port: u16
     let ready = |link: &str| {
         let told = say(format!("{} ({})", styled(STRONG, scenario.name()), scenario.bounds()))
             .and_then(|()| say(format!("  {link}")))
-            .and_then(|()| say(styled(FAINT, "  only this machine can reach it; Ctrl-C ends it")));
+            .and_then(|()| say(styled(FAINT, "  listening on loopback only; press Ctrl-C to stop")));
         if let Err(failure) = told {
             screen::warn(failure.sentence);
         }

@@ -9,7 +9,7 @@ use overtake_checker::output::files as output;
 use super::exit::{Exit, Failure, Outcome};
 
 fn cannot_write(path: &Path, error: &std::io::Error) -> Failure {
-    let sentence = format!("cannot write {}: {error}; choose a place that can be written", path.display());
+    let sentence = format!("cannot write {}: {error}; choose a writable path", path.display());
     Failure::new(Exit::CannotWrite, sentence)
 }
 

@@ -28,9 +28,9 @@ pub(super) fn find(none: &str, names: &[&str], text: &str) -> Outcome<usize> {
         ([bug, repaired], None) if names[*repaired].strip_prefix(names[*bug]) == Some(", repaired") => Ok(*bug),
         ([], None) => Err(Failure::bad_input(match near(names, &wanted) {
             near if near.is_empty() => {
-                format!("{none} {text:?}; `list {word}` looks into descriptions, too, and `list` shows all")
+                format!("{none} {text:?}; `list {word}` also searches descriptions, and `list` shows all")
             }
-            near => format!("{none} {text:?}; did you mean {near}? `list {word}` looks into descriptions, too"),
+            near => format!("{none} {text:?}; did you mean {near}? `list {word}` also searches descriptions"),
         })),
         (several, None) => {
             let mut some: Vec<String> = several.iter().take(8).map(|at| format!("{:?}", names[*at])).collect();

@@ -46,7 +46,10 @@ fn find(scenario: &Scenario, what: &str, search: &Search, options: &Options) -> 
         let seen = scenario.all_properties().iter().filter(|property| property.is_sometimes());
         let seen: Vec<String> = seen.map(|property| quoted(property.name)).collect();
         let seen = if seen.is_empty() { "nothing by name".into() } else { seen.join(", ") };
-        return Err(Failure::bad_input(format!("{:?} does not look for {what:?}; it sees {seen}", scenario.name())));
+        return Err(Failure::bad_input(format!(
+            "{:?} has no `sometimes` property {what:?}; it has {seen}",
+            scenario.name()
+        )));
     };
     let checked =
         watched(&shown, search, options).map_err(|why| Failure::bad_input(format!("{}: {why}", scenario.name())))?;

@@ -113,7 +113,7 @@ fn generate(line: &CommandLine, places: &Places<'_>, task: &Task) -> Outcome {
     }
     let outcome = match fresh.wrong.len() {
         _ if !differences.is_empty() => {
-            let sentence = "committed snapshots differ from a fresh run; `snapshots --write` writes them anew";
+            let sentence = "committed snapshots differ from a fresh run; `snapshots --write` regenerates them";
             Err(Failure::new(Exit::Differs, sentence))
         }
         0 => Ok(Exit::AsExpected),
@@ -130,7 +130,7 @@ fn generate(line: &CommandLine, places: &Places<'_>, task: &Task) -> Outcome {
 
 fn print(fresh: &Fresh, places: &Places<'_>, task: &Task, differences: &[String]) -> Outcome<()> {
     if task.check && differences.is_empty() {
-        say("all snapshots are as a fresh run makes them")
+        say("all snapshots match a fresh run")
     } else if task.check {
         differences.iter().try_for_each(say)
     } else if task.write {
@@ -245,7 +245,7 @@ pub(super) const PICTURES: [(&str, &str, &str); 4] = [
 ];
 
 fn read_expected(path: &Path) -> Outcome<Manifest> {
-    let malformed = |why| Failure::bad_input(format!("{}: {why}; `snapshots --write` writes it anew", path.display()));
+    let malformed = |why| Failure::bad_input(format!("{}: {why}; `snapshots --write` regenerates it", path.display()));
     files::read(path)?.parse().map_err(malformed)
 }
 

@@ -85,7 +85,7 @@ impl Threading {
 /// The program that a person means.
 pub(super) fn find<'a>(line: &'a CommandLine, text: &str) -> Outcome<&'a Program> {
     let names: Vec<&str> = line.threads.iter().map(Program::name).collect();
-    Ok(&line.threads[names::find("there is no program of threads", &names, text)?])
+    Ok(&line.threads[names::find("there is no thread program", &names, text)?])
 }
 
 /// A program as JSON.

@@ -260,7 +260,7 @@ fn what_cannot_be_written_is_said() {
     folder.write("taken", "a file where a folder should be");
     let scenario = trace().lines().find_map(|l| l.strip_prefix("scenario: ").map(str::to_owned)).unwrap();
     folder.run(&["check", &scenario, "--out", "taken"]).is(8, "cannot write taken");
-    folder.run(&["check", &scenario, "--out", "taken/below"]).is(8, "choose a place that can be written");
+    folder.run(&["check", &scenario, "--out", "taken/below"]).is(8, "choose a writable path");
     if std::path::Path::new("/dev/full").exists() {
         let full = std::fs::OpenOptions::new().write(true).open("/dev/full").expect("/dev/full");
         ran(overtake(&folder).arg("list").stdout(full)).is(8, "cannot write the output");
@@ -305,7 +305,7 @@ fn the_port_of_the_explorer_may_be_taken() {
     let folder = Folder::new();
     folder.write("some.trace", &trace());
     folder.run(&["explore", "some.trace", "--port", &port]).is(7, "choose another one with --port");
-    folder.run(&["explore", "some.trace", "--clients", "2"]).is(2, "leave yours out");
+    folder.run(&["explore", "some.trace", "--clients", "2"]).is(2, "remove the flags for bounds");
     folder.run(&["explore", "none.trace"]).is(5, "cannot read none.trace");
     folder.write("stale.trace", &trace().replace("steps:\n", "steps:\n  the moon falls\n"));
     folder.run(&["explore", "stale.trace", "--port", "0"]).is(4, "step 1 (the moon falls)");

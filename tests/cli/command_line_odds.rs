@@ -9,7 +9,7 @@ fn run(args: &[&str]) -> Ran {
 }
 
 const SNIPPET: &str = "find, add one, replace";
-/// The talk on race conditions: 20 events a cart in a month, 500,000 carts, 100 similar cases.
+/// Schumacher's talk on race conditions: 20 events a cart in a month, 500,000 carts, 100 similar cases.
 const TRAFFIC: [&str; 6] = ["--every", "36h", "--things", "500,000", "--cases", "100"];
 
 #[test]

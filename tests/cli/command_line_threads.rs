@@ -62,7 +62,7 @@ fn a_public_bug_is_known_by_its_name_and_a_sample_finds_it_too() {
 #[test]
 fn what_is_not_understood_is_bad_input() {
     let folder = Folder::new();
-    run(&folder, &["threads", "zzz"]).is(5, "there is no program of threads \"zzz\"; `list");
+    run(&folder, &["threads", "zzz"]).is(5, "there is no thread program \"zzz\"; `list");
     run(&folder, &["threads", "wake-up cell"]).is(5, "type more of the name");
     assert_eq!(run(&folder, &["threads", TWO, "--executions", "0"]).code, 2);
     for command in ["check", "hunt", "frontier", "odds", "explore"] {
@@ -87,10 +87,9 @@ fn a_stale_trace_ends_with_4() {
     assert!([4, 9].contains(&on.code), "a stale trace is never a pass: {on:?}");
     // Nor is one that goes on after its violation, or that has faults, which programs of threads have as steps.
     folder.write("long.trace", &format!("{text}  closer: dances\n"));
-    run(&folder, &["replay", "long.trace"])
-        .is(4, "(closer: dances) is no longer possible; nothing can happen there any more");
+    run(&folder, &["replay", "long.trace"]).is(4, "(closer: dances) is no longer possible; no step is enabled there");
     folder.write("faults.trace", &text.replace("violates:", "faults: crashes 1\nviolates:"));
-    run(&folder, &["replay", "faults.trace"]).is(5, "a trace of threads has no clients, no budget of faults");
+    run(&folder, &["replay", "faults.trace"]).is(5, "a thread trace has no clients, faults or repeating steps");
     folder.write("other.trace", &text.replace("because: everybody", "because: nobody"));
     assert_eq!(run(&folder, &["replay", "other.trace"]).code, 9);
 }

@@ -115,7 +115,10 @@ impl Finding {
             return Err(Trouble::Broken(error.to_string()));
         }
         let because = judge(&fresh, &taken, 0, property).ok_or_else(|| {
-            Trouble::Broken(format!("run {number} violates {:?} and its steps do not: please report it", property.name))
+            Trouble::Broken(format!(
+                "run {number} violates {:?} but its replay does not; please report this bug",
+                property.name
+            ))
         })?;
         let found =
             Trace { found_by: command(hunt, number), ..finding(hunt.scenario, property, because, taken, 0).trace };
@@ -130,7 +133,7 @@ impl Finding {
         let current = replay_stored(std::slice::from_ref(hunt.scenario), &self.found);
         let shrunk = current.and_then(|current| shrink(hunt.scenario, hunt.repair, &current.trace, limits));
         if hunt.stop.load(Ordering::Relaxed) {
-            self.doubts = vec!["interrupted: it is shrunk when the hunt goes on".into()];
+            self.doubts = vec!["interrupted: it will be shrunk when the hunt resumes".into()];
             return Ok(());
         }
         match shrunk {

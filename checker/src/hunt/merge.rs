@@ -48,7 +48,7 @@ fn join_ranges(mut parts: Vec<Progress>) -> Result<Progress, String> {
     for range in ranges {
         let range = range?;
         if range.from != all.to || range.from != all.end() {
-            return Err(format!("runs {} to {} are missing, or there twice: ranges must adjoin", all.to, range.from));
+            return Err(format!("runs {} to {} are missing or duplicated: ranges must adjoin", all.to, range.from));
         }
         absorb(&mut all, &range);
         (all.to, all.shard_ends) = (range.to, range.shard_ends);
@@ -62,7 +62,7 @@ fn join_shards(shards: &[Progress]) -> Result<Progress, String> {
     let of = all.shard.of;
     if !shards.iter().map(|part| part.shard).eq((1..=of).map(|index| Shard { index, of })) {
         let given: Vec<String> = shards.iter().map(|part| part.shard.to_string()).collect();
-        return Err(format!("shards are missing, or there twice: expected {of}, found {}", given.join(", ")));
+        return Err(format!("shards are missing or duplicated: expected {of}, found {}", given.join(", ")));
     }
     for shard in &shards[1..] {
         absorb(&mut all, shard);

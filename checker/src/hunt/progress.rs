@@ -286,7 +286,7 @@ impl Progress {
 fn read_file(path: &Path, parse: fn(&str) -> Result<Option<Progress>, String>) -> Result<Option<Progress>, Trouble> {
     match fs::read_to_string(path) {
         Ok(text) => parse(&text).map_err(|why| {
-            Trouble::Mismatch(format!("{} is not the progress of a hunt that can be opened: {why}", path.display()))
+            Trouble::Mismatch(format!("{} is not a readable hunt progress file: {why}", path.display()))
         }),
         // Where no folder can be, writing will say so.
         Err(error) if matches!(error.kind(), ErrorKind::NotFound | ErrorKind::NotADirectory) => Ok(None),

@@ -176,7 +176,7 @@ impl<'a> Study<'a> {
                     Ended::Violation => weights.add(weight),
                     Ended::AtRest => weights.add(0.0),
                     Ended::CutOff => {
-                        return Err("a run came to no end: it goes on forever, or waits for what never comes".into());
+                        return Err("a run did not terminate: it loops or blocks forever".into());
                     }
                     Ended::Error if matches!(world.error(), Some(ProgramError::LearntMore { .. })) => {
                         batches.clone_from_slice(&begun);

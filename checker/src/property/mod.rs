@@ -1,4 +1,4 @@
-//! Properties: what must hold of a world.
+//! Properties: invariants, liveness and reachability goals.
 
 pub(crate) mod final_data;
 mod outcome;
@@ -17,31 +17,31 @@ use overtake_sim::world::View;
 type Check = dyn Fn(&View<'_>) -> Result<(), String> + Send + Sync;
 type Reach = dyn Fn(&View<'_>) -> bool + Send + Sync;
 
-/// When a property is worth looking at: fewer clients with one of the marks, and it holds anyway.
+/// A cheap precondition: the property holds trivially unless enough clients carry one of the marks.
 #[derive(Clone, Debug)]
 pub struct Guard {
-    /// Names of marks.
+    /// The names of the marks.
     pub marks: &'static [&'static str],
-    /// Number of clients that must carry one of them.
+    /// The number of clients that must carry one of them.
     pub at_least: usize,
 }
 
 /// What kind of statement a property makes.
 #[derive(Clone)]
 pub enum Kind {
-    /// Holds in every state; the error says in a sentence why it does not.
+    /// An invariant, which holds in every state. The error describes the violation.
     Always(Arc<Check>),
-    /// Holds in every state in which nothing but faults can happen any more.
+    /// Holds in every quiescent state, in which only faults can still happen.
     AtRest(Arc<Check>),
-    /// Holds in some state, so that the rest does not pass vacuously.
+    /// Holds in at least one reachable state, so that other properties do not pass vacuously.
     Sometimes(Arc<Reach>),
-    /// No step that takes nodes away sends more watch events than this.
+    /// No step that deletes nodes sends more watch events than this.
     AtMostNotified(usize),
-    /// Every fair run reaches such a state: whatever is enabled for ever is done some time, faults excepted.
+    /// Every fair run reaches such a state. In a fair run, a step that stays enabled is taken, unless it is a fault.
     Eventually(Arc<Reach>),
 }
 
-/// A property of a world.
+/// A named requirement on the states or runs of a scenario.
 #[derive(Clone)]
 pub struct Property {
     /// The name in tables, traces and messages.
@@ -50,13 +50,13 @@ pub struct Property {
     pub source: &'static str,
     /// The statement.
     pub kind: Kind,
-    /// A cheap test that spares the look.
+    /// A precondition under which the property is evaluated.
     pub guard: Option<Guard>,
-    /// The answer does not depend on *which* of several clients with the same program does what.
+    /// See [`Property::symmetric()`].
     pub symmetric: bool,
-    /// Names of marks, nodes, collections and so on that need not be there in any state.
+    /// Names of marks, nodes, collections and so on that may be absent from every state.
     pub even_without: &'static [&'static str],
-    /// A wrong program was seen to violate it.
+    /// A faulty program is known to violate the property.
     pub seen_to_fail: bool,
 }
 
@@ -71,7 +71,7 @@ impl Property {
         Self { name, source, kind, guard: None, symmetric: false, even_without: &[], seen_to_fail: false }
     }
 
-    /// A property of every state.
+    /// An invariant: `check` must succeed in every state. Its error describes the violation.
     pub fn always(
         name: &'static str,
         source: &'static str,
@@ -80,7 +80,7 @@ impl Property {
         Self::new(name, source, Kind::Always(Arc::new(move |view| in_callback(name, || check(view)))))
     }
 
-    /// A property of every state at rest.
+    /// A property that must hold in every quiescent state, that is, whenever only faults can still happen.
     pub fn at_rest(
         name: &'static str,
         source: &'static str,
@@ -89,12 +89,13 @@ impl Property {
         Self::new(name, source, Kind::AtRest(Arc::new(move |view| in_callback(name, || check(view)))))
     }
 
-    /// No step that takes nodes away (a release, the end of a session) sends more watch events than that.
+    /// Limits the watch events sent by any step that deletes nodes, such as a release or the end of a session.
     pub fn at_most_notified(name: &'static str, source: &'static str, most: usize) -> Self {
         Self::new(name, source, Kind::AtMostNotified(most))
     }
 
-    /// Something that must happen somewhere.
+    /// A reachability goal: at least one state must satisfy it, or the verdict is inconclusive. Use it to rule out a
+    /// vacuous proof.
     pub fn sometimes(name: &'static str, reach: impl Fn(&View<'_>) -> bool + Send + Sync + 'static) -> Self {
         Self::new(
             name,
@@ -103,7 +104,7 @@ impl Property {
         )
     }
 
-    /// Something that every fair run reaches, faults or not.
+    /// A liveness property: every fair run must reach the goal, with or without faults.
     pub fn eventually(
         name: &'static str,
         source: &'static str,
@@ -112,36 +113,37 @@ impl Property {
         Self::new(name, source, Kind::Eventually(Arc::new(move |view| in_callback(name, || goal(view)))))
     }
 
-    /// Says that the answer does not depend on *which* of several clients with the same program does what: on their slots, names or
-    /// order. A search visits one arrangement of such clients only, and asks a property about all of them, which takes time where there are
-    /// many. One that says so is asked about them in the first states, and in a sample of the others.
+    /// Declares that the result does not depend on the names or order of clients that run the same program. The search
+    /// visits one permutation of such clients and normally evaluates a property on all of them, which is slow for many
+    /// clients. For a symmetric property, it does so only in the first states and in a sample of the rest.
     pub fn symmetric(mut self) -> Self {
         self.symmetric = true;
         self
     }
 
-    /// Says that the property means something even where marks, nodes, collections, keys or queues of these names are never there.
-    /// Without it a property that asks for what is never there is not proved: the name may be misspelt.
+    /// Declares that the property is meaningful even if marks, nodes, collections, keys or queues with these names
+    /// never exist. Otherwise a property that reads such a name is not proved, because the name may be misspelt.
     pub fn even_without(mut self, names: &'static [&'static str]) -> Self {
         self.even_without = names;
         self
     }
 
-    /// Says that a wrong program was seen to violate the property: a test beside it breaks the code on purpose. Without it a property is
-    /// not proved that holds in made-up states, too, whatever the clients do and the data is: a name in it may be misspelt.
+    /// Declares that a faulty program is known to violate the property, for example in a test that breaks the code on
+    /// purpose. Otherwise a property that also holds in randomised states is not proved, because it may be vacuous.
     pub fn seen_to_fail(mut self) -> Self {
         self.seen_to_fail = true;
         self
     }
 
-    /// The same property, looked at only where that many clients carry one of the marks; elsewhere it holds (a
-    /// `sometimes`: is not reached) by itself.
+    /// Evaluates the property only in states where enough clients carry one of the marks. In other states it holds
+    /// trivially, and a `sometimes` goal counts as not reached.
     pub fn where_marked(mut self, marks: &'static [&'static str], at_least: usize) -> Self {
         self.guard = Some(Guard { marks, at_least });
         self
     }
 
-    /// Why the state (reached by a step that sent so many watch events) violates the property; `None` when it does not.
+    /// Describes how the state violates the property, or returns `None`. The last argument is the number of watch
+    /// events sent by the step that led to the state.
     pub fn violation(&self, view: &View<'_>, at_rest: bool, notified: usize) -> Option<String> {
         match &self.kind {
             Kind::Always(check) => check(view).err(),
@@ -151,7 +153,7 @@ impl Property {
         }
     }
 
-    /// The claim that what happens sometimes never does; `None` for other properties.
+    /// Turns a `sometimes` goal into the invariant that it is never reached. Returns `None` for other properties.
     pub fn never(&self) -> Option<Self> {
         let Kind::Sometimes(reach) = self.kind.clone() else { return None };
         let told = self.name.to_owned();
@@ -159,7 +161,7 @@ impl Property {
         Some(Self { kind: Kind::Always(Arc::new(never)), ..self.clone() })
     }
 
-    /// Whether it is something to be reached rather than something to be kept.
+    /// Whether this is a `sometimes` goal.
     pub fn is_sometimes(&self) -> bool {
         matches!(self.kind, Kind::Sometimes(_))
     }

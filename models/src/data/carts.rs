@@ -1,4 +1,5 @@
-//! The examples from the talk's code base: coupons, payments and points over several items.
+//! Coupons, payments and points over several items, from the code base in Marco Schumacher's talk "Race conditions in
+//! distributed systems".
 
 use overtake_recipes::client::stores::documents::{Op, Response, and, eq, inc, set};
 use overtake_recipes::client::stores::{DocumentsClient as _, Filter, Isolation, Returning, Value, doc};
@@ -169,8 +170,8 @@ pub fn scenarios() -> Vec<Scenario> {
         pair(
             "items added while a payment opens",
             worth,
-            "A payment is opened over the total that was read. An item is added in between. The cart must be closed by the same call that \
-             answers its total, and whoever adds must look whether it is.",
+            "A payment is opened for the total that was read, and an item is added in between. One call must both \
+             close the cart and return its total, and adding an item must check that the cart is open.",
             |repaired| payment_opens(if repaired { Opens::ByOneCall } else { Opens::AfterALook }, repaired),
         ),
         vec![
@@ -182,7 +183,7 @@ pub fn scenarios() -> Vec<Scenario> {
             ),
             payment(
                 "items added to a closed cart",
-                "The cart is closed rightly, but whoever adds does not look whether it is.",
+                "The cart is closed correctly, but adding an item does not check that it is open.",
                 Opens::ByOneCall,
                 false,
             ),
@@ -190,8 +191,9 @@ pub fn scenarios() -> Vec<Scenario> {
         pair(
             "points over several items",
             "at most one item counts double",
-            "One item of a cart may count double. Two transactions look at all items and mark one each. Under a snapshot both see none, write \
-             different rows and commit (write skew). A serialisable transaction is refused when something that it looked for has changed.",
+            "At most one item of a cart may count double. Two transactions read all items and mark one each. Under \
+             snapshot isolation both see no mark, write different rows and commit (write skew). A serialisable \
+             transaction is aborted if anything that it read has changed.",
             points,
         ),
     ]

@@ -55,14 +55,19 @@ fn compare_and_set() -> Vec<Scenario> {
     };
     let absent = |scenario: Scenario| {
         scenario
-            .about("Nobody has made the group yet: there is nothing that UPDATE could compare, and two clients may want to make it.")
+            .about(
+                "The group does not exist yet, so UPDATE has no version to compare, and two clients may try to create \
+                 it.",
+            )
             .hash_table(HashTable::seed(1))
             .properties([everybody_ends(), Property::sometimes("there is no group", |view| view.item(GROUP).is_none())])
     };
     let unanswered = |scenario: Scenario| {
         scenario
-            .about("A call is lost, or arrives late, or was done and its answer is lost, or arrives twice. Whoever gets no answer reads again, \
-                    and finds its key there if it was added.")
+            .about(
+                "A request is lost, delayed or duplicated, or its reply is lost. A client without a reply reads again \
+                 to see whether its key was added.",
+            )
             .timeouts(1)
             .duplicates(1)
     };
@@ -90,14 +95,15 @@ fn compare_and_set() -> Vec<Scenario> {
         .fixed_by("group, answers are lost"),
         // What no program can help: the table forgets.
         right("group that expires", 2)
-            .about("UPDATE keeps the expiration, so the group expires some time with all its keys, while the items live on.")
+            .about("UPDATE keeps the expiration, so the group eventually expires with all its keys while the items \
+                 remain.")
             .hash_table(HashTable::seed(1).with_expiring(GROUP, keys(&["item-1"])))
             .key_expiries(1)
             .expect_violation(STAYS)
             .kept_within_bounds_of("group by compare-and-set"),
         right("group while rings differ", 2)
-            .about("The node of the group is lost, and comes back with what it had. Clients hash again, each when it hears of it: a key that was \
-                    added to the group at the other node is in no group any more.")
+            .about("The group's node fails and rejoins with its old data. Each client rehashes when it learns of the \
+                 change, so a key added on the other node is lost.")
             .hash_table(two_nodes().rehashing())
             .may_fail()
             .node_losses(1)
@@ -158,8 +164,10 @@ fn beside_a_lost_node(
 ) -> Scenario {
     let table = HashTable::seed(2).placed(GROUP, 0).placed("item-1", 1).placed("item-2", 0);
     scenario(name)
-        .about("The item of a key is on a node that is lost for a while. A client that adds another key must not take the first for deleted, and \
-                must write keys back, not items.")
+        .about(
+            "An item is on a node that is down for a while. A client that adds another key must not treat that item \
+             as deleted, and must write back keys, not items.",
+        )
         .source(SOURCE)
         .client("adder", move |ctx: Context| async move {
             match add(&ctx).await {
@@ -176,7 +184,12 @@ fn beside_a_lost_node(
         )
         .node_losses(1)
         .node_returns(1)
-        .properties([nothing_leaves(GROUP, &["item-1"]), no_key_without_item(GROUP), somebody_adds(), everybody_is_done()])
+        .properties([
+            nothing_leaves(GROUP, &["item-1"]),
+            no_key_without_item(GROUP),
+            somebody_adds(),
+            everybody_is_done(),
+        ])
 }
 
 /// Reads a group of four keys on three nodes, the group on a node that owns a key, too.
@@ -221,15 +234,15 @@ fn get_group() -> Vec<Scenario> {
     };
     vec![
         in_batches("GetGroup in batches")
-            .about("A call for the group, then one for each node that owns a key of it, all at once. (Not (N mod M) + 1, as the post has it.) What \
-                    was found is put into the order of the group.")
+            .about("One call reads the group, then one concurrent call goes to each node that owns any of its keys: 1 \
+                 + owners calls, not (N mod M) + 1. The results are sorted into the group's order.")
             .property(one_call_a_node(GROUP)),
         reading("GetGroup in the order of the nodes", async |ctx| mutant::in_node_order(ctx, GROUP).await)
-            .about("What the batches have found is appended batch by batch: the most recent item is no longer the first.")
+            .about("Results are appended batch by batch, so the most recent item is no longer first.")
             .expect_violation(ORDER)
             .fixed_by("GetGroup in batches"),
         reading("GetGroup one by one", async |ctx| mutant::one_by_one(ctx, GROUP).await)
-            .about("A call for the group and one for each key: N + 1, whatever nodes they are on.")
+            .about("One call reads the group and one reads each key: N + 1 calls, wherever the keys are stored.")
             .property(one_call_a_node(GROUP))
             .expect_violation("calls are 1 + distinct owners")
             .fixed_by("GetGroup in batches"),
@@ -238,7 +251,7 @@ fn get_group() -> Vec<Scenario> {
             .client("editor", |ctx: Context| async move { retract(&ctx, GROUP, "y1", 2).await })
             .properties([no_key_without_item(GROUP), a_part_is_read()]),
         in_batches("GetGroup with a node lost")
-            .about("A node that does not answer counts as a miss: the rest of the group is read.")
+            .about("A node that does not reply counts as a miss, and the rest of the group is read.")
             .node_losses(1)
             .properties([somebody_is(&["no group"], "the node of the group is lost"), a_part_is_read()]),
     ]
@@ -288,7 +301,7 @@ fn denormalised() -> Vec<Scenario> {
         .fixed_by("denormalised groups, both named"),
         copies(
             "denormalised groups, the writer dies",
-            "The writer dies between the article and the copies. Nobody else knows that they are stale.",
+            "The writer crashes after updating the article and before updating the copies, which stay stale.",
             &["news", "sports"],
         )
         .crashes(1)
@@ -296,7 +309,7 @@ fn denormalised() -> Vec<Scenario> {
         .fixed_by("groups of keys, the writer dies"),
         copies(
             "groups of keys, the writer dies",
-            "Both groups hold the key of the article: to change it is one call.",
+            "Both groups hold only the article's key, so one call updates it.",
             &[],
         )
         .crashes(1),
@@ -345,15 +358,15 @@ pub fn scenarios() -> Vec<Scenario> {
         pair(
             "group with a busy writer",
             "whoever adds comes to an end",
-            "Somebody else writes the group all the time. Compare-and-set lets somebody win in every round, but not everybody in the end: the \
-             loop needs a bound.",
+            "Another client keeps writing the group. Compare-and-set guarantees a winner in each round, but one \
+             client can starve, so the loop needs a bound.",
             busy,
         ),
         pair(
             "group, key before item",
             NO_DEAD_KEY,
-            "One client publishes an item, another takes one back. Either may die at any moment. A key must not lead nowhere; an item that \
-             nobody finds does no harm.",
+            "One client publishes an item and another withdraws one. Either may crash at any moment. A key must never \
+             dangle; an unreferenced item is harmless.",
             publishing,
         ),
         vec![
@@ -375,7 +388,10 @@ pub fn scenarios() -> Vec<Scenario> {
             peer_group(3, true).called(peer),
             peer_group(3, false)
                 .called("group by plain SET, calls as steps")
-                .about("Each client reads the group, adds its key, and writes the group whatever it is by then: a key is lost.")
+                .about(
+                    "Each client reads the group, adds its key and writes the group back unconditionally, so a key is \
+                     lost.",
+                )
                 .expect_violation("every key is in the group")
                 .fixed_by(peer),
         ],

@@ -134,16 +134,24 @@ pub fn scenarios() -> Vec<Scenario> {
     // At the node of the lease something was stored before.
     let apart = HashTable::seed(2).placed(LEASE, 0).placed(RECORD, 1).with("lease of old", "somebody");
     let mut scenarios = vec![
-        world(plain, "Two clients want the lease; PUT grants it to one, and to the other when it was given back.", Way::Right)
-            .properties([at_most_one_believer(), no_former_holder_writes(), no_holder_is_refused()]),
-        world("lease alone", "The holder is paused, its lease expires, the next one is granted it: both believe that they hold.", Way::Right)
-            .key_expiries(1)
-            .property(at_most_one_believer())
-            .expect_violation("at most one client believes it holds the lock")
-            .kept_within_bounds_of(plain),
+        world(
+            plain,
+            "Two clients want the lease. PUT grants it to one, and to the other after its release.",
+            Way::Right,
+        )
+        .properties([at_most_one_believer(), no_former_holder_writes(), no_holder_is_refused()]),
+        world(
+            "lease alone",
+            "The holder is paused, its lease expires and the next client gets it. Both believe that they hold it.",
+            Way::Right,
+        )
+        .key_expiries(1)
+        .property(at_most_one_believer())
+        .expect_violation("at most one client believes it holds the lock")
+        .kept_within_bounds_of(plain),
         world(
             fenced,
-            "The record compares the numbers of its writers: a former holder is refused once a later one has written.",
+            "The record compares fencing tokens, so it rejects a former holder once a later one has written.",
             Way::Right,
         )
         .key_expiries(1)
@@ -154,7 +162,8 @@ pub fn scenarios() -> Vec<Scenario> {
         ]),
         world(
             "lease without a fencing number",
-            "The holder is paused before its write, its lease expires, the next holder writes, and then the write of the first arrives.",
+            "The holder is paused before its write and its lease expires. The next holder writes, and then the old \
+             holder's write arrives.",
             Way::Unfenced,
         )
         .key_expiries(1)
@@ -163,7 +172,8 @@ pub fn scenarios() -> Vec<Scenario> {
         .fixed_by(fenced),
         world(
             "lease, number drawn after the grant",
-            "A former holder draws its number after its lease is over, and draws a higher one than the rightful holder.",
+            "A former holder gets its fencing token after its lease has expired, so its token is higher than the \
+             current holder's.",
             Way::DrawnLate,
         )
         .key_expiries(1)
@@ -172,8 +182,8 @@ pub fn scenarios() -> Vec<Scenario> {
         .fixed_by(fenced),
         world(
             "lease, answers are lost",
-            "Calls and answers are lost, or late, or come twice. Whoever gets no answer looks whose the lease is. Nobody gives back a lease \
-             that it does not know of: that one has to expire.",
+            "Requests and replies are lost, delayed or duplicated. A client without a reply checks who owns the \
+             lease. A lease that its owner does not know about has to expire.",
             Way::Right,
         )
         .timeouts(1)
@@ -182,7 +192,8 @@ pub fn scenarios() -> Vec<Scenario> {
         .properties([no_former_holder_writes(), no_holder_is_refused()]),
         world(
             "lease, its node starts again",
-            "The node of the lease starts again, and so do its versions: a rightful holder shows a lower number than the former one.",
+            "The lease's node restarts and its versions reset, so the current holder has a lower token than the \
+             former one.",
             Way::Right,
         )
         .hash_table(apart)
@@ -192,8 +203,8 @@ pub fn scenarios() -> Vec<Scenario> {
         .kept_within_bounds_of(fenced),
         world(
             "lease while rings differ",
-            "The node of the lease is lost, and the clients hash again, each when it hears of it: both are granted the lease, at different \
-             nodes.",
+            "The lease's node fails, and each client rehashes when it learns of that. Both get the lease, on \
+             different nodes.",
             Way::Right,
         )
         .hash_table(HashTable::seed(2).placed("", 0).rehashing())
@@ -204,11 +215,11 @@ pub fn scenarios() -> Vec<Scenario> {
         .kept_within_bounds_of(plain),
     ];
     let kept = "Redlock, all clocks keep time";
-    scenarios.push(redlocks(kept, "Whoever is granted the leases of two of three servers holds the lock."));
+    scenarios.push(redlocks(kept, "A client holds the lock if it gets the lease on two of three servers."));
     scenarios.push(
         redlocks(
             "Redlock, a clock jumps",
-            "The clock of one server jumps, and its lease is over at once: another client is granted two of three as well.",
+            "One server's clock jumps and its lease expires at once, so a second client also gets two of three.",
         )
         .key_expiries(1)
         .expect_violation("at most one client believes it holds the lock")

@@ -1,4 +1,5 @@
-//! Optimistic locking: the helper of the talk, its picture, and what goes wrong with helpers like it.
+//! Optimistic locking: the helper from Marco Schumacher's talk "Race conditions in distributed systems", its diagram,
+//! and what goes wrong with helpers like it.
 
 use std::cell::Cell;
 
@@ -89,37 +90,39 @@ fn helpers() -> Vec<Scenario> {
     };
     vec![
         as_written(None).called("optimistic lock: as written").about(
-            "The talk's helper: read the document with its version, change it, replace it if the version is still the same. Two clients, no \
-             change is lost.",
+            "The optimistic locking helper from Marco Schumacher's talk “Race conditions in distributed systems”: \
+             read the document and its version, change it, and replace it if the version is unchanged. With two \
+             clients, no change is lost.",
         ),
-        as_written(None)
-            .timeouts(1)
-            .called("optimistic lock: as written, no answer")
-            .about("When no answer comes the helper says so. The change is in or not, and nobody is told that it is."),
+        as_written(None).timeouts(1).called("optimistic lock: as written, no answer").about(
+            "The helper reports a missing reply as an error. The change may or may not be applied, and is not \
+                 acknowledged.",
+        ),
         by_the_recipe(2, 100).called(right).about("Two clients add by the recipe, and no change is lost."),
         by_the_recipe(2, 100).crashes(1).called("optimistic lock: a client dies").about(
-            "A client dies at any point. Its replace is in or not, and the other's change is in once in any case.",
+            "A client crashes at any point. Its replace may or may not be applied, and the other client's change is \
+             applied exactly once.",
         ),
         by_the_recipe(2, 100).timeouts(1).called("optimistic lock: answers are lost").about(
-            "The replace carries a number by which the store knows it again, so it is sent again until an answer comes.",
+            "The replace carries an id by which the store deduplicates it, so it is retried until a reply arrives.",
         ),
         by_the_recipe(3, 3).called(three).about(
-            "Each conflict means that somebody else came through: with as many attempts as clients nobody gives up.",
+            "Each conflict means that another client succeeded, so with as many attempts as clients none gives up.",
         ),
         by_the_recipe(3, 2)
             .called("optimistic lock: attempts used up")
-            .about("Three clients with two attempts each: two others come through in between, and the third gives up.")
+            .about("Three clients have two attempts each. Two of them succeed, and the third runs out of attempts.")
             .expect_violation(FAILS)
             .fixed_by(three),
         wrong(
             Mistake::VersionNotCompared,
             "optimistic lock: the version not compared",
-            "The version is raised, and the replace asks for the id alone.",
+            "The version is incremented, but the replace filters on the id alone.",
         ),
         wrong(
             Mistake::VersionNotRaised,
             "optimistic lock: the version not raised",
-            "The replace asks for the version, and writes the same version back.",
+            "The replace filters on the version, but writes the same version back.",
         ),
         wrong(
             Mistake::ConflictIgnored,
@@ -130,7 +133,8 @@ fn helpers() -> Vec<Scenario> {
             .timeouts(1)
             .called("optimistic lock: no answer taken for a conflict")
             .about(
-                "The replace was applied and its answer is lost. The loop takes this for a conflict, reads its own change and makes it again.",
+                "The replace is applied and its reply is lost. The loop treats this as a conflict, reads its own \
+                 change and applies it again.",
             )
             .expect_violation(COUNTS)
             .fixed_by("optimistic lock: answers are lost"),
@@ -283,36 +287,37 @@ pub fn scenarios() -> Vec<Scenario> {
         pair(
             "optimistic lock: a writer beside the scheme",
             COUNTS,
-            "One client adds by a plain $inc that does not raise the version. The replace of the other finds the version that it expects, and \
-             overwrites what was added. All clients must use the scheme.",
+            "One client uses a plain $inc that does not increment the version. The other's replace finds the expected \
+             version and overwrites the addition. Every writer must follow the scheme.",
             beside_the_scheme,
         ),
         pair(
             "optimistic lock: a side effect in the retried function",
             "one mail a change",
-            "The function that changes the document sends a mail. It is called once an attempt. (Behind the update it is sent at most once.)",
+            "The function that changes the document sends an email, and runs once per attempt. If the email is sent \
+             after the update, it goes out at most once.",
             side_effect,
         ),
         pair(
             "optimistic lock: deleted and made again",
             "the new cart is not the old one",
-            "A cart is deleted and made again under the same id. Its version starts again, so a replace that expects the old one's version \
-             overwrites the new one. An id that the store draws tells the two apart.",
+            "A cart is deleted and recreated with the same id. Its version restarts, so a replace meant for the old \
+             cart overwrites the new one. A store-generated id tells the two apart.",
             made_again,
         ),
         pair(
             "optimistic lock: the filter not repeated",
             "what is closed stays closed",
-            "A client adds to an order that is open. Another closes it by a plain $set that leaves the version alone. The talk's replace asks \
-             for id and version, finds them as they were, and writes the order as it was read: open. With the filter repeated the order does \
-             not match any more.",
+            "A client adds to an open order. Another closes it with a plain $set that leaves the version alone. The \
+             replace filters on id and version, matches, and writes the order back as open. If the replace repeats \
+             the original filter, it no longer matches.",
             filter_repeated,
         ),
         pair(
             "optimistic lock: the picture",
             "nobody needs a second attempt",
-            "The picture of the talk, state by state: both read version 1, client 1 writes version 2, client 2 is refused, reads version 2 and \
-             writes version 3. With an atomic update there is nothing to try again.",
+            "Optimistic locking, state by state: both clients read version 1, client 1 writes version 2, and client 2 \
+             is rejected, reads version 2 and writes version 3. An atomic update needs no retry.",
             picture,
         ),
     ]

@@ -109,7 +109,8 @@ async fn picky(ctx: Context) -> Result<(), StoreError> {
 fn service_bus() -> Vec<Scenario> {
     let sessions =
         "The messages about an order are one session: the queue gives them to one consumer at a time, in their order.";
-    let slower = "The same, and a consumer may be slower than its lock on the session: another one gets the session while it is still at work.";
+    let slower = "Messages are grouped in sessions, and a consumer may outlast its session lock. Another one gets the \
+         session while the first is still working.";
     let again = |name: &str, about: &str, how: Sending| {
         let scenario = scenario(name)
             .about(about)
@@ -158,7 +159,7 @@ fn service_bus() -> Vec<Scenario> {
             .fixed_by("messages in a session, slower than its lock, each in its turn"),
         sent("messages in a session, slower than its lock, each in its turn", slower, Way::InTurn, true)
             .redeliveries(1),
-        again("message sent again", "A shop without an answer sends its message again.", 0.into())
+        again("message sent again", "A shop gets no reply and sends its message again.", 0.into())
             .expect_violation("it is sent once")
             .fixed_by("message sent again with its id"),
         again(
@@ -168,14 +169,15 @@ fn service_bus() -> Vec<Scenario> {
         ),
         poison(
             "a message that nobody can handle",
-            "It is given back, and is the oldest again: ten times, as Service Bus has it by itself.",
+            "A message that fails is returned to the front of the queue, up to Service Bus's default of ten \
+             deliveries.",
             Queues::default().most_deliveries(QUEUE, 10),
         )
         .expect_violation(THRICE)
         .fixed_by("a message that nobody can handle, to the dead letters"),
         poison(
             "a message that nobody can handle, to the dead letters",
-            "After two deliveries it is a dead letter.",
+            "A message that fails is dead-lettered after two deliveries.",
             Queues::default().most_deliveries(QUEUE, 2),
         ),
     ]
@@ -205,7 +207,7 @@ pub fn scenarios() -> Vec<Scenario> {
         in_turn("urgent message, each in its turn"),
         world(
             "message delivered again",
-            "A consumer is slow, and the queue takes it for dead: another one gets the same message.",
+            "A consumer is slow, so the queue presumes it dead and delivers its message to another.",
             Way::ReadChangeReplace,
         )
         .redeliveries(1)
@@ -214,7 +216,7 @@ pub fn scenarios() -> Vec<Scenario> {
         in_turn("message delivered again, each in its turn").redeliveries(1),
         world(
             "message delivered again, the older is ignored",
-            "Messages about an order are numbered. One that comes after a later one, or again, is superfluous here, and is ignored.",
+            "Messages about an order are numbered. A duplicate, or one that arrives after a later one, is ignored.",
             Way::Superseding,
         )
         .redeliveries(1)

@@ -65,8 +65,8 @@ enum Way {
 fn cart(name: &str, way: Way) -> Scenario {
     scenario(name)
         .about(
-            "A cashier types the PLU 40, digit by digit. Each digit starts a look-up, and takes the article off the screen that was found \
-             before. Enter puts the article on the screen into the cart.",
+            "A cashier types the PLU 40, digit by digit. Each digit starts a lookup and clears the previous article \
+             from the screen. Enter adds the displayed article to the cart.",
         )
         .source(SOURCE)
         .search()
@@ -87,11 +87,13 @@ fn cart(name: &str, way: Way) -> Scenario {
             }
         })
         .properties([
-            Property::always(ADDED, SOURCE, |view| match (view.client(0).shown("typed"), view.client(0).shown("added")) {
-                (Some(typed), Some(added)) if typed != added => {
-                    Err(format!("the field reads {typed}, and the article {added} is in the cart"))
+            Property::always(ADDED, SOURCE, |view| {
+                match (view.client(0).shown("typed"), view.client(0).shown("added")) {
+                    (Some(typed), Some(added)) if typed != added => {
+                        Err(format!("the field reads {typed}, and the article {added} is in the cart"))
+                    }
+                    _ => Ok(()),
                 }
-                _ => Ok(()),
             })
             .seen_to_fail(),
             display_belongs_to_the_last_input(),

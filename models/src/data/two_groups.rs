@@ -141,7 +141,8 @@ const CASES: [Case; 5] = [
     },
     Case {
         what: "a writer dies",
-        about: "The writer dies at any point, and a reader comes by at any moment: it sees both groups with the key or without.",
+        about: "The writer crashes at any point, and a reader may run at any moment. The reader sees the key in both \
+             groups or in neither.",
         world: |way, name| match (way, writers_and_reader(way, name, 1, PAIR).crashes(1)) {
             // Nobody else gives the leases back. That they expire is a fault here, which need not happen, so nobody is sure to come to an end.
             (Way::Leases, scenario) => scenario.key_expiries(2),
@@ -150,7 +151,7 @@ const CASES: [Case; 5] = [
     },
     Case {
         what: "answers are lost",
-        about: "Two clients add a key each. A call is lost, or late, or done and its answer lost.",
+        about: "Two clients add a key each. A request is lost or delayed, or its reply is lost.",
         world: |way, name| match (way, writers(way, name).timeouts(1)) {
             (Way::Leases, scenario) => scenario.key_expiries(1),
             (_, scenario) => scenario,
@@ -158,8 +159,8 @@ const CASES: [Case; 5] = [
     },
     Case {
         what: "groups expire",
-        about: "Two keys expire, a group or what helps to change it, while one client adds and another reads. Whoever reads sees both groups \
-                the same, and comes to an end.",
+        about: "Two keys expire, groups or auxiliary records, while one client adds and another reads. The reader sees \
+             two equal groups, and terminates.",
         world: |way, name| {
             let pair = Pair { life: LIFE, ..PAIR };
             writers_and_reader(way, name, 1, pair).key_expiries(2).property(everybody_ends())
@@ -167,7 +168,8 @@ const CASES: [Case; 5] = [
     },
     Case {
         what: "a node is lost",
-        about: "Two clients add a key each. A node is lost, and may come back with what it had. Clients keep the ring, and go on when it is back.",
+        about: "Two clients add a key each. A node fails and may rejoin with its old data. Clients do not rehash, and \
+             continue when it is back.",
         world: |way, name| {
             let table = HashTable::seed(2).placed("news", 0).placed("sports", 1).placed(BOTH, 0).placed(INTENT, 0);
             let table = table.placed("lease of news", 0).placed("lease of sports", 1);
@@ -205,21 +207,26 @@ fn mutants() -> Vec<Scenario> {
         torn(
             Way::RedoBySet,
             "redo by SET",
-            "A late copy of the first group overwrites a newer one in the second, and nobody comes by any more.",
+            "A late copy of the first group overwrites a newer one in the second, and no later client repairs it.",
             AGREE,
             "two groups, redo from the first",
         ),
-        evicted(Way::RedoByNumbersAlone, "redo, numbers alone compared").expect_violation(SEEN).fixed_by("two groups, redo, evicted"),
+        evicted(Way::RedoByNumbersAlone, "redo, numbers alone compared")
+            .expect_violation(SEEN)
+            .fixed_by("two groups, redo, evicted"),
         evicted(Way::Redo, "redo, evicted"),
         torn(
             Way::IntentWithoutNumber,
             "intent record, its number ignored",
-            "A helper that comes late makes the change again.",
+            "A late helper applies the change again.",
             ADDED,
             "two groups, intent record",
         ),
         writers_and_reader(Way::IntentDeletedEarly, "two groups, intent record, deleted early".into(), 1, PAIR)
-            .about("The writer dies after the record is gone and before the second group is changed. The reader goes round forever.")
+            .about(
+                "The writer crashes after deleting the record and before changing the second group. The reader loops \
+                 forever.",
+            )
             .crashes(1)
             .property(everybody_ends())
             .expect_violation(ENDS)
@@ -247,7 +254,7 @@ fn costs() -> Scenario {
         (Way::Leases, Pair { first: "c1", second: "c2", ..PAIR }, 10),
     ];
     scenario("two groups, what an add costs")
-        .about("One client alone adds a key to two groups, by each cure: what that costs in calls.")
+        .about("A single client adds a key to two groups with each method, to count the calls.")
         .source(SOURCE)
         .hash_table(HashTable::seed(1).counting_calls())
         .client("writer", |ctx: Context| async move {

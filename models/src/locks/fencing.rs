@@ -118,17 +118,22 @@ pub fn scenarios() -> Vec<Scenario> {
             .properties([log_in_order_of_grants(LOG), somebody_is(&["wrote"], "somebody writes"), everybody_is_done()])
     };
     let recreated = |name: &str, way| {
-        let about = "The lock's parent is a container. Its only holder is paused, its session ends, the empty container is swept away \
-                     and created again by the next holder: its nodes are numbered from 0 again.";
+        let about = "The lock's parent is a container. The only holder is paused and its session expires. The server \
+             deletes the empty container and the next holder recreates it, so sequence numbers restart at 0.";
         world(name, about, way).without_nodes().container(LOCK).counting_from(5).sweeps(1).literal_numbers()
     };
     vec![
-        world("a pause within the session", "The holder is paused, and its session lives on: nobody else is granted the lock.", Way::NoToken)
-            .expiries(0)
-            .property(at_most_one_believer()),
+        world(
+            "a pause within the session",
+            "The holder is paused but its session survives, so no other client gets the lock.",
+            Way::NoToken,
+        )
+        .expiries(0)
+        .property(at_most_one_believer()),
         world(
             "a lock alone",
-            "The holder is paused, its session ends, the next one is granted the lock: both believe that they hold.",
+            "The holder is paused, its session expires and the next client gets the lock. Both believe that they hold \
+             it.",
             Way::NoToken,
         )
         .property(at_most_one_believer())
@@ -136,30 +141,30 @@ pub fn scenarios() -> Vec<Scenario> {
         .kept_within_bounds_of("a pause within the session"),
         world(
             "a write without a token",
-            "The holder's write is on its way, or its process stands still (a Full GC), while its session ends. The next holder writes, and then the \
-             write of the first arrives.",
+            "The holder's session expires while its write is in flight or its process is paused (a Full GC). The next \
+             holder writes, and then the old holder's write arrives.",
             Way::NoToken,
         )
         .expect_violation("no earlier holder writes after a later one")
         .fixed_by("fenced by czxid"),
         world(
             "a look before the write",
-            "The holder looks whether its node is still there, and is paused between the look and the write.",
+            "The holder checks that its node still exists, and is paused between the check and the write.",
             Way::AfterALook,
         )
         .expect_violation("no earlier holder writes after a later one")
         .fixed_by("fenced by czxid"),
         world(
             "a write unless told of the expiry",
-            "The holder stops as soon as it is told that its session is over. A paused one is told too late.",
+            "The holder stops as soon as it learns that its session has expired. A paused holder learns too late.",
             Way::WhileNotTold,
         )
         .expect_violation("no earlier holder writes after a later one")
         .fixed_by("fenced by czxid"),
         world(
             "a session that expires by the client's clock",
-            "The library gives the session up by its own clock while it is disconnected, before or after the server does, and the \
-             holder stops as soon as it is told. A write that is on its way by then arrives all the same.",
+            "The disconnected library expires the session by its own clock, before or after the server does, and the \
+             holder stops at once. A write that is already in flight still arrives.",
             Way::WhileNotTold,
         )
         .expires_locally()
@@ -175,32 +180,44 @@ pub fn scenarios() -> Vec<Scenario> {
             .fixed_by("fenced by czxid, parent created again"),
         recreated("fenced by czxid, parent created again", Way::Czxid)
             .properties([no_rightful_write_refused(), refused()]),
-        world("fenced by suffix", "As long as the lock's parent stays, its numbers order the holders.", Way::Suffix)
-            .properties([refused(), no_rightful_write_refused()]),
-        world("fenced by czxid", "Each write carries the czxid of the lock node, and the storage refuses a lower one than it has seen.", Way::Czxid)
-            .properties([refused(), no_rightful_write_refused()]),
+        world(
+            "fenced by suffix",
+            "Sequence numbers order the holders as long as the lock's parent is never deleted.",
+            Way::Suffix,
+        )
+        .properties([refused(), no_rightful_write_refused()]),
+        world(
+            "fenced by czxid",
+            "Each write carries the czxid of the lock node, and the storage refuses a lower one than it has seen.",
+            Way::Czxid,
+        )
+        .properties([refused(), no_rightful_write_refused()]),
         world(
             "fenced by czxid, 1 disconnect",
-            "As before, with a library that gives the session up by its own clock.",
+            "Fencing by czxid, with a library that expires the session by its own clock.",
             Way::Czxid,
         )
         .expires_locally()
         .disconnects(1)
         .properties([refused(), no_rightful_write_refused()]),
-        world("fenced by a counter", "Each holder raises a counter in ZooKeeper and shows its value.", Way::Counter)
-            .node(COUNTER)
-            .properties([refused(), no_rightful_write_refused()]),
+        world(
+            "fenced by a counter",
+            "Each holder increments a counter in ZooKeeper and uses the value as its fencing token.",
+            Way::Counter,
+        )
+        .node(COUNTER)
+        .properties([refused(), no_rightful_write_refused()]),
         log(
             "a look before the entry",
-            "The data is in ZooKeeper. The holder looks whether its lock node is there and then writes; when its session ends in \
-             between, it writes in a new one.",
+            "The data is in ZooKeeper. The holder checks that its lock node exists and then writes. If its session \
+             expires in between, it writes in a new one.",
             false,
         )
         .expect_violation("the log is in the order of the holders")
         .fixed_by("an entry guarded by the lock node"),
         log(
             "an entry guarded by the lock node",
-            "The data is in ZooKeeper, and is written in one transaction with a check that the lock node is there.",
+            "The data is in ZooKeeper. One transaction checks that the lock node exists and writes.",
             true,
         )
         .property(refused()),

@@ -37,8 +37,8 @@ async fn follower<L: Election<Context>>(ctx: Context) -> Result<(), LockError> {
 fn election<L: Election<Context> + 'static>(name: &str, candidates: usize) -> Scenario {
     scenario(name)
         .about(
-            "Candidates stand in line. The elected runs the leader's procedure and then says so in a node of its own, \
-             which a follower reads.",
+            "Candidates form a queue. The elected one runs the leader's procedure and then announces itself in a \
+             separate node, which a follower reads.",
         )
         .source("https://zookeeper.apache.org/doc/r3.8.0/recipes.html#sc_leaderElection")
         .node(ELECTION)
@@ -71,7 +71,10 @@ pub fn scenarios() -> Vec<Scenario> {
             .expect_violation("a followed leader knows it")
             .fixed_by("leader election, followed"),
         election::<OfficeOutlivesLeader<_>>("office outlives its leader", 2)
-            .about("The node that says who leads stays when its leader dies, and the next one waits for the vacancy.")
+            .about(
+                "The node that names the leader survives the leader's crash, and the successor waits for it to \
+                 disappear.",
+            )
             .crashes(1)
             .property(nobody_waits_forever())
             .expect_violation("nobody waits forever")

@@ -44,8 +44,8 @@ async fn closing<L: Latch<Context>>(ctx: Context) -> Result<(), LockError> {
 fn latches<L: Latch<Context> + 'static>(name: &str, candidates: usize) -> Scenario {
     scenario(name)
         .about(
-            "Candidates who never step down. The first in line leads; it gives leadership up when its connection is \
-             suspended, and looks again when it is back.",
+            "Candidates never step down. The first in line leads, stops leading while its connection is suspended, \
+             and checks again after reconnecting.",
         )
         .source("Curator LeaderLatch")
         .node(ELECTION)
@@ -84,14 +84,15 @@ pub fn scenarios() -> Vec<Scenario> {
             .properties(latch_properties())
             .properties([nobody_waits_forever(), no_orphan_node(ELECTION), everybody_is_done()]),
         latches::<LeadsThroughSuspension<_>>("leads through a suspension", 2)
-            .about("The leader is told that its connection is gone, and leads on until it is told that its session is.")
+            .about(
+                "The leader learns that its connection is lost, but keeps leading until it learns that its session \
+                 has expired.",
+            )
             .disconnects(1)
             .expect_violation("nobody leads while suspended")
             .fixed_by("leader latch, 1 disconnect"),
         latches::<GivesUpForGood<_>>("leadership given up for good", 2)
-            .about(
-                "The leader gives up when its connection breaks; its node stays the first, and nobody leads any more.",
-            )
+            .about("The leader steps down when its connection breaks. Its node stays first in line, so nobody leads.")
             .disconnects(1)
             .expect_violation("the first in line leads")
             .fixed_by("leader latch, 1 disconnect"),

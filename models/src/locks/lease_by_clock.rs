@@ -87,7 +87,8 @@ pub fn scenarios() -> Vec<Scenario> {
     };
     vec![
         world("lease timed by the one who waits", false).about(
-            "A candidate waits for the length of the lease by its own clock from when it saw the record, whatever time is written there.",
+            "A candidate waits one lease length by its own clock after it sees the record, and ignores the timestamp \
+             in it.",
         ),
         world("lease timed by the holder's clock", true)
             .about("A candidate compares its own clock, which is fast, with the time that the holder has written.")

@@ -52,14 +52,14 @@ struct Case {
 const CASES: [Case; 11] = [
     Case {
         what: "",
-        about: "Three clients take the lock; no session ends, no connection breaks.",
+        about: "Three clients take the lock, without faults.",
         clients: 3,
         call: Call::Waits,
         with: |s| s.property(somebody_waits()),
     },
     Case {
         what: "1 expiry",
-        about: "A session ends: that of the holder, of the next in line, or of one between two others.",
+        about: "A session expires: the holder's, the next waiter's, or that of a waiter in the middle of the queue.",
         clients: 3,
         call: Call::Waits,
         with: |s| {
@@ -71,64 +71,68 @@ const CASES: [Case; 11] = [
     },
     Case {
         what: "1 disconnect",
-        about: "A connection breaks, at any point: before a request is served, after it, or with the reply or an event on the wire.",
+        about: "A connection breaks at any point: before or after a request is served, or with a reply or an event in \
+             flight.",
         clients: 2,
         call: Call::Waits,
         with: |s| s.disconnects(1).property(somebody_waits()),
     },
     Case {
         what: "1 disconnect and 1 expiry",
-        about: "A connection breaks and a session ends, at any point: a call may be repeated in another session.",
+        about: "A connection breaks and a session expires, at any point, so a call may be retried in a new session.",
         clients: 2,
         call: Call::Waits,
         with: |s| s.disconnects(1).expiries(1),
     },
     Case {
         what: "1 crash and restart",
-        about: "A process dies and starts again while the server still keeps its first session.",
+        about: "A process crashes and restarts while the server still keeps its old session.",
         clients: 2,
         call: Call::Waits,
         with: |s| s.crashes(1).restarts(1),
     },
     Case {
         what: "try, 1 disconnect",
-        about: "Each client takes one look, and a connection breaks: the node of who does not get the lock must go all the same.",
+        about: "Each client tries once, and a connection breaks. A client that does not get the lock must still delete \
+             its node.",
         clients: 2,
         call: Call::Tries,
         with: |s| s.disconnects(1).properties(failing_call_properties()),
     },
     Case {
         what: "time-out",
-        about: "Each client waits until a time-out, which comes at any moment; a place in the middle of the queue is given up.",
+        about: "Each client waits with a timeout that can fire at any moment, so a waiter may leave the middle of the \
+             queue.",
         clients: 3,
         call: Call::WaitsForATime,
         with: |s| s.properties(failing_call_properties()),
     },
     Case {
         what: "time-out, 1 disconnect",
-        about: "Each client waits until a time-out, and a connection breaks: before, or while the node is taken away.",
+        about: "Each client waits with a timeout, and a connection breaks before or while its node is deleted.",
         clients: 2,
         call: Call::WaitsForATime,
         with: |s| s.disconnects(1).properties(failing_call_properties()),
     },
     Case {
         what: "1 interrupt and 1 disconnect",
-        about: "A call is interrupted at any of its awaits, and a connection breaks: before, or while the node is taken away.",
+        about: "A call is interrupted at any await, and a connection breaks before or while its node is deleted.",
         clients: 2,
         call: Call::MayBeInterrupted,
         with: |s| s.interrupts(1).disconnects(1).properties(failing_call_properties()),
     },
     Case {
         what: "no parent",
-        about: "The lock's parent does not exist at first, and everybody makes it.",
+        about: "The lock's parent does not exist yet, and every client tries to create it.",
         clients: 2,
         call: Call::Waits,
         with: Scenario::without_nodes,
     },
     Case {
         what: "1 disconnect at a lagging server",
-        about: "The reply to a create is lost, and the client comes back to a server that has not applied the create yet. Without a sync \
-                its search finds nothing, and a second node is made; the first, which nobody knows, blocks the lock.",
+        about: "The reply to a create is lost, and the client reconnects to a server that has not applied the create \
+             yet. Without a sync it does not find its node and creates a second one. The orphaned first node blocks \
+             the lock.",
         clients: 2,
         call: Call::Waits,
         with: |s| s.servers(2).disconnects(1),
@@ -213,8 +217,8 @@ pub fn scenarios() -> Vec<Scenario> {
     all.push(
         scenario("Curator mutex without retries, 1 disconnect")
             .about(
-                "The client retries nothing. When its connection breaks the call fails, and the node, of which the client may not even \
-                 know, is taken away in the background.",
+                "The client never retries. When its connection breaks the call fails, and its node, whose name it may \
+                 not know, is deleted in the background.",
             )
             .source("https://issues.apache.org/jira/browse/CURATOR-45")
             .node(LOCK)

@@ -105,15 +105,16 @@ pub fn scenarios() -> Vec<Scenario> {
     vec![
         as_written("native code as written")
             .node(LOCK)
-            .about("lock() sends its create and returns: the section starts before the lock is held, and nobody is excluded.")
+            .about("lock() sends its create and returns, so the critical section starts before the lock is held.")
             .expect_violation(NO_NODE)
             .fixed_by("predecessor lock"),
         as_written("native code, parent missing")
-            .about("The parent does not exist, create answers NoNode, nobody notices, and the section runs.")
+            .about("The parent does not exist and create returns NoNode. The error is ignored, and the critical \
+                 section runs.")
             .expect_violation(NO_NODE)
             .fixed_by("predecessor lock, no parent"),
         mutant(Mistake::PathThrownAway, "native code, another path unlocked")
-            .about("unlock deletes the path that was asked for, not the node that was made.")
+            .about("unlock deletes the requested path instead of the sequential node that was created.")
             .expect_violation("nobody waits forever")
             .fixed_by("predecessor lock"),
         mutant(Mistake::WaitsInsideCallback, "native code, waiting inside the callback")
@@ -121,15 +122,16 @@ pub fn scenarios() -> Vec<Scenario> {
             .expect_violation("nobody waits forever")
             .fixed_by("predecessor lock"),
         mutant(Mistake::WaitsForDataChange, "native code, waiting for a change of data")
-            .about("The waiter waits until its predecessor's data changes; what comes is its deletion.")
+            .about("The waiter waits for its predecessor's data to change, but the predecessor is deleted instead.")
             .expect_violation("nobody waits forever")
             .fixed_by("predecessor lock"),
         mutant(Mistake::ChildrenNotSorted, "native code, children not sorted")
-            .about("The first name of the list is taken for the lowest; the server lists in no order.")
+            .about("The client takes the first child for the lowest, but the server lists children in any order.")
             .expect_violation("the lock is granted in queue order")
             .fixed_by("predecessor lock"),
         mutant(Mistake::WakeUpTakenForMyTurn, "wake-up taken for my turn")
-            .about("The event on the predecessor is taken for the grant, although an earlier node may still be there.")
+            .about("The waiter treats an event on its predecessor as the grant, although an earlier node may still \
+                 exist.")
             .with_clients(3)
             .expiries(1)
             .expect_violation("the lock is granted in queue order")
@@ -141,7 +143,7 @@ pub fn scenarios() -> Vec<Scenario> {
             .expect_violation("no order waits for another")
             .fixed_by("a parent for each order"),
         orders("a parent for each order")
-            .about("Orders 1 and 2 lock under parents of their own.")
+            .about("Orders 1 and 2 lock under separate parents.")
             .node("/lock/1")
             .node("/lock/2")
             .client("order 1", |ctx| of_order(ctx, "1", format!("{LOCK}/1"), "lock-"))
@@ -155,10 +157,10 @@ pub fn scenarios() -> Vec<Scenario> {
             .expect_violation(NO_NODE)
             .fixed_by("predecessor lock, time-out"),
         connecting("native code, latch on any event", true)
-            .about("The latch of connect() opens at any event, also at that of a lost connection.")
+            .about("The latch in connect() opens on any event, including a lost connection.")
             .expect_violation("no program fails")
             .fixed_by("latch on connected"),
         connecting("latch on connected", false)
-            .about("connect() waits until the client is connected, however often the connection is lost before."),
+            .about("connect() waits until the client is connected, however often the connection is lost first."),
     ]
 }

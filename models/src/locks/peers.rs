@@ -1,6 +1,6 @@
 //! The lock that other checkers were given too: the same space, state for state.
 //!
-//! Spin, TLC, stateright and a hand-written search agree on the numbers of distinct states of this lock, with calls
+//! Spin, TLC, stateright and an independent search agree on the numbers of distinct states of this lock, with calls
 //! as single steps and with names forgotten that have left the service. Here the same space comes out of an ordinary
 //! `async fn`, run over the general ZooKeeper service.
 

@@ -114,8 +114,8 @@ fn shared<L: ReadWrite<Context> + 'static>(name: &str, readers: usize, writers: 
         .properties((readers > 1).then(two_read_together))
         .property(somebody_writes())
         .about(
-            "Each reader waits for the nearest writer before it, each writer for the nearest node of any kind; whoever \
-             has none reads or writes, and deletes its node.",
+            "Each reader waits for the nearest writer ahead of it, and each writer for the nearest node of any kind. \
+             A client with no such node reads or writes, then deletes its own.",
         )
 }
 
@@ -141,7 +141,7 @@ fn correct() -> Vec<Scenario> {
         lock(", 1 disconnect", 1, 1).disconnects(1),
         lock(", 1 crash", 2, 1).crashes(1),
         scenario("read-write lock, downgrade")
-            .about("A writer goes on as a reader with its own place in the queue, while another writer waits.")
+            .about("A writer downgrades to a reader and keeps its place in the queue, while another writer waits.")
             .source("Curator TestInterProcessReadWriteLock: testContendingDowngrading")
             .node(LOCK)
             .client("downgrader", downgrader::<ReadWriteLock<_>>)
@@ -151,7 +151,7 @@ fn correct() -> Vec<Scenario> {
             .properties(properties().into_iter().filter(|p| p.name != "readers wait for writers only"))
             .property(somebody_writes()),
         scenario("read-write lock, upgrade")
-            .about("A reader asks to write, which it could only after it had stopped reading, and gives up in time.")
+            .about("A reader asks for the write lock, which it cannot get while it still reads, and times out.")
             .source("Curator TestInterProcessReadWriteLock: testThatUpgradingIsDisallowed")
             .node(LOCK)
             .client("upgrader", upgrader::<false>)
@@ -164,8 +164,9 @@ fn correct() -> Vec<Scenario> {
             .container(LOCK)
             .sweeps(1)
             .about(
-                "The lock's parent is a container, and the server sweeps it whenever it is empty: also between the \
-                 check for the parent and the create. The create answers NoNode, and the parent is made again.",
+                "The lock's parent is a container, which the server may delete whenever it is empty, even between the \
+                 check for the parent and the create. The create then returns NoNode, and the client recreates the \
+                 parent.",
             )
             .source("https://zookeeper.apache.org/doc/r3.8.0/zookeeperProgrammers.html#Container+Nodes"),
     ]
@@ -202,20 +203,20 @@ fn mutants() -> Vec<Scenario> {
             .expect_violation("a release wakes no herd")
             .fixed_by("read-write lock, 2 readers and 2 writers"),
         exclusion_only::<ReaderFollowsReader<_>>("reader follows a reader")
-            .about("A reader takes the reader before it for a holder; that one waits for a writer.")
+            .about("A reader assumes that the reader ahead of it holds the lock, but that one is waiting for a writer.")
             .expect_violation("readers and writers apart")
             .fixed_by("read-write lock"),
         exclusion_only::<WriterMindsWritersOnly<_>>("writer minds writers only")
-            .about("A writer looks for writers before it and does not see the readers.")
+            .about("A writer checks only for writers ahead of it and misses the readers.")
             .expect_violation("readers and writers apart")
             .fixed_by("read-write lock"),
         shared::<ReaderWakesAsOwner<_>>("reader wakes as owner", 2, 2)
-            .about("The writer that a reader waits for was itself waiting, and goes with its session.")
+            .about("A reader waits for a writer that is itself waiting, and that writer's session expires.")
             .expiries(1)
             .expect_violation("shared grants in order")
             .fixed_by("read-write lock, 2 writers, 1 expiry"),
         scenario("downgrade at the end of the queue")
-            .about("The read node of a downgrade stands behind a writer that waits, and that writer writes.")
+            .about("A downgrade queues its read node behind a waiting writer, which then writes.")
             .source("Curator TestInterProcessReadWriteLock: testContendingDowngrading")
             .node(LOCK)
             .client("downgrader", downgrader::<DowngradeAtTheEnd<_>>)

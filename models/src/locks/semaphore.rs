@@ -65,8 +65,8 @@ fn base(name: &str, permits: usize) -> Scenario {
             view.clients().filter(|c| c.is_marked("holds")).count() == permits
         }))
         .about(
-            "One client at a time, the holder of a lock, makes a lease node and waits until there are no more lease nodes \
-             than permits.",
+            "Under a lock, each client creates a lease node and waits until there are no more lease nodes than \
+             permits.",
         )
 }
 
@@ -93,7 +93,10 @@ pub fn scenarios() -> Vec<Scenario> {
         users(Way::Recipe, "semaphore, 1 permit, 1 disconnect", 2, 1).disconnects(1),
         users(Way::Recipe, "semaphore, 1 crash", 3, 2).crashes(1),
         base("semaphore, 1 interrupt", 1)
-            .about("An interrupt while the client waits for the lock, makes its lease, or waits: nothing stays behind.")
+            .about(
+                "A client is interrupted while it waits for the lock, creates its lease or waits for a permit. It \
+                 leaves nothing behind.",
+            )
             .clients(2, |ctx| once(Way::Recipe, ctx, 1))
             .interrupts(1)
             .properties([nobody_waits_forever(), no_orphan_node(LOCKS), no_orphan_node(LEASES)])
@@ -107,7 +110,8 @@ pub fn scenarios() -> Vec<Scenario> {
             .fixed_by("semaphore"),
         with_a_keeper(Way::WaitsByIndex, "waits for a lease by its index")
             .about(
-                "With two permits a third client watches the first lease. The second is given back, and it waits on.",
+                "With two permits, a third client watches only the first lease. The second is released, and it keeps \
+                 waiting.",
             )
             .expect_violation("nobody waits while a permit is free")
             .fixed_by("semaphore with a keeper"),

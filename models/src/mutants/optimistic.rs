@@ -1,4 +1,5 @@
-//! The talk's helper for optimistic locking, as it stands on the slide, and with one mistake more.
+//! The optimistic locking helper from Marco Schumacher's talk "Race conditions in distributed systems", as on the slide
+//! and with one more mistake.
 
 use overtake_recipes::client::library::RetryPolicy;
 use overtake_recipes::client::stores::documents::{Filter, eq};

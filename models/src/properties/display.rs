@@ -1,13 +1,13 @@
-//! What a person sees belongs to what the person asked last.
+//! Properties of a screen that shows the results for the user's input.
 //!
-//! Marks of the client: `typed`, what the field reads; `shown`, what the results on the screen belong to; `went back`, set by the screen
-//! itself when results of an older input take the place of those of a newer one.
+//! The client sets three marks: `typed` is the current input, `shown` is the input whose results are displayed, and
+//! `went back` is set when results for an older input replace those for a newer one.
 
 use super::Property;
 
 const SOURCE: &str = "Race conditions in distributed systems: one lookup could overtake the other";
 
-/// When nothing is on its way any more, the results on the screen are those for what the field reads.
+/// Once nothing is in flight, the displayed results are those for the current input.
 pub fn display_belongs_to_the_last_input() -> Property {
     Property::at_rest("the display belongs to the last input", SOURCE, |view| {
         for client in view.clients() {
@@ -24,7 +24,7 @@ pub fn display_belongs_to_the_last_input() -> Property {
     .seen_to_fail()
 }
 
-/// No results of an older input take the place of those of a newer one.
+/// Results for an older input never replace those for a newer one.
 pub fn display_never_goes_back() -> Property {
     Property::always("the display never goes back", SOURCE, |view| {
         match view.clients().find_map(|client| client.mark("went back").flatten()) {

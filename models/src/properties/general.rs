@@ -1,11 +1,12 @@
-//! What nearly every scenario of a kind is judged by, in one call.
+//! Bundles of the properties that most scenarios need.
 
 use super::{Property, at_most_one_live_holder, everybody_is_done, nobody_waits_forever, somebody_holds};
 
-/// What every lock must keep: no two clients hold it at once, and nobody waits forever; and somebody holds it, and everybody can come
-/// to an end. Holders carry the mark `holds`, with the path of their node.
+/// The standard properties of a lock: mutual exclusion and no deadlock, plus the goals that some client gets the lock
+/// and that all can finish. Holders carry the mark `holds`; on ZooKeeper its value is the path of their node.
 ///
-/// A client that asks again and again for a lock that it never gets does not wait: [`everybody_ends`](super::everybody_ends) finds it.
+/// A polling client does not count as blocked. Add [`everybody_ends`](super::everybody_ends) to catch one that polls
+/// forever.
 ///
 /// ```
 /// use overtake_models::{properties as property, scenario};
@@ -27,8 +28,8 @@ pub fn lock() -> [Property; 4] {
     [at_most_one_live_holder(), nobody_waits_forever(), somebody_holds(), everybody_is_done()]
 }
 
-/// What every program on data must keep: nobody waits forever, for a lock or a message, and everybody comes to an end. What must become
-/// of the data itself, each scenario says.
+/// The standard properties of a program that updates data: no client blocks forever on a lock or a message, and all
+/// finish. Add your own invariant for the data itself.
 pub fn data() -> [Property; 2] {
     [nobody_waits_forever(), everybody_is_done()]
 }

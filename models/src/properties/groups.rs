@@ -1,4 +1,4 @@
-//! Groups: lists of keys under a key, as all clients together leave them.
+//! Properties of groups, which are lists of keys stored under one key.
 
 use std::collections::BTreeSet;
 
@@ -13,7 +13,7 @@ use super::{Property, Requirement};
 
 const SOURCE: &str = "Distributed hash tables: groups of items";
 
-/// The hash table of a world.
+/// The scenario's hash table.
 ///
 /// # Panics
 /// When it has none.
@@ -78,7 +78,7 @@ fn split(text: &str) -> Vec<String> {
     }
 }
 
-/// Every key that a client says it has added (mark `added`) is in the group exactly once.
+/// Every key that a client reports as added (mark `added`) is in the group exactly once.
 pub fn what_was_added_is_there_once(group: &'static str) -> Property {
     Property::at_rest("what was added is in the group once", SOURCE, move |view| {
         let keys = keys_of(view, group);
@@ -111,7 +111,7 @@ pub fn nothing_leaves(group: &'static str, at_the_start: &'static [&'static str]
     .requires(Requirement::Keys)
 }
 
-/// No key of a group leads nowhere, at any moment.
+/// Every key in the group refers to an existing item, in every state.
 pub fn no_key_without_item(group: &'static str) -> Property {
     Property::always("no key of a group without an item", SOURCE, move |view| {
         // Items may be sharded over servers, but a reader stays in the group's database.
@@ -144,7 +144,7 @@ pub fn readers_see_groups_agree() -> Property {
     .where_marked(&["second"], 1)
 }
 
-/// What a client has read (mark `read`, joined by commas) is the list, in its order, with some entries left out perhaps.
+/// What a client has read (mark `read`, joined by commas) is a subsequence of the list.
 pub fn reads_in_order(expected: &'static str) -> Property {
     Property::always("the group is read in its order", SOURCE, move |view| {
         let in_order = |read: &String| {
@@ -160,7 +160,7 @@ pub fn reads_in_order(expected: &'static str) -> Property {
     .where_marked(&["read"], 1)
 }
 
-/// Whoever is done has made one call for the group, and one for each node that owns a key of it.
+/// A finished client has made one call for the group, and one for each node that owns any of its keys.
 pub fn one_call_a_node(group: &'static str) -> Property {
     Property::always("calls are 1 + distinct owners", SOURCE, move |view| {
         let (table, ring) = (hash_table(view), hash_table(view).ring_version());

@@ -13,9 +13,10 @@ fn told(client: &ClientView<'_>, mark: &str) -> String {
     }
 }
 
-/// No two clients hold at once by nodes that are in the tree (mark `holds`).
+/// Mutual exclusion: at most one client carries the mark `holds`. On ZooKeeper, a client whose node is gone does not
+/// count.
 ///
-/// Source: the lock recipe, “Distributed Locks with ZooKeeper”, section 2: whoever has the smallest number holds; safety of a mutex.
+/// Source: the lock recipe, “Distributed Locks with ZooKeeper”, section 2: the lowest number holds the lock.
 pub fn at_most_one_live_holder() -> Property {
     Property::always("at most one live holder", "ZooKeeper recipes: Locks", |view| {
         let holders = view.clients().filter(|c| has_live_mark(view, c, "holds"));
@@ -30,8 +31,8 @@ pub fn at_most_one_live_holder() -> Property {
     .symmetric()
 }
 
-/// No two clients believe that they hold, whatever the tree says. A lock with leases cannot keep this when a session
-/// expires under its holder; nobody should rely on it without fencing.
+/// At most one client believes that it holds the lock, whatever the server says. A lock with leases violates this when
+/// a lease expires under its holder, so protect data with fencing instead.
 pub fn at_most_one_believer() -> Property {
     Property::always(
         "at most one client believes it holds the lock",
@@ -50,8 +51,7 @@ pub fn at_most_one_believer() -> Property {
     .symmetric()
 }
 
-/// While the session that the client has is alive at the server, the node by which it holds is there and owned by
-/// that session.
+/// While a holder's session is alive on the server, its lock node exists and belongs to that session.
 ///
 /// Source: CURATOR-604, CURATOR-696: a grant must rest on a node of the caller's *current* session.
 pub fn holder_owns_a_live_node() -> Property {
@@ -85,7 +85,7 @@ pub fn holder_owns_a_live_node() -> Property {
     .requires(Requirement::MarkedNodes)
 }
 
-/// While a client holds by a live node, no node with a smaller number is under the same parent.
+/// While a holder's node exists, no sibling has a lower sequence number.
 ///
 /// Source: the lock recipe: the lowest sequence number has the lock.
 pub fn grants_in_order_of_creation() -> Property {
@@ -136,7 +136,7 @@ pub fn nobody_takes_anothers_key() -> Property {
     .requires(Requirement::ExpiringKeys)
 }
 
-/// No more clients hold (mark `holds`) by live nodes than there are permits.
+/// The clients that carry the mark `holds` never outnumber the permits. A client whose node is gone does not count.
 ///
 /// Source: Curator `InterProcessSemaphoreV2`; semantics of a semaphore.
 pub fn no_more_live_leases_than(permits: usize) -> Property {
@@ -152,7 +152,7 @@ pub fn no_more_live_leases_than(permits: usize) -> Property {
     .symmetric()
 }
 
-/// At rest, nobody waits for a lease (mark `wants`) while fewer hold one than there are permits.
+/// In a quiescent state, no client waits for a lease (mark `wants`) while a permit is free.
 ///
 /// Source: semantics of a semaphore: a release lets a waiter in, whichever lease is released.
 pub fn no_waiter_beside_a_free_permit(permits: usize) -> Property {

@@ -1,26 +1,26 @@
-//! The ledger of changes: what was acknowledged is there, once, and nothing else.
+//! Every acknowledged change is applied exactly once, and nothing else is.
 //!
-//! Clients write down what they were told: the mark `acknowledged` holds how much they were told is in, `unknown` how much may be in or not (no
-//! answer came). An amount is in as a whole or not at all. Where each client's amount is a decimal place of its own ([`amount_of`]), the value
-//! says who is in it how often: a change that is lost is not made up for by another that is in twice.
+//! Clients record their results in marks: `acknowledged` is the amount that was confirmed, and `unknown` the amount for
+//! which no reply arrived. An amount is applied entirely or not at all. If each client uses its own decimal place
+//! ([`amount_of`]), a lost change cannot be hidden by a duplicated one.
 
 use overtake_sim::stores::{StoredValue, documents};
 use overtake_sim::world::{ClientView, View};
 
 use super::{Property, Requirement};
 
-/// The number that a mark holds, 0 when it is not set.
+/// The numeric value of a mark, or 0 if it is not set.
 pub fn number(client: &ClientView<'_>, mark: &'static str) -> i64 {
     client.shown(mark).and_then(|text| text.parse().ok()).unwrap_or(0)
 }
 
-/// The amount of the client at a place: 1, 10, 100, … Its digit in a sum says how often it is in.
+/// The amount for the client at an index: 1, 10, 100, … Its digit in a sum shows how often it was applied.
 pub fn amount_of(place: usize) -> i64 {
     10_i64.pow(place as u32)
 }
 
-/// At rest: what the value has changed by since the start is all that was acknowledged, and of what is unknown some. A client that has died
-/// remembers nothing, and may have had the amount of its place in.
+/// In a quiescent state, the value has changed by all acknowledged amounts plus any subset of the unknown ones. A
+/// crashed client loses its marks, so its [amount](amount_of) counts as unknown.
 pub fn ledger(
     name: &'static str,
     source: &'static str,
@@ -57,7 +57,7 @@ fn judged(effect: i64, acknowledged: i64, unknown: &[i64]) -> Result<(), String>
     Err(format!("acknowledged additions come to {acknowledged}{told}, and the value has grown by {effect}: {wrong}"))
 }
 
-/// No two documents of the collection that have these fields have the same values in them.
+/// No two documents in the collection have the same values in these fields. Documents without the fields are ignored.
 pub fn no_duplicates(
     name: &'static str,
     source: &'static str,
@@ -81,7 +81,7 @@ pub fn no_duplicates(
     .requires(Requirement::Documents)
 }
 
-/// Nobody waits for somebody who waits for him: the rows and who holds them, as a cycle.
+/// No deadlock: transactions never wait for each other's rows in a cycle.
 pub fn no_cycle_of_waits() -> Property {
     use overtake_sim::names::{slot_of, who};
     use overtake_sim::stores::Call;

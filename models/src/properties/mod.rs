@@ -1,4 +1,4 @@
-//! The properties that scenarios are checked for, by subject, each with its source.
+//! Built-in properties, each with its source.
 
 mod compat;
 mod display;

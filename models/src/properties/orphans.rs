@@ -4,7 +4,7 @@ use overtake_sim::names::{Text, slot_of};
 
 use super::{Property, Requirement};
 
-/// When everybody is done, no node is left under the parent.
+/// Once all clients have finished, no node is left under the parent.
 ///
 /// Source: CURATOR-45, CURATOR-79 and their kind: a node that nobody knows blocks the lock until its session ends.
 pub fn no_orphan_node(parent: &'static str) -> Property {
@@ -27,7 +27,7 @@ pub fn no_orphan_node(parent: &'static str) -> Property {
     .requires(Requirement::ZooKeeper)
 }
 
-/// When everybody is done, the server keeps no watch for any of them.
+/// Once all clients have finished, the server has no watch for any of them.
 ///
 /// Source: kazoo 9b0a793: creation watches pile up on names that never come back.
 pub fn no_orphan_watch() -> Property {
@@ -50,7 +50,7 @@ pub fn no_orphan_watch() -> Property {
     .requires(Requirement::ZooKeeper)
 }
 
-/// A client that gave up (mark `gave up`) has, at rest, no node under the parent, and is never granted.
+/// In a quiescent state, a client that gave up (mark `gave up`) has no node under the parent. It never gets the lock.
 ///
 /// Source: kazoo#732, zk-ruby#49, CURATOR-318; kazoo#213 for the grant that comes later.
 pub fn failed_calls_leave_nothing(parent: &'static str) -> Property {
@@ -74,7 +74,7 @@ pub fn failed_calls_leave_nothing(parent: &'static str) -> Property {
     .requires(Requirement::ZooKeeper)
 }
 
-/// A client that gave up holds nothing.
+/// A client that gave up (mark `gave up`) does not hold the lock.
 ///
 /// Source: kazoo#213: a call that returned "not acquired" must not acquire later.
 pub fn failed_calls_are_never_granted() -> Property {

@@ -5,9 +5,9 @@ use overtake_sim::world::View;
 
 use super::{Property, Requirement};
 
-/// The resource takes no write of a holder after one of a later holder: the oracle that counts, since what a client
-/// believes and what the tree says are only means to this. Who is later is judged by the transactions that created the lock
-/// nodes, whatever tokens were shown.
+/// The resource never accepts an earlier holder's write after a later holder's. This checks the effect on the data,
+/// whatever clients believe. Holders are ordered by the transactions that created their lock nodes, not by their
+/// tokens.
 ///
 /// Source: Kleppmann 2016, "How to do distributed locking".
 pub fn no_overtaken_write() -> Property {
@@ -41,8 +41,7 @@ fn holder<'a>(view: &View<'a>, mut path: Text) -> Option<&'a str> {
     holder
 }
 
-/// The resource refuses nobody but holders that have been overtaken: tokens that run backwards lock the rightful holder
-/// out.
+/// The resource rejects only holders that have a successor. Tokens that decrease would lock out the current holder.
 ///
 /// Source: sequence numbers start again with the parent.
 pub fn no_rightful_write_refused() -> Property {
@@ -59,8 +58,8 @@ pub fn no_rightful_write_refused() -> Property {
     .requires(Requirement::ZooKeeper)
 }
 
-/// The children of `log` are in the order of the lock nodes that their data names: no entry of an earlier holder behind one
-/// of a later holder.
+/// The children of `log` are in the order of the lock nodes that their data names, so no earlier holder's entry follows
+/// a later holder's.
 ///
 /// Source: as [`no_overtaken_write`], for data in ZooKeeper itself.
 pub fn log_in_order_of_grants(log: &'static str) -> Property {

@@ -1,16 +1,16 @@
-//! What must happen in some state, so that nothing passes vacuously.
+//! Reachability goals, which rule out vacuous proofs.
 
 use overtake_sim::names::{Text, slot_of};
 use overtake_sim::world::{ClientView, View};
 
 use super::{Property, Requirement};
 
-/// Somebody holds the lock.
+/// In some state, a client holds the lock.
 pub fn somebody_holds() -> Property {
     somebody_is(&["holds"], "somebody holds the lock")
 }
 
-/// Somebody holds the lock while somebody else waits for it.
+/// In some state, one client holds the lock while another waits for it.
 pub fn somebody_waits() -> Property {
     Property::sometimes("somebody waits while another holds", |view| {
         view.clients().any(|c| c.is_marked("holds")) && view.clients().any(|c| c.is_marked("wants"))
@@ -19,7 +19,7 @@ pub fn somebody_waits() -> Property {
     .symmetric()
 }
 
-/// Somebody carries the mark.
+/// In some state, a client carries the mark.
 pub fn somebody_is(mark: &'static [&'static str; 1], name: &'static str) -> Property {
     Property::sometimes(name, move |view| view.clients().any(|c| c.is_marked(mark[0])))
         .where_marked(mark, 1)
@@ -31,7 +31,7 @@ fn is_ending(view: &View<'_>, client: &ClientView<'_>) -> bool {
     client.session().is_some_and(|session| !view.zookeeper().is_alive(session))
 }
 
-/// Somebody's session ends while it carries the mark.
+/// In some run, a client's session ends while it carries the mark.
 pub fn session_ends_while(mark: &'static [&'static str; 1], name: &'static str) -> Property {
     Property::sometimes(name, move |view| view.clients().any(|c| c.is_marked(mark[0]) && is_ending(view, &c)))
         .where_marked(mark, 1)
@@ -39,7 +39,7 @@ pub fn session_ends_while(mark: &'static [&'static str; 1], name: &'static str) 
         .requires(Requirement::ZooKeeper)
 }
 
-/// The session of a waiter ends (mark `wants`) that has somebody before it and somebody behind it under the parent.
+/// In some run, the session of a waiter (mark `wants`) ends while there are nodes both ahead of it and behind it.
 pub fn session_of_a_middle_waiter_ends(parent: &'static str) -> Property {
     let parent = Text::new(parent);
     Property::sometimes("the session of a middle waiter ends", move |view| {
@@ -57,7 +57,7 @@ pub fn session_of_a_middle_waiter_ends(parent: &'static str) -> Property {
     .requires(Requirement::ZooKeeper)
 }
 
-/// Somebody holds the lock in another session than its first.
+/// In some state, a client holds the lock in a session other than its first.
 pub fn somebody_holds_in_a_later_session() -> Property {
     let is_later = |c: &ClientView<'_>| c.session().is_some_and(|session| session % 16 > 1);
     Property::sometimes("somebody holds the lock in a later session", move |view| {

@@ -4,7 +4,7 @@ use overtake_sim::names::slot_of;
 
 use super::{Property, Requirement};
 
-/// When nothing but faults can happen any more, every program that has not died is over.
+/// No deadlock or lost wake-up: in every quiescent state, each client has finished or crashed.
 ///
 /// Source: “Distributed Locks with ZooKeeper”, section 2: the released lock wakes the next; lost wake-ups and deadlocks show as a wait at rest.
 pub fn nobody_waits_forever() -> Property {
@@ -29,7 +29,7 @@ pub fn nobody_waits_forever() -> Property {
     .symmetric()
 }
 
-/// Every fair run comes to a state in which everybody is done.
+/// Termination: in every fair run, all clients finish.
 ///
 /// Source: "with stable connections some candidate becomes leader" (CURATOR-645); starvation freedom of a queue lock.
 pub fn everybody_ends() -> Property {
@@ -37,15 +37,15 @@ pub fn everybody_ends() -> Property {
         .seen_to_fail()
 }
 
-/// No release, and no session that ends, wakes more clients than that.
+/// No thundering herd: a release, or the end of a session, wakes at most this many clients.
 ///
 /// Source: “Distributed Locks with ZooKeeper”, section 2.3: a release is to wake the next in line and nobody else.
 pub fn wake_ups_per_release_at_most(most: usize) -> Property {
     Property::at_most_notified("a release wakes no herd", "ZooKeeper recipes: Locks; kazoo 7dd4c4c", most)
 }
 
-/// A client that waits for the lock (mark `wants`) makes at most that many requests without an event in between.
-/// The world must count requests.
+/// No busy waiting: a client that waits for the lock (mark `wants`) makes at most this many requests between two
+/// events. The scenario needs `.count_requests()`.
 ///
 /// Source: samuel/go-zookeeper#145: `Lock()` spins at full speed.
 pub fn requests_while_blocked_at_most(most: u8) -> Property {
@@ -67,7 +67,7 @@ pub fn requests_while_blocked_at_most(most: u8) -> Property {
     .requires(Requirement::RequestCounts)
 }
 
-/// A client (mark `order` says which) waits for no node of a client with another order.
+/// A client never waits for the node of a client that works on another order (mark `order`).
 ///
 /// Source: “Distributed Locks with ZooKeeper”, section 1.2.2: `LOCK_PATH + orderId` has no separator, so all orders are one queue.
 pub fn orders_are_independent() -> Property {

@@ -157,7 +157,7 @@ fn troubles_are_sentences() {
     let broken = hunt(&plan(&broken, folder.path()));
     assert!(matches!(&broken, Err(Trouble::Broken(why)) if why.contains("not deterministic")), "{broken:?}");
     std::fs::write(folder.path().join("progress.json"), "hello\n").unwrap();
-    refused(plan(&mutant(), folder.path()), "is not the progress of a hunt");
+    refused(plan(&mutant(), folder.path()), "is not a readable hunt progress file");
 }
 
 /// Whose `select!` takes either branch is run in another way once that is known.

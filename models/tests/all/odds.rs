@@ -51,7 +51,7 @@ fn odds(scenario: &Scenario, timing: Timing, every: Option<u64>, within: f64) ->
     Question { timing, every, within, ..Question::about(scenario) }.answer().expect("an answer")
 }
 
-/// The probability that two clients lose an update, by hand. All times are in one unit.
+/// The probability that two clients lose an update, in closed form. All times are in one unit.
 ///
 /// A latency has the rate a, a think time the rate c, and the second client arrives after a gap of rate g. The first reads at A₁ = U and
 /// writes at B₁ = A₁ + W, with a latency U and with W a latency, a think time and a latency; the second reads at A₂ = G + U′ and writes at

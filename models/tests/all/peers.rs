@@ -1,4 +1,4 @@
-//! The peers' lock has the peers' states: Spin, TLC, stateright and a hand-written search agree on these numbers.
+//! The peers' lock has the peers' states: Spin, TLC, stateright and an independent search agree on these numbers.
 
 use overtake_checker::search::{Limits, Seen};
 use overtake_models::locks::peers::{AS_PEERS, peer_lock};
@@ -40,7 +40,7 @@ fn states_transitions_and_depth_are_those_of_the_peers() {
     }
 }
 
-/// Exact classes under symmetry, as a canonical form by hand finds them.
+/// Exact classes under symmetry, as an independent canonical form finds them.
 #[test]
 fn symmetry_finds_the_exact_classes() {
     let symmetric = Reductions { symmetry: true, ..AS_PEERS };

@@ -91,7 +91,7 @@ pub(super) fn print(line: &CommandLine, progress: &Progress, findings: &BTreeMap
         field("cut off", format!("{} runs, which did not finish (see --steps)", grouped(lengths.limited as usize)))?;
     }
     if tally.outgrown > 0 {
-        field("cut off", format!("{} runs, which needed more ids than a world has", grouped(tally.outgrown as usize)))?;
+        field("cut off", format!("{} runs, which exceeded the limit on ids", grouped(tally.outgrown as usize)))?;
     }
     Ok(())
 }

@@ -56,7 +56,8 @@ pub(super) fn number(x: f64) -> String {
     }
 }
 
-/// `--slide`: checks the worked example on Murphy's law from a talk on race conditions.
+/// `--slide`: checks the worked example on Murphy's law from Marco Schumacher's talk
+/// "Race conditions in distributed systems".
 pub(super) fn slide(as_json: bool) -> Outcome {
     let (chance, more_carts, claimed) = (1e-9, 100_000.0, 20.0);
     let traffic @ Traffic { things, cases, runs } = Traffic { things: 500_000.0, cases: 100.0, runs: 20.0 };

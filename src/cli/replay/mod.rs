@@ -154,8 +154,7 @@ fn replay_scenario(line: &CommandLine, file: &Path, trace: &Trace, how: &Replayi
 
 fn replay_threads(program: &Program, file: &Path, trace: &Trace, how: &Replaying) -> Outcome<Report> {
     if trace.clients > 0 || !trace.faults.is_empty() || !trace.cycle.is_empty() {
-        let why =
-            "a trace of threads has no clients, no budget of faults and no steps that repeat; take those lines out";
+        let why = "a thread trace has no clients, faults or repeating steps; remove those lines";
         return Err(Failure::bad_input(why));
     }
     let replay = overtake_threads::checker::replay_stored(program, trace, how.go_on);
@@ -170,7 +169,7 @@ fn replay_threads(program: &Program, file: &Path, trace: &Trace, how: &Replaying
             screen::drawing(&timeline.text(screen::width() - 2))?;
         }
         if how.go_on && replay.reproduced && *steps != trace.steps {
-            let why = "stale: the same is violated, but by other steps; `shrink` writes them";
+            let why = "stale: the same property is violated, but by other steps; `shrink` writes them";
             return Err(Failure::new(Exit::Stale, why));
         }
         if how.html && replay.reproduced {
@@ -245,8 +244,8 @@ fn print_summary(reports: &[(&PathBuf, Report)], how: &Replaying) -> Outcome<()>
     let failed = reports.iter().filter(|(_, report)| report.exit != Exit::AsExpected);
     let failed: Vec<String> = failed.map(|(file, _)| file.display().to_string()).collect();
     say(match &failed[..] {
-        [] if how.guard => format!("\nall {all} traces are as they should be"),
-        [] => format!("\nall {all} traces still violate what they say"),
+        [] if how.guard => format!("\nall {all} traces pass"),
+        [] => format!("\nall {all} traces still violate their properties"),
         failed => format!("\n{} of {all} traces fail: {}", failed.len(), failed.join(", ")),
     })
 }

@@ -74,9 +74,10 @@ impl Report {
         let summary = replay.summary();
         match &replay.outcome {
             Replayed::Violates(_) => Self::new(Exit::AsExpected, summary),
-            Replayed::ForAnotherReason(..) => {
-                Self::new(Exit::NothingBreaks, format!("{summary}; correct the line `because:` if that is as good"))
-            }
+            Replayed::ForAnotherReason(..) => Self::new(
+                Exit::NothingBreaks,
+                format!("{summary}; update the `because:` line if the new reason is acceptable"),
+            ),
             Replayed::ViolatesNothing(_) => {
                 let help = "if the program was repaired, keep the trace: replay --guard fails if the bug comes back";
                 Self::new(Exit::NothingBreaks, format!("{summary}; {help}"))
@@ -117,7 +118,7 @@ impl Report {
 pub(in crate::cli) fn stale_sentence(stale: &Stale) -> String {
     let steps: Vec<String> = stale.enabled.iter().map(|step| excerpt(step)).collect();
     let enabled = match &steps[..] {
-        [] => "nothing can happen there any more".into(),
+        [] => "no step is enabled there".into(),
         steps => format!("what can happen there: {}", steps.join("; ")),
     };
     format!("{stale}; {enabled}; edit the step, or check the scenario again")

@@ -45,7 +45,7 @@ impl Program {
         match &outcome.verdict {
             Verdict::Falsified(trace) if trace.violates == property => shrink(self, trace, &Limits::default()).trace,
             _ => panic!(
-                "{property:?} was not seen to be violated in {:?}: {}",
+                "{property:?} was expected to be violated in {:?}: {}",
                 self.name(),
                 terminal(&outcome.to_string())
             ),

@@ -165,7 +165,7 @@ pub(super) fn search_with_reason(program: &Program, engine: Engine, limits: &Lim
                 let (seconds, done) = (start.elapsed().as_secs(), limits.progress.load(Ordering::Relaxed));
                 let most = limits.executions;
                 let line = format!(
-                    "overtake: {:?} has been searched for {seconds} s: {done} executions, of at most {most}\n",
+                    "overtake: {:?} has been running for {seconds} s: {done} executions, of at most {most}\n",
                     program.name()
                 );
                 let _ = std::io::stderr().write_all(line.as_bytes());

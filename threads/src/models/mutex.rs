@@ -22,10 +22,10 @@ const REENTERS: &str = "re-entry after the end of the session";
 pub(super) fn all() -> Vec<Program> {
     vec![
         rule("a timed acquire while the holder releases", PAGE, timed)
-            .about("A thread waits for a lock for a time, and gets it or leaves no node.")
+            .about("A thread waits for a lock with a timeout, and gets it or leaves no node.")
             .sometimes(&["granted", "gave up"]),
         rule("an acquire without time is one try", PAGE, one_try)
-            .about("It creates a node, sees that another one is first, and deletes it.")
+            .about("The thread creates a node, finds another ahead of it, and deletes its own.")
             .sometimes(&["gave up"]),
         rule("a client that is closed during the wait", PAGE, closed)
             .about("A thread that waits for a lock is told that its client was closed; a timed wait ends like one whose time is up.")
@@ -41,7 +41,7 @@ pub(super) fn all() -> Vec<Program> {
             .about("Suspended and reconnected; lost when the session is over; reconnected in the next session.")
             .sometimes(&["told of a new session"]),
         rule("a listener that blocks", "Framework", blocked_listener)
-            .about("A listener never comes back. It runs on a thread of its own, so another thread still gets the lock.")
+            .about("A listener never returns. It runs on its own thread, so another thread still gets the lock.")
             .sometimes(&["the listener blocks"]),
     ]
 }

@@ -14,23 +14,23 @@ const REENTRANT: &str = "one instance, acquired twice";
 pub(super) fn all() -> Vec<Program> {
     let notes = [
         program("two instances in one thread", two_instances)
-            .about("A thread acquires a lock by one object, and again by another on the same path: it waits for itself.")
+            .about("A thread acquires a lock through two objects on the same path, and waits for itself.")
             .expect_violation(NO_HANG)
             .fixed_by(REENTRANT),
         program(REENTRANT, reentrant)
-            .about("A thread acquires a lock twice by one object, and must release it twice.")
+            .about("A thread acquires a lock twice through one object, and must release it twice.")
             .sometimes(&["released twice"]),
         program("release by another instance", another_instance)
-            .about("A thread releases a lock by another object than the one that it holds it by: it is refused.")
+            .about("A thread tries to release a lock through an object that does not hold it, and is refused.")
             .sometimes(&["refused"]),
         program("release from another thread", another_thread)
-            .about("A thread releases the lock that another thread holds by the same object: it is refused.")
+            .about("A thread tries to release a lock that another thread holds, and is refused.")
             .sometimes(&["refused"]),
         program("semaphore mutex, release from another thread", semaphore_mutex_from_another_thread)
-            .about("The notes name InterProcessSemaphoreMutex, and mean InterProcessMutex: any thread may release the former.")
+            .about("Unlike InterProcessMutex, an InterProcessSemaphoreMutex may be released by any thread.")
             .sometimes(&["released"]),
         program("semaphore mutex, twice in one thread", semaphore_mutex_twice)
-            .about("A thread acquires a semaphore mutex twice by one object, which is not re-entrant: it waits for itself.")
+            .about("A thread acquires a semaphore mutex twice. The mutex is not re-entrant, so it waits for itself.")
             .expect_violation(NO_HANG)
             .fixed_by(REENTRANT),
     ];

@@ -33,13 +33,13 @@ pub(super) fn all() -> Vec<Program> {
             .about("A thread runs a future, which is ready before, while or after it goes to sleep.")
             .sometimes(&["ready at the first look", "ready at a later look"]),
         loom_program("an interrupt at any moment", interrupted)
-            .about("A thread waits for what never comes, and is interrupted before, while or after it goes to sleep.")
+            .about("A thread blocks indefinitely, and is interrupted before, while or after it goes to sleep.")
             .sometimes(&["interrupted"]),
         loom_program(LATE, || late_callback(Gate::<Loom>::new(), Gate::enter, Gate::leave, Gate::close))
             .about("A callback begins while the gate is being closed.")
             .sometimes(&["the callback is let in", "the callback is turned away", "closed with somebody inside"]),
         loom_program("gate, checked first", checked_first)
-            .about("The callback looks at the closed flag first, and counts itself in afterwards.")
+            .about("The callback checks the closed flag first, and registers itself afterwards.")
             .expect_violation(NOTHING_LATE)
             .fixed_by(LATE),
     ]

@@ -64,7 +64,7 @@ pub(super) fn all() -> Vec<Program> {
         Report {
             name: "kazoo#291 re-entrant for every thread",
             source: "https://github.com/python-zk/kazoo/issues/291, https://github.com/python-zk/kazoo/issues/134",
-            about: "Two threads acquire by one object, which is held already for the second of them.",
+            about: "Two threads share a lock object, which the second one finds already held.",
             violates: ONE_HOLDER,
             body: reentrant_for_all,
             happens: "a thread had it",

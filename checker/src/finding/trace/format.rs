@@ -122,7 +122,7 @@ impl std::str::FromStr for Trace {
             };
             let key = key.trim_end();
             if known.contains(&key) {
-                return Err(line.error(format!("{key:?} is there twice; a trace says it once")));
+                return Err(line.error(format!("{key:?} appears twice; remove one")));
             }
             known.push(key);
             trace.set(key, value.trim()).map_err(|why| line.error(why))?;
@@ -159,7 +159,7 @@ impl Trace {
             "found by" => self.found_by = text(),
             "clients" => {
                 self.clients = match value.parse() {
-                    Ok(0) => return Err("a world has at least 1 client".into()),
+                    Ok(0) => return Err("a scenario has at least 1 client".into()),
                     Ok(clients) => clients,
                     Err(_) => return Err(format!("{:?} is not a number of clients", excerpt(value))),
                 };
@@ -184,7 +184,7 @@ fn faults(text: &str) -> Result<Vec<(String, u8)>, String> {
             .split_once(char::is_whitespace)
             .ok_or_else(|| format!("{:?} is not of the form `kind number`", excerpt(part)))?;
         if !FAULTS.contains(&kind) {
-            return Err(format!("{:?} is no kind of fault; there are {}", excerpt(kind), FAULTS.join(", ")));
+            return Err(format!("{:?} is not a kind of fault; the kinds are {}", excerpt(kind), FAULTS.join(", ")));
         }
         match number.trim().parse() {
             Ok(n) if n <= 15 => Ok((kind.to_owned(), n)),

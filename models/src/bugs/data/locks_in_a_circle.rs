@@ -45,7 +45,9 @@ fn scenarios() -> Vec<Scenario> {
     let world = |way| {
         let stock = |name: &str| doc([("_id", name.into())]);
         scenario("")
-            .about("Two orders of the same two goods lock the stock of both: a deadlock, if they do it in different order.")
+            .about(
+                "Two orders lock the stock of the same two products. They deadlock if they lock in different orders.",
+            )
             .documents(Documents::new().with("stock", stock("apples")).with("stock", stock("pears")))
             .client("first", move |ctx| order(ctx, ["apples", "pears"], way))
             .client("second", move |ctx| order(ctx, ["pears", "apples"], way))

@@ -70,7 +70,8 @@ fn scenarios() -> Vec<Scenario> {
     let world = |way| {
         scenario("")
             .about(
-                "One client writes a cache entry under a tag. Another empties the entries of the tag. Either may die.",
+                "One client writes a cache entry under a tag. Another invalidates the tag's entries. Either may \
+                 crash.",
             )
             .documents(
                 Documents::new()

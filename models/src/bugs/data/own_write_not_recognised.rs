@@ -50,7 +50,7 @@ fn scenarios() -> Vec<Scenario> {
     const TRUE: &str = "who has the seat is told so, and nobody else";
     let world = |way| {
         scenario("")
-            .about("Two clients claim the same seat. The answer to one of them may be lost, and it tries again.")
+            .about("Two clients claim the same seat. One reply may be lost, and that client retries.")
             .documents(Documents::new().with("seats", doc([("_id", "seat".into()), ("by", "".into())])))
             .clients(2, move |ctx| claim(ctx, way))
             .timeouts(1)

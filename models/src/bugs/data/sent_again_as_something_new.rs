@@ -64,13 +64,18 @@ fn scenarios() -> Vec<Scenario> {
     const PAID: &str = "a good card pays in the end";
     let world = |way| {
         scenario("")
-            .about("A shop takes money through a bank, which may decline at first. An answer may be lost, and the shop tries again.")
+            .about(
+                "A shop charges through a bank, which may decline at first. A reply may be lost, and the shop \
+                 retries.",
+            )
             .documents(Documents::new())
             .client("shop", move |ctx| pay(ctx, way))
             .timeouts(1)
             .properties([
                 BUG.always(ONCE, |view| ensure(payments(view) <= 1, || "one order is paid twice".into())),
-                BUG.at_rest(PAID, |view| ensure(payments(view) > 0, || "every attempt is told of the first refusal".into())),
+                BUG.at_rest(PAID, |view| {
+                    ensure(payments(view) > 0, || "every attempt is told of the first refusal".into())
+                }),
                 somebody_is(&["paid"], "somebody pays"),
                 everybody_is_done(),
             ])

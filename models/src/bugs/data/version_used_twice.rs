@@ -42,9 +42,11 @@ async fn client(ctx: Context, never_used: bool) -> Ended {
 
 fn scenarios() -> Vec<Scenario> {
     const CLEARED: &str = "what was cleared stays cleared";
-    let world = |never_used| {
-        scenario("")
-            .about("All entries of a cache are cleared by another version in their keys. The key that holds the version may be evicted.")
+    let world =
+        |never_used| {
+            scenario("")
+            .about("A cache is cleared by changing a version that is part of every key. The key that holds the version \
+                 may be evicted.")
             .hash_table(HashTable::memcached(1).placed("version", 0).placed("entry@", 0))
             .client("client", move |ctx| client(ctx, never_used))
             .evictions(1)
@@ -53,6 +55,6 @@ fn scenarios() -> Vec<Scenario> {
                 somebody_is(&["finds nothing"], "the cache is empty"),
                 everybody_is_done(),
             ])
-    };
+        };
     vec![BUG.faulty(CLEARED, world(false)), BUG.repaired(world(true))]
 }

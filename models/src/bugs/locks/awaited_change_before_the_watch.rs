@@ -45,7 +45,8 @@ pub const BUG: Bug = Bug {
 };
 
 fn scenarios() -> Vec<Scenario> {
-    let about = "Two users of a lock. The holder deletes its node between the list and the watch of the other.";
+    let about = "Two clients share a lock. The holder deletes its node after the other has listed it and before that \
+         one watches it.";
     let world = |mistake| two_users(mistake, Call::Waits).about(about).property(no_orphan_watch());
     vec![
         BUG.faulty("nobody waits forever", world(Some(Mistake::PredecessorGoneIgnored))),

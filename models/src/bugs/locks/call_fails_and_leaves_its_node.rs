@@ -32,7 +32,7 @@ pub const BUG: Bug = Bug {
 fn scenarios() -> Vec<Scenario> {
     let world = |mistake| {
         two_users(mistake, Call::WaitsForATime)
-            .about("Two users of a lock whose patience may end at any moment, also before they know their node.")
+            .about("Two clients share a lock. Each may time out at any moment, even before it knows its node.")
             .properties([failed_calls_leave_nothing(LOCK), somebody_is(&["gave up"], "somebody gives up")])
     };
     vec![

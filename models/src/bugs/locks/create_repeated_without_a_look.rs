@@ -23,7 +23,8 @@ pub const BUG: Bug = Bug {
 };
 
 fn scenarios() -> Vec<Scenario> {
-    let about = "Two users of a lock. The connection of one may break after its create is applied and before the reply arrives.";
+    let about =
+        "Two clients share a lock. A connection may break after a create is applied and before its reply arrives.";
     let world = |mistake| two_users(mistake, Call::Waits).about(about).disconnects(1);
     vec![BUG.faulty("nobody waits forever", world(Some(Mistake::BlindCreateRetry))), BUG.repaired(world(None))]
 }

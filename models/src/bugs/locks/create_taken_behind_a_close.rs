@@ -44,7 +44,7 @@ fn no_ephemeral_without_owner() -> Property {
 fn scenarios() -> Vec<Scenario> {
     let world = |close_checked_late: bool| {
         scenario("")
-            .about("A client closes its session and creates a node without waiting for the answer.")
+            .about("A client closes its session and creates a node without waiting for the reply.")
             .quirks(Quirks { close_checked_late, ..Quirks::default() })
             .clients(1, close_and_create)
             .properties([no_ephemeral_without_owner(), somebody_is(&["closed"], "the session is closed")])

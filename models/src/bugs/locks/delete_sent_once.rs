@@ -27,7 +27,7 @@ pub const BUG: Bug = Bug {
 };
 
 fn scenarios() -> Vec<Scenario> {
-    let about = "Two users of a lock. The connection of one may break while it releases.";
+    let about = "Two clients share a lock. A connection may break during a release.";
     let world = |mistake| two_users(mistake, Call::Waits).about(about).disconnects(1);
     vec![BUG.faulty("nobody waits forever", world(Some(Mistake::ReleaseWithoutRetry))), BUG.repaired(world(None))]
 }

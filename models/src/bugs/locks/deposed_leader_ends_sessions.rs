@@ -32,7 +32,9 @@ fn a_late_proposal_is_refused(view: &View<'_>) -> bool {
 fn scenarios() -> Vec<Scenario> {
     let world = |old_terms_are_taken: bool| {
         scenario("")
-            .about("Two users of a lock, who are in touch with the leader all the time, and a server that was the leader before.")
+            .about(
+                "Two clients share a lock and stay connected to the leader, while a deposed leader is still running.",
+            )
             .servers(3)
             .quirks(Quirks { deposed_leader: true, old_terms_are_taken, ..Quirks::default() })
             .clients(2, |ctx| async move { give_up_if_lost(user(ctx).await) })

@@ -13,7 +13,7 @@ pub const BUG: Bug = Bug {
 };
 
 fn scenarios() -> Vec<Scenario> {
-    let about = "Two users of a lock, one of which may die while it holds.";
+    let about = "Two clients share a lock. One may crash while holding it.";
     let world = |mistake| two_users(mistake, Call::Waits).about(about).crashes(1);
     vec![BUG.faulty("nobody waits forever", world(Some(Mistake::PersistentNode))), BUG.repaired(world(None))]
 }

@@ -21,7 +21,10 @@ async fn write(ctx: Context) -> Result<(), ZkError> {
 fn scenarios() -> Vec<Scenario> {
     let world = |moved_keeps_connection: bool| {
         scenario("")
-            .about("A client's connection breaks twice, and it comes back at another server before the last one has asked for it.")
+            .about(
+                "A client's connection breaks twice, and it reconnects to another server before the previous one has \
+                 revalidated its session.",
+            )
             .node("/value")
             .servers(3)
             .quirks(Quirks { asks_and_leaves: true, moved_keeps_connection, ..Quirks::default() })

@@ -18,7 +18,7 @@ pub const BUG: Bug = Bug {
 fn scenarios() -> Vec<Scenario> {
     let world = |mistake| {
         two_users(mistake, Call::Waits)
-            .about("Two users of a lock under a new parent, whose first child has number 0.")
+            .about("Two clients share a lock under a new parent, whose first child has number 0.")
             .literal_numbers()
             .count_requests()
             .property(requests_while_blocked_at_most(6))

@@ -45,7 +45,10 @@ fn by_digits(mut names: Vec<String>) -> Vec<String> {
 fn scenarios() -> Vec<Scenario> {
     let world = |sort: Sort| {
         scenario("")
-            .about("Two users of a lock, whose nodes are named by session and number. The counter has just passed its limit.")
+            .about(
+                "Two clients share a lock whose nodes are named by session and sequence number. The counter has just \
+                 overflowed.",
+            )
             .node_with_counter("/lock", i32::MIN)
             .literal_numbers()
             .literal_owners()

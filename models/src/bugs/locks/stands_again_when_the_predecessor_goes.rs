@@ -58,7 +58,10 @@ async fn lead(ctx: &Context) -> bool {
 fn scenarios() -> Vec<Scenario> {
     let world = |keeps_its_node: bool| {
         scenario("")
-            .about("Two candidates lead for a while each. The connection of a leader may break, and it stands again.")
+            .about(
+                "Two candidates lead for a while each. A leader's connection may break, and it then rejoins the \
+                 election.",
+            )
             .node("/latch")
             .clients(2, move |ctx| candidate(ctx, keeps_its_node))
             .hit_while("leads")

@@ -35,7 +35,10 @@ async fn see_it_go(ctx: Context) -> Result<(), LockError> {
 fn scenarios() -> Vec<Scenario> {
     let world = |resync_trusts_zxid: bool| {
         scenario("")
-            .about("A member comes and goes while the follower that an observer reads from falls out and synchronises.")
+            .about(
+                "A member joins and leaves while the follower that an observer reads from drops out and \
+                 resynchronises.",
+            )
             .servers(3)
             .quirks(Quirks { resync_trusts_zxid, ..Quirks::default() })
             .client("member", come_and_go)

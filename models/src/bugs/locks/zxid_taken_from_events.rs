@@ -50,7 +50,10 @@ fn time_never_goes_back() -> Property {
 fn scenarios() -> Vec<Scenario> {
     let world = |events_reset_zxid: bool| {
         scenario("")
-            .about("A client registers at the leader and hears an event. Its connection breaks, and a follower that is behind answers.")
+            .about(
+                "A client registers at the leader and receives an event. Its connection breaks, and it reconnects to \
+                 a lagging follower.",
+            )
             .node("/value")
             .servers(2)
             .quirks(Quirks { events_reset_zxid, ..Quirks::default() })
@@ -58,7 +61,10 @@ fn scenarios() -> Vec<Scenario> {
             .client("writer", writer)
             .spared()
             .disconnects(1)
-            .properties([time_never_goes_back(), somebody_is(&["sees its node"], "a member that was disconnected sees its node")])
+            .properties([
+                time_never_goes_back(),
+                somebody_is(&["sees its node"], "a member that was disconnected sees its node"),
+            ])
             .property(Property::sometimes("a member comes back at the follower", |view| {
                 view.client(0).server() == 1 && view.client(0).is_marked("sees its node")
             }))

@@ -87,7 +87,7 @@ pub(super) fn scenarios() -> Vec<Scenario> {
             two_customers(with_item(), async |ctx| second(ctx, false).await)
                 .property(every_addition_counts(1))
                 .called("find, then $set from the wrong variable")
-                .about("The document is basketItem, and what is read is item. There is no such variable.")
+                .about("The document is stored in basketItem, but the code reads item, which is undefined.")
                 .expect_violation(FAILS)
                 .fixed_by(repaired),
             two_customers(with_item(), async |ctx| second(ctx, true).await)
@@ -98,7 +98,8 @@ pub(super) fn scenarios() -> Vec<Scenario> {
                 .fixed_by(repaired),
             beside_a_delete(async |ctx| first(ctx).await)
                 .called("find, add one, replace while the item is deleted")
-                .about("The item may be deleted before it is found, which is a TypeError, or before it is replaced, which nobody notices.")
+                .about("The item may be deleted before the find, which raises a TypeError, or before the replace, \
+                     which goes unnoticed.")
                 .expect_violation(FAILS)
                 .fixed_by(deleted),
             beside_a_delete(async |ctx| increment_unseen(ctx).await)

@@ -136,19 +136,20 @@ pub(super) fn scenarios() -> Vec<Scenario> {
             "close payments, by the client's clock",
             CLOCK,
             Closes::ClientsClock,
-            "The time of closing is that of the client's clock, which is not the server's.",
+            "The closing time comes from the client's clock, which differs from the server's.",
         ),
         wrong(
             "close payments, the talk's repair",
             EITHER,
             Closes::TalksRepair,
-            "The talk puts condition and effect into one update and takes the server's clock, and still asks for what is not null.",
+            "The fix from Marco Schumacher's talk “Race conditions in distributed systems” puts condition and effect \
+             into one update and uses the server's clock, but keeps the inverted filter.",
         ),
         wrong(
             "close payments, one only",
             CLOSED,
             Closes::OnlyOne,
-            "An update that is not for many changes one document.",
+            "An update without the multi option changes only one document.",
         ),
         wrong(
             "close payments, stopped half-way",
@@ -158,7 +159,7 @@ pub(super) fn scenarios() -> Vec<Scenario> {
         ),
         world_of(
             "close payments, paid without a look",
-            "The payments are closed rightly, but whoever pays looks at the guid alone and completes what was closed.",
+            "The payments are closed correctly, but paying filters on the guid alone and completes a closed payment.",
             Closes::Repaired,
             false,
         )

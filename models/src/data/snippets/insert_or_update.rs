@@ -70,17 +70,23 @@ pub(super) fn scenarios() -> Vec<Scenario> {
             .fixed_by(repaired),
         customers(with_item(), false, async |ctx| third(ctx).await)
             .called("find, then update without an operator")
-            .about("There is a row. The update has no operator: the plain document replaces the row, guid and itemId are gone.")
+            .about(
+                "The row exists and the update has no operator, so the plain document replaces the row and drops guid \
+                 and itemId.",
+            )
             .expect_violation(WHOLE)
             .fixed_by(repaired),
         customers(Documents::new(), false, async |ctx| upsert(ctx).await)
             .called("upsert without a unique index")
-            .about("An upsert looks first and inserts then. Without a unique index both may look before either inserts.")
+            .about("An upsert queries and then inserts. Without a unique index, both may query before either inserts.")
             .expect_violation(ONE_ROW)
             .fixed_by(repaired),
         customers(Documents::new(), true, async |ctx| upsert(ctx).await)
             .called(repaired)
-            .about("Of two upserts that find nothing one inserts; the index refuses the other, which the server runs again by itself.")
+            .about(
+                "Two upserts find nothing. One inserts; the unique index rejects the other, and the server retries \
+                 it.",
+            )
             .property(every_addition_counts(0)),
     ]
 }

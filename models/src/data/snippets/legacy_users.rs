@@ -90,15 +90,16 @@ pub(super) fn scenarios() -> Vec<Scenario> {
     vec![
         marks(
             "mark old users, nobody awaits the find",
-            "What find answers is a promise. It is there, but it has no createdOn, and undefined is less than no date: nobody is ever marked.",
+            "find returns a promise that is not awaited. It has no createdOn, so the date comparison is always false \
+             and no user is marked.",
             Awaits::Nothing,
         )
         .expect_violation(MARKED)
         .fixed_by(repaired),
         marks(
             "mark old users, looked at before",
-            "The user is old when it is looked at, and is created again before it is marked. And nobody awaits the update: the program says that \
-             it is done while the update is on its way.",
+            "The user is old when it is read, and is recreated before it is marked. The update is not awaited either, \
+             so the program finishes while it is in flight.",
             Awaits::Find,
         )
         .expect_violation(ONLY_OLD)

@@ -1,4 +1,5 @@
-//! The five snippets of the talk under "Spot the problem": as they are written, with the mistakes that are in them, and repaired.
+//! The five "Spot the problem" snippets from Marco Schumacher's talk "Race conditions in distributed systems": as
+//! written, with their mistakes, and fixed.
 
 mod amount;
 mod close_payments;

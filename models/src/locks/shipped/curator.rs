@@ -1,4 +1,4 @@
-//! Curator's `InterProcessMutex`, as one thread sees it: a hand-written model of
+//! Curator's `InterProcessMutex`, as one thread sees it: a model of
 //! [`LockInternals`](https://github.com/apache/curator/blob/master/curator-recipes/src/main/java/org/apache/curator/framework/recipes/locks/LockInternals.java)
 //! in Curator 5.9.
 //!

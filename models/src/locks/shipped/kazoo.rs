@@ -1,4 +1,4 @@
-//! kazoo's `Lock`: a hand-written model of
+//! kazoo's `Lock`: a model of
 //! [`recipe/lock.py`](https://github.com/python-zk/kazoo/blob/master/kazoo/recipe/lock.py) in 2.10. One id for the life of the object, and
 //! everything in one function that is tried again as a whole.
 //!

@@ -1,5 +1,5 @@
-//! Locks as other libraries ship them, to see what each is worth: models of their protocols, written by hand from the sources that each
-//! file names. Locks to use are in [`overtake_recipes::locks`].
+//! The locks of other libraries, modelled from the source that each file names. The locks meant for use are in
+//! [`overtake_recipes::locks`].
 
 mod curator;
 mod kazoo;

@@ -10,7 +10,8 @@ fn proved(clients: usize, options: &Options) -> Checked {
     checked
 }
 
-/// Spin, TLC, stateright and a hand-written search agree on distinct states, generated ones with the initial state, and depth.
+/// Spin, TLC, stateright and an independent search agree on distinct states, generated ones with the
+/// initial state, and depth.
 #[test]
 fn the_peers_group_has_the_peers_states() {
     for (clients, states, generated, depth) in
