@@ -3,6 +3,9 @@
 //!
 //! The program under test is this test binary itself, called with the arguments in an environment variable.
 
+mod explore_from_tests;
+mod main_job;
+
 use super::command_line_common;
 
 use std::io::{BufRead, BufReader, Read};

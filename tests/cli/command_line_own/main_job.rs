@@ -1,6 +1,6 @@
 //! The main job ends with its conclusions, and with the traces that support them.
 
-use super::command_line_common::{Folder, Ran, called_with, ran_test, this_test};
+use crate::command_line_common::{Folder, Ran, called_with, ran_test, this_test};
 
 const EVIDENCE: [(&str, &str, &str); 5] = [
     ("Locks:", "wake-up taken for my turn", "predecessor lock, 1 disconnect and 1 expiry"),
@@ -20,7 +20,7 @@ fn the_program() {
 }
 
 fn main_job(folder: &Folder, names: &[&str]) -> Ran {
-    let ran = ran_test(&mut this_test("main_job::the_program", folder, &names.join("\n")));
+    let ran = ran_test(&mut this_test("command_line_own::main_job::the_program", folder, &names.join("\n")));
     assert_eq!(ran.code, 0, "{ran:?}");
     ran
 }

@@ -6,7 +6,7 @@ use std::process::{Command, Stdio};
 
 use overtake::{Context, property, scenario};
 
-use super::command_line_common::{Folder, called_with, ran, this_test};
+use crate::command_line_common::{Folder, called_with, ran, this_test};
 
 async fn takes_no_lock(ctx: Context) {
     ctx.work("arrival").await;
@@ -27,7 +27,7 @@ fn the_test() {
 }
 
 fn user_test(folder: &Folder, method: &str, explore: &str) -> Command {
-    let mut command = this_test("explore_from_tests::the_test", folder, method);
+    let mut command = this_test("command_line_own::explore_from_tests::the_test", folder, method);
     command.env("OVERTAKE_EXPLORE", explore).env("OVERTAKE_OUT", folder.path()).env_remove("GITHUB_ACTIONS");
     command
 }
