@@ -8,8 +8,8 @@ use std::collections::{BTreeMap, HashMap};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
-use overtake_platform::{Refusal, io};
 use overtake_platform::refusal::Cause;
+use overtake_platform::{Refusal, io};
 use overtake_sim::runner::{ProcessSetup, Purpose};
 
 use crate::Command;
@@ -61,7 +61,7 @@ struct Tree {
 }
 
 pub struct Cache {
-    command: Command,
+    pub command: Command,
     tree: Mutex<Tree>,
 }
 

@@ -20,6 +20,7 @@ use overtake_sim::stores::deployment::Endpoint;
 use crate::cache::{Cache, Cursor};
 use crate::instance::{Launch, refusals};
 use crate::output;
+use crate::real::tape::Tape;
 use crate::turn::{ConnectionId, Event, Reaction, Rest, Turn};
 
 /// A client that exchanges this many messages with the servers without one step of the world is refused.
@@ -35,6 +36,7 @@ pub struct Driver {
     /// `None` before the first turn.
     rest: Option<Rest>,
     timer: Option<Pin<Box<dyn Future<Output = ()>>>>,
+    tape: Option<Tape>,
 }
 
 /// The variables that tell a client where the servers are.
@@ -56,8 +58,9 @@ impl Driver {
         // Every runtime seeds a generator.
         environment::record(|usage| (usage.entropy, usage.random_numbers) = (true, true));
         let launch = Launch { seed: setup.seed, wall_clock: setup.wall_clock, addresses: addresses(&ctx) };
+        let tape = sandbox::outside(|| Tape::start(&cache.command, &launch));
         let cursor = sandbox::outside(|| Cursor::new(cache, launch, setup));
-        Self { network: Network::new(&ctx), ctx, cursor, ends: BTreeMap::new(), rest: None, timer: None }
+        Self { network: Network::new(&ctx), ctx, cursor, ends: BTreeMap::new(), rest: None, timer: None, tape }
     }
 
     fn run(&mut self) -> Poll<Result<(), String>> {
@@ -79,7 +82,9 @@ impl Driver {
             // The runtime starts in one order, so that all runs share that turn.
             let is_newest_first = self.rest.is_some() && self.ctx.reordering().is_some_and(|it| it.tasks && !it.second);
             let turn = Turn { now, is_newest_first, events };
+            let taped = self.tape.as_mut().map(|tape| (tape, turn.clone()));
             let reaction = sandbox::outside(|| self.cursor.advance(turn)).unwrap_or_else(|refusal| refusal.raise());
+            taped.into_iter().for_each(|(tape, turn)| tape.push(turn, reaction.clone()));
             self.apply(&reaction);
             if let Rest::Exited(result) = &reaction.rest {
                 self.ends.clear();
@@ -165,6 +170,7 @@ impl Future for Driver {
     type Output = Result<(), String>;
 
     fn poll(mut self: Pin<&mut Self>, _: &mut TaskContext<'_>) -> Poll<Self::Output> {
-        self.run()
+        let poll = self.run();
+        self.tape.iter().fold(poll, |poll, tape| tape.mark(poll))
     }
 }

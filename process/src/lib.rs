@@ -13,6 +13,8 @@ mod instance;
 #[cfg(supported)]
 mod output;
 #[cfg(supported)]
+pub mod real;
+#[cfg(supported)]
 mod turn;
 #[cfg(supported)]
 mod wire;
@@ -34,13 +36,27 @@ pub struct Command {
     pub environment: Vec<(String, String)>,
     /// The bytes of memory that the parked processes of this command may occupy.
     pub memory: usize,
+    /// What it is for.
+    pub role: Role,
+}
+
+/// The part that a command has in its scenario.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Role {
+    /// It is one of the clients.
+    Client,
+    /// It creates the initial data of the scenario with this name.
+    Setup(String),
+    /// It judges the final data of the scenario with this name.
+    Check(String),
 }
 
 impl Command {
     /// A command that runs in the current directory.
     pub fn new(words: impl IntoIterator<Item = impl Into<OsString>>) -> Self {
         let words = words.into_iter().map(Into::into).collect();
-        Self { words, directory: ".".into(), environment: Vec::new(), memory: 2 << 30 }
+        Self { words, directory: ".".into(), environment: Vec::new(), memory: 2 << 30, role: Role::Client }
     }
 
     /// The program whose clients run this command. Nothing is started before a check needs it.

@@ -19,7 +19,7 @@ pub enum Exit {
     Stale = 4,
     /// falsified: a violation was found (even where it is expected)
     Falsified = 1,
-    /// a committed file differs from a fresh run
+    /// a committed file differs from a fresh run, or a real server from a trace
     Differs = 10,
     /// malformed trace, unreadable file, unknown scenario or property, bound out of range
     BadInput = 5,

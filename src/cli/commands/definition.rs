@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use overtake_checker::{Scenario, scenario};
 use overtake_models::properties;
-use overtake_process::Command;
+use overtake_process::{Command, Role};
 use overtake_sim::program::Program;
 use serde::{Deserialize, Serialize};
 
@@ -182,7 +182,10 @@ impl Definition {
             scenario = scenario.property(properties::everybody_ends());
         }
         if has(DefaultProperty::Serial) && self.check.is_none() {
-            scenario = self.ignore.iter().fold(scenario.serializable_if_it_applies(), |scenario, pattern| scenario.ignoring(pattern));
+            scenario = self
+                .ignore
+                .iter()
+                .fold(scenario.serializable_if_it_applies(), |scenario, pattern| scenario.ignoring(pattern));
         }
         scenario.property(properties::no_program_fails())
     }
@@ -195,17 +198,18 @@ impl Definition {
     /// Builds the scenario. Its commands run in `base`, and their parked processes share half of `memory`.
     pub fn scenario(&self, base: &Path, memory: usize) -> Outcome<Scenario> {
         let groups = self.groups()?;
-        let program = |words: &Words, own: &BTreeMap<String, String>| -> Outcome<Program> {
+        let program = |words: &Words, own: &BTreeMap<String, String>, role: Role| -> Outcome<Program> {
             let mut command = Command::new(words.split()?);
             command.directory = self.directory.as_ref().map_or_else(|| base.into(), |directory| base.join(directory));
             command.environment = self.env.clone().into_iter().chain(own.clone()).collect();
             command.memory = memory / 2 / groups.len();
+            command.role = role;
             Ok(command.into_program())
         };
         let scenario = scenario(&self.name).about(self.about.clone().unwrap_or_default()).subject("commands");
         let mut scenario = self.with_servers(scenario)?;
         for group in &groups {
-            let (program, count) = (program(&group.command, &group.env)?, group.count.unwrap_or(1));
+            let (program, count) = (program(&group.command, &group.env, Role::Client)?, group.count.unwrap_or(1));
             scenario = scenario.clients_running(count, program).named(group.name.as_deref().unwrap_or("client"));
             if group.may_fail.unwrap_or(self.may_fail) {
                 scenario = scenario.may_fail();
@@ -219,10 +223,10 @@ impl Definition {
         }
         scenario = self.with_properties(scenario);
         if let Some(setup) = &self.setup {
-            scenario = scenario.setup_running(program(setup, &BTreeMap::new())?);
+            scenario = scenario.setup_running(program(setup, &BTreeMap::new(), Role::Setup(self.name.clone()))?);
         }
         if let Some(check) = &self.check {
-            scenario = scenario.final_check_running(program(check, &BTreeMap::new())?);
+            scenario = scenario.final_check_running(program(check, &BTreeMap::new(), Role::Check(self.name.clone()))?);
         }
         if let Some(expected) = &self.violates {
             let names: Vec<_> = scenario.all_properties().iter().map(|property| property.name).collect();

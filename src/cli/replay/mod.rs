@@ -1,5 +1,13 @@
 //! `replay`: traces, step by step, and whether they still violate what they say.
 
+#[cfg(all(feature = "process", target_os = "linux", target_arch = "x86_64", target_env = "gnu"))]
+mod real;
+#[cfg(not(all(feature = "process", target_os = "linux", target_arch = "x86_64", target_env = "gnu")))]
+mod real {
+    pub(super) fn confirm(_: &super::Run, trace: &super::Trace) -> super::Outcome<super::report::Real> {
+        Err(super::needs_commands(&trace.scenario))
+    }
+}
 mod report;
 
 use std::path::{Path, PathBuf};
@@ -45,6 +53,10 @@ pub(super) struct Replaying {
     /// within its bounds proves the scenario
     #[arg(long)]
     guard: bool,
+    /// Also force the steps on throw-away real servers from PATH, and compare what they answer. For scenarios of
+    /// commands
+    #[arg(long, conflicts_with_all = ["guard", "go_on"])]
+    real: bool,
     /// For traces of threads: where a step is no longer possible, continue with any other
     #[arg(long)]
     go_on: bool,
@@ -149,10 +161,24 @@ fn replay_scenario(line: &CommandLine, file: &Path, trace: &Trace, how: &Replayi
         write_page(file, &page_with_command(&run.world, &run.taken, &replay.trace, &command), how)?;
     }
     let judged = how.guard.then(|| guarded(|| judge_scenario(&line.scenarios, &replay, &how.options())));
-    conclude(Report::of(&replay, judged.transpose().map_err(Failure::bad_input)?), &replay.trace, how)
+    let report = conclude(Report::of(&replay, judged.transpose().map_err(Failure::bad_input)?), &replay.trace, how)?;
+    let (true, Replayed::Violates(run)) = (how.real, &replay.outcome) else { return Ok(report) };
+    let report = report.with_real(real::confirm(run, &replay.trace)?);
+    if how.explains() && report.exit == Exit::AsExpected {
+        say(styled(STRONG, &report.sentence))?;
+    }
+    Ok(report)
+}
+
+fn needs_commands(scenario: &str) -> Failure {
+    let help = "it needs a scenario of `overtake run` or overtake.toml";
+    Failure::bad_input(format!("--real cannot run {:?}, whose clients are not commands; {help}", excerpt(scenario)))
 }
 
 fn replay_threads(program: &Program, file: &Path, trace: &Trace, how: &Replaying) -> Outcome<Report> {
+    if how.real {
+        return Err(needs_commands(&trace.scenario));
+    }
     if trace.clients > 0 || !trace.faults.is_empty() || !trace.cycle.is_empty() {
         let why = "a thread trace has no clients, faults or repeating steps; remove those lines";
         return Err(Failure::bad_input(why));
@@ -245,6 +271,7 @@ fn print_summary(reports: &[(&PathBuf, Report)], how: &Replaying) -> Outcome<()>
     let failed: Vec<String> = failed.map(|(file, _)| file.display().to_string()).collect();
     say(match &failed[..] {
         [] if how.guard => format!("\nall {all} traces pass"),
+        [] if how.real => format!("\nall {all} traces are confirmed"),
         [] => format!("\nall {all} traces still violate their properties"),
         failed => format!("\n{} of {all} traces fail: {}", failed.len(), failed.join(", ")),
     })

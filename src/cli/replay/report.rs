@@ -22,6 +22,15 @@ pub(super) struct Report {
     outcome: &'static str,
     /// The scenario and the steps of a trace that has nothing to run in.
     removed: Option<(Former, Vec<String>)>,
+    /// The JSON of `--real`.
+    real: Option<Value>,
+}
+
+/// What `--real` has found.
+pub(super) struct Real {
+    pub exit: Exit,
+    pub sentence: String,
+    pub json: Value,
 }
 
 impl Report {
@@ -33,7 +42,11 @@ impl Report {
             Exit::NotCheckable => "broken",
             _ => "unreadable",
         };
-        Self { exit, sentence, notes: Vec::new(), search: None, outcome, removed: None }
+        Self { exit, sentence, notes: Vec::new(), search: None, outcome, removed: None, real: None }
+    }
+
+    pub fn with_real(self, Real { exit, sentence, json }: Real) -> Self {
+        Self { exit, sentence, real: Some(json), ..self }
     }
 
     pub fn failed(failure: Failure) -> Self {
@@ -110,6 +123,7 @@ impl Report {
             "notes": self.notes,
             "search": search,
             "removed": removed,
+            "real": self.real,
         })
     }
 }

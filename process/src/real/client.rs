@@ -1,0 +1,255 @@
+//! A client's process, with its connections to the real servers.
+
+use std::collections::{BTreeMap, VecDeque};
+
+use overtake_platform::Refusal;
+use overtake_sim::stores::Call;
+
+use super::data::{list, masked};
+use super::link::{Link, Reply};
+use super::protocol::zookeeper::Session;
+use super::protocol::{Address, Kind};
+use super::server::Servers;
+use super::sessions::Sessions;
+use super::{Result, Stop};
+use crate::Command;
+use crate::instance::{Instance, Launch, refusals};
+use crate::turn::{ConnectionId, Event, Reaction, Rest, Turn};
+
+/// A program that runs alone is given up after this many turns.
+const MAX_TURNS: usize = 100_000;
+
+/// What the clients share.
+pub struct Stage {
+    pub servers: Servers,
+    pub sessions: Sessions,
+    /// Why the current step has happened in another way than in the trace.
+    pub deviation: Option<&'static str>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum State {
+    Open(ConnectionId),
+    /// The client has closed it, or has exited.
+    Closed,
+    /// The trace has broken it, or has killed the client. What it holds can only arrive late.
+    Broken,
+}
+
+pub struct Connection {
+    pub link: Link,
+    pub state: State,
+    /// The call that Redis has begun, and how many commands each of its further steps takes.
+    pub call: Option<(Call, VecDeque<usize>)>,
+    /// The port to which the client has connected.
+    port: u16,
+}
+
+/// A client through all its lives.
+pub struct Client {
+    name: String,
+    process: Option<Instance>,
+    /// The oldest comes first.
+    pub connections: Vec<Connection>,
+    /// The connections of the recorded process. They only count its requests, and forward none.
+    recorded: BTreeMap<ConnectionId, Link>,
+    writes: usize,
+}
+
+impl Client {
+    pub fn new(name: &str) -> Self {
+        Self { name: name.into(), process: None, connections: Vec::new(), recorded: BTreeMap::new(), writes: 0 }
+    }
+
+    pub fn start(&mut self, command: &Command, launch: &Launch) -> Result<()> {
+        self.recorded.clear();
+        self.process = Some(Instance::start(command, launch)?);
+        Ok(())
+    }
+
+    pub fn kill(&mut self) {
+        self.end(State::Broken);
+    }
+
+    fn end(&mut self, state: State) {
+        self.process = None;
+        self.connections.iter_mut().filter(|it| matches!(it.state, State::Open(_))).for_each(|it| it.state = state);
+    }
+
+    /// Lets the servers of this kind see the end of the connections on which nothing more can arrive.
+    pub fn disconnect(&mut self, is_meant: impl Fn(Kind) -> bool) {
+        let is_over = |it: &Connection| !matches!(it.state, State::Open(_)) && it.link.next_call().is_none();
+        self.connections.retain(|it| !is_meant(it.link.address.kind) || !is_over(it));
+    }
+
+    fn open(&mut self, id: ConnectionId) -> Option<&mut Connection> {
+        self.connections.iter_mut().find(|connection| connection.state == State::Open(id))
+    }
+
+    /// Gives the process the real counterpart of a recorded turn. It must react as it did then.
+    pub fn repeat(&mut self, recorded: &Turn, expected: &Reaction, stage: &mut Stage) -> Result<()> {
+        let mut events = Vec::new();
+        for event in &recorded.events {
+            events.push(match event {
+                Event::Data(id, bytes) => Event::Data(*id, self.receive_like(*id, bytes, stage)?),
+                Event::Open(id, _) | Event::Close(id) => {
+                    self.open(*id).into_iter().for_each(|connection| connection.state = State::Broken);
+                    self.recorded.remove(id);
+                    event.clone()
+                }
+            });
+        }
+        let (reaction, sent) = self.take_turn(&Turn { events, ..recorded.clone() }, stage)?;
+        let simulated = describe(expected, &self.count_recorded(expected, &stage.servers));
+        Stop::unless_equal(format!("what {} does next", self.name), simulated, describe(&reaction, &sent))?;
+        if let Rest::Exited(_) = reaction.rest {
+            self.end(State::Closed);
+        }
+        // Redis hears of a closed connection in a step of its own, if that matters.
+        let opens = reaction.events.iter().any(|event| matches!(event, Event::Open(..)));
+        self.disconnect(|kind| kind != Kind::Redis || opens);
+        Ok(())
+    }
+
+    /// Takes as many real frames as there are recorded ones. Each must agree.
+    fn receive_like(&mut self, id: ConnectionId, mut recorded: &[u8], stage: &mut Stage) -> Result<Vec<u8>> {
+        let name = self.name.clone();
+        let connection = self.open(id).expect("both processes have opened the same connections");
+        let (protocol, mut bytes) = (connection.link.protocol(), Vec::new());
+        let handshake = connection.link.held.front().filter(|it| it.is_first);
+        let handshake = handshake.filter(|_| connection.link.address == Address::ZOOKEEPER);
+        if let Some(session) = handshake.and_then(|request| Session::wanted(&request.bytes))
+            && stage.sessions.end_if_expired(&session, &mut stage.servers)?
+        {
+            stage.deviation = Some("a real client cannot be told of an expiry before the session's nodes are gone");
+        }
+        while let Some(simulated) = protocol.reply_len(recorded).and_then(|len| recorded.split_off(..len)) {
+            let server = stage.servers.at(connection.link.address);
+            if !protocol.is_pushed(simulated) && connection.link.is_blocked()? {
+                server.time_out()?;
+            }
+            let reply = connection.link.take_like(simulated)?;
+            let request = reply.as_ref().and_then(|reply| reply.request.as_ref());
+            let real = match &reply {
+                Some(reply) => protocol.describe(request, &reply.bytes),
+                None if connection.link.is_closed() => "the end of the connection".into(),
+                None => "nothing".into(),
+            };
+            let what = format!("the reply of {} to {name}", server.title);
+            Stop::unless_equal(what, protocol.describe(request, simulated), real)?;
+            bytes.extend(reply.into_iter().flat_map(|reply| connection.pass(reply, &mut stage.sessions)));
+        }
+        Ok(bytes)
+    }
+
+    /// Returns the reaction, and how many requests it has completed on each connection.
+    fn take_turn(&mut self, turn: &Turn, stage: &Stage) -> Result<(Reaction, BTreeMap<ConnectionId, usize>)> {
+        let reaction = self.process.as_mut().expect("the client is running").take_turn(turn)?;
+        let mut sent = BTreeMap::new();
+        for event in &reaction.events {
+            self.writes += 1;
+            let order = self.writes;
+            match event {
+                Event::Open(id, port) => {
+                    let unreachable = || refusals::unreachable(&format!("port {port} of localhost"));
+                    let link = stage.servers.behind(*port).ok_or_else(unreachable)?.link();
+                    self.connections.push(Connection { link, state: State::Open(*id), call: None, port: *port });
+                }
+                Event::Data(id, bytes) => {
+                    *sent.entry(*id).or_default() += self.open(*id).map_or(0, |it| it.link.hold(bytes, order));
+                }
+                Event::Close(id) => self.open(*id).into_iter().for_each(|connection| connection.state = State::Closed),
+            }
+        }
+        Ok((reaction, sent))
+    }
+
+    /// How many requests a recorded reaction has completed on each connection.
+    fn count_recorded(&mut self, reaction: &Reaction, servers: &Servers) -> BTreeMap<ConnectionId, usize> {
+        let mut sent = BTreeMap::new();
+        for event in &reaction.events {
+            match event {
+                Event::Open(id, port) => self.recorded.extend(servers.behind(*port).map(|it| (*id, it.link()))),
+                Event::Data(id, bytes) => {
+                    *sent.entry(*id).or_default() += self.recorded.get_mut(id).map_or(0, |link| link.hold(bytes, 0));
+                }
+                Event::Close(id) => _ = self.recorded.remove(id),
+            }
+        }
+        sent
+    }
+
+    /// Runs a setup or a check, which needs no gate, from the time `origin` on. Without that, servers' clocks stand still.
+    ///
+    /// Returns its last reaction: it has exited, or it waits forever.
+    pub fn run_alone(&mut self, origin: Option<u64>, stage: &mut Stage) -> Result<Reaction> {
+        let (mut turn, mut log) = (Turn::default(), Vec::new());
+        for _ in 0..MAX_TURNS {
+            let (reaction, _) = self.take_turn(&turn, stage)?;
+            log.extend(reaction.log.iter().cloned());
+            turn.events = self.exchange(stage)?;
+            self.disconnect(|_| true);
+            match reaction.rest {
+                Rest::Started => {}
+                Rest::Idle(_) if !turn.events.is_empty() => {}
+                Rest::Idle(Some(deadline)) => {
+                    turn.now = turn.now.max(deadline);
+                    origin.into_iter().try_for_each(|origin| stage.servers.set_time(origin + turn.now))?;
+                }
+                Rest::Idle(None) | Rest::Exited(_) => return Ok(Reaction { log, ..reaction }),
+            }
+        }
+        let evidence = format!("{} has not ended on the real servers within {MAX_TURNS} turns", self.name);
+        Err(Refusal::limit(evidence, "bound its loops").into())
+    }
+
+    /// Forwards all requests, and takes all replies.
+    fn exchange(&mut self, stage: &mut Stage) -> Result<Vec<Event>> {
+        for Connection { link, .. } in self.connections.iter_mut().filter(|it| !it.link.held.is_empty()) {
+            link.forward(usize::MAX)?;
+            stage.servers.at(link.address).settle()?;
+        }
+        let mut events = Vec::new();
+        for connection in &mut self.connections {
+            let State::Open(id) = connection.state else { continue };
+            let replies = connection.link.take_all()?.into_iter();
+            let bytes: Vec<_> = replies.flat_map(|reply| connection.pass(reply, &mut stage.sessions)).collect();
+            events.extend((!bytes.is_empty()).then_some(Event::Data(id, bytes)));
+            if connection.link.is_closed() {
+                connection.state = State::Broken;
+                events.push(Event::Close(id));
+            }
+        }
+        Ok(events)
+    }
+}
+
+impl Connection {
+    /// The bytes with which a real reply reaches the client.
+    fn pass(&self, Reply { bytes, request }: Reply, sessions: &mut Sessions) -> Vec<u8> {
+        let Some(request) = request else { return bytes };
+        if request.is_first && self.link.address == Address::ZOOKEEPER {
+            Session::granted(&bytes).into_iter().for_each(|session| sessions.note(session));
+        }
+        self.link.protocol().disguise(&request, bytes, self.port)
+    }
+}
+
+/// A reaction without the contents of its requests, which have other ids and versions. Their replies are compared.
+fn describe(reaction: &Reaction, sent: &BTreeMap<ConnectionId, usize>) -> String {
+    let connects = reaction.events.iter().filter_map(|event| match event {
+        Event::Open(..) => Some(format!("opens {event}")),
+        Event::Close(id) => Some(format!("closes connection {id}")),
+        Event::Data(..) => None,
+    });
+    let sends = sent.iter().map(|(id, count)| format!("sends {count} on connection {id}"));
+    let prints = reaction.directives.iter().map(|directive| format!("prints `{}`", masked(directive.as_bytes())));
+    let rest = match &reaction.rest {
+        Rest::Idle(None) => "waits".into(),
+        Rest::Idle(Some(_)) => "waits with a timer".into(),
+        Rest::Started => "connects".into(),
+        Rest::Exited(Ok(())) => "exits".into(),
+        Rest::Exited(Err(how)) => format!("ends with {how}"),
+    };
+    list(connects.chain(sends).chain(prints).chain([rest]))
+}

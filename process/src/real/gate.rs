@@ -1,0 +1,260 @@
+//! Takes the steps of a run on the real servers.
+
+use overtake_platform::Refusal;
+use overtake_sim::names::slot_of;
+use overtake_sim::stores::{Inner, dht, redis};
+use overtake_sim::world::{Action, ClientView, Detail, ServerData, Step, StepKind, View};
+
+use super::calls::{self, Served};
+use super::client::{Client, Stage, State};
+use super::protocol::Address;
+use super::server::Servers;
+use super::sessions::Sessions;
+use super::tape::Recording;
+use super::{Place, Result, Run, Stop};
+use crate::Role;
+use crate::instance::Launch;
+use crate::turn::{Reaction, Rest};
+
+/// A client's progress in its current life.
+#[derive(Clone, Copy, Default)]
+struct Progress {
+    origin: u64,
+    turns: usize,
+}
+
+struct Gate<'a> {
+    recording: &'a Recording,
+    stage: Stage,
+    clients: Vec<(Client, Progress)>,
+    /// The seed of each process so far.
+    seeds: Vec<u64>,
+    /// Who has made the last call to a store.
+    last_caller: Option<usize>,
+}
+
+/// Sets `titles` once the servers are running.
+pub fn force(recording: &Recording, run: &Run<'_>, titles: &mut Vec<String>) -> std::result::Result<(), (Place, Stop)> {
+    let states = std::iter::once(run.world.initial()).chain(run.steps.iter().map(|(.., state)| *state));
+    let views: Vec<_> = states.map(|state| run.world.view(state)).collect();
+    for (at, (step, detail, _)) in run.steps.iter().enumerate() {
+        if let Some(why) = obstacle(*step, detail, &views[at]) {
+            return Err((Place::Step(at), Stop::Unforceable(why.into())));
+        }
+    }
+    let servers = Servers::start(&views[0]).map_err(|stop| (Place::Start, stop))?;
+    *titles = servers.titles();
+    let mut gate = Gate {
+        recording,
+        stage: Stage { servers, sessions: Sessions::default(), deviation: None },
+        clients: views[0].clients().map(|client| (Client::new(client.name()), Progress::default())).collect(),
+        seeds: Vec::new(),
+        last_caller: None,
+    };
+    let opening = run.steps.iter().take_while(|(step, detail, _)| is_opening(*step, detail)).count();
+    gate.begin(run.scenario, &views[opening]).map_err(|stop| (Place::Start, stop))?;
+
+    let mut deviation = None;
+    let steps = run.steps.iter().enumerate().skip(opening);
+    let mut take = |(at, (step, detail, _)): (usize, &(Step, &Detail, _))| {
+        // The last step may destroy the evidence, and its reply is not delivered.
+        let is_last_call = at + 1 == run.steps.len() && matches!(step.kind, StepKind::Call | StepKind::Serve);
+        let result = if is_last_call { gate.stage.servers.compare_data(&views[at]) } else { Ok(()) };
+        let result = result.and_then(|()| gate.take(*step, detail, &views[at], &views[at + 1]));
+        deviation = deviation.or(gate.stage.deviation.map(|why| (at, why)));
+        result.map_err(|stop| (Place::Step(at), stop))
+    };
+    let result = steps.into_iter().try_for_each(&mut take);
+    let result = result.and_then(|()| gate.finish(run, &views[run.steps.len()]).map_err(|stop| (Place::End, stop)));
+    // A difference after a step that was forced only roughly says nothing about the simulated server.
+    result.map_err(|stopped| match (stopped, deviation) {
+        ((_, Stop::Differs { what, .. }), Some((at, why))) => {
+            (Place::Step(at), Stop::Unforceable(format!("{why}, and {what} differs after that")))
+        }
+        (stopped, _) => stopped,
+    })
+}
+
+/// Whether the step changes how a client starts, before anything has happened.
+fn is_opening(step: Step, detail: &Detail) -> bool {
+    let Action::Store(text) = &detail.action else { return false };
+    step.is_of_clock() && (text.ends_with(": does not start yet") || text.contains(": its wall clock is "))
+}
+
+/// Why no real server can be made to take this step.
+fn obstacle(step: Step, detail: &Detail, before: &View<'_>) -> Option<&'static str> {
+    const REPLICAS: &str = "replication, elections and failovers happen inside the servers";
+    match &detail.action {
+        Action::Store(_) if step.is_of_clock() => None,
+        Action::Store(_) => match before.stores().inner()[usize::from(step.arg)] {
+            Inner::Redis(_, redis::Inner::Expires(..) | redis::Inner::Lapses(..))
+            | Inner::HashTable(dht::Inner::Expires(..) | dht::Inner::IsEvicted(..)) => None,
+            Inner::Redis(_, redis::Inner::Idles(..)) => Some("a real server ages pending entries only with its clock"),
+            Inner::Redis(..) => Some(REPLICAS),
+            _ => Some("losses of nodes, restarts and failovers happen inside the servers"),
+        },
+        Action::Elect { .. } => Some("elections and restarts happen inside the servers"),
+        Action::Request { server: 1.., .. }
+        | Action::Accept { follower: 1.., .. }
+        | Action::AskAndLeave { .. }
+        | Action::Commit { .. }
+        | Action::Resync { .. } => Some(REPLICAS),
+        Action::Duplicate { .. } => Some("a connection does not duplicate a request"),
+        _ => None,
+    }
+}
+
+impl Gate<'_> {
+    /// Runs the setup, and starts the clients that are not held back.
+    fn begin(&mut self, scenario: &str, view: &View<'_>) -> Result<()> {
+        if let Some(reaction) = self.run_alone("the setup", &Role::Setup(scenario.into()), None)? {
+            Stop::unless_equal("the end of the setup", SUCCESS.into(), ending(&reaction))?;
+            self.stage.sessions.end_all(&mut self.stage.servers)?;
+            self.stage.servers.compare_data(view)?;
+        }
+        self.take_turns(None, view)
+    }
+
+    fn finish(&mut self, run: &Run<'_>, view: &View<'_>) -> Result<()> {
+        self.stage.servers.compare_data(view)?;
+        let Some(because) = run.failed_check else { return Ok(()) };
+        self.clients.clear();
+        self.stage.sessions.end_all(&mut self.stage.servers)?;
+        self.stage.servers.set_time(millis(view))?;
+        let reaction = self.run_alone("the check", &Role::Check(run.scenario.into()), Some(millis(view)))?;
+        let reaction = reaction.ok_or_else(|| Refusal::internal("the check was not run in the simulation"))?;
+        let because = because.lines().next().unwrap_or_default();
+        let agrees = match &reaction.rest {
+            Rest::Exited(result) => result.as_ref().is_err_and(|how| because.contains(&format!("“{how}”"))),
+            _ => because.contains("never ends"),
+        };
+        if agrees { Ok(()) } else { Stop::unless_equal("the end of the check", because.into(), ending(&reaction)) }
+    }
+
+    /// Returns `None` if the scenario has no such program.
+    fn run_alone(&mut self, name: &str, role: &Role, origin: Option<u64>) -> Result<Option<Reaction>> {
+        let Some((command, launch)) = self.recording.auxiliary(role) else { return Ok(None) };
+        let wall_clock = ServerData::START as u64 + origin.unwrap_or(0);
+        let mut client = Client::new(name);
+        client.start(&command, &self.unique(Launch { wall_clock, ..launch }))?;
+        client.run_alone(origin, &mut self.stage).map(Some)
+    }
+
+    /// Clients whose random numbers only become ids share a seed, and the simulation renames those ids.
+    fn unique(&mut self, mut launch: Launch) -> Launch {
+        while self.seeds.contains(&launch.seed) {
+            launch.seed = launch.seed.wrapping_add(1 << 56 | 1 << 16);
+        }
+        self.seeds.push(launch.seed);
+        launch
+    }
+
+    fn take(&mut self, step: Step, detail: &Detail, before: &View<'_>, after: &View<'_>) -> Result<()> {
+        let (slot, Stage { servers, sessions, deviation }) = (usize::from(step.slot), &mut self.stage);
+        if detail.order != 0 {
+            *deviation = Some("a real server chooses this order itself");
+        }
+        match &detail.action {
+            Action::Call { late, outcome, .. } => {
+                let served = Served::new(&before.client(slot), step, *late, outcome.is_some());
+                let is_whole = served.forward(&mut self.clients[slot].0, servers)?;
+                if self.last_caller.replace(slot) != Some(slot) && !is_whole {
+                    *deviation = Some("a real server cannot be stopped inside a request");
+                }
+            }
+            Action::Request { .. } => calls::forward_to_zookeeper(&mut self.clients[slot].0)?,
+            Action::Accept { .. } => {
+                let (session, _) = before.ensemble().adrift[usize::from(step.arg)];
+                calls::forward_adrift(&mut self.clients[slot_of(session)].0)?;
+            }
+            Action::Expire { at_once: false, .. } => sessions.expire(session(step), servers)?,
+            Action::Expire { .. } | Action::End { .. } => sessions.end(session(step), servers)?,
+            Action::Crash => {
+                self.clients[slot].0.kill();
+                self.clients[slot].0.disconnect(|_| true);
+            }
+            Action::Sweep { .. } | Action::Store(_) if step.client().is_none() && !step.passes_time() => {
+                servers.remove_expired(before, after, step.is_of_clock())?;
+            }
+            // The other steps only decide what a client is given.
+            _ => {}
+        }
+        self.take_turns(Some(before), after)?;
+        if step.passes_time() {
+            self.flush_polls(after)?;
+        }
+        // What is due stays until the step in which it expires.
+        let deadlines = after.stores().redis.iter().flat_map(|it| it.items()).filter_map(|(.., item)| item.deadline);
+        let deadlines = deadlines.map(|deadline| u64::try_from(deadline - ServerData::START).unwrap_or(0));
+        self.stage.servers.set_time(deadlines.fold(millis(after), u64::min))
+    }
+
+    /// Gives the clients the turns that they have between two states, in the order of time.
+    fn take_turns(&mut self, before: Option<&View<'_>>, after: &View<'_>) -> Result<()> {
+        let mut turns = Vec::new();
+        for client in after.clients().filter(is_alive) {
+            let slot = client.slot();
+            let earlier = before.map(|before| before.client(slot)).filter(is_alive);
+            let Some(life) = self.recording.life(&client.logged_since(earlier.as_ref())) else {
+                if earlier.is_some() {
+                    continue;
+                }
+                return Err(Refusal::internal(format!("the start of {} was not recorded", client.name())).into());
+            };
+            if earlier.is_none() {
+                let launch = self.unique(life.launch);
+                self.clients[slot].0.start(&life.command, &launch)?;
+                self.clients[slot].1 = Progress { origin: millis(after), turns: 0 };
+            }
+            let progress = &mut self.clients[slot].1;
+            let new = life.turns.iter().skip(progress.turns).cloned();
+            turns.extend(new.map(|(turn, reaction)| (progress.origin + turn.now, slot, turn, reaction)));
+            progress.turns = life.turns.len();
+        }
+        turns.sort_by_key(|(time, ..)| *time);
+        for (time, slot, turn, reaction) in turns {
+            if before.is_some_and(|before| millis(before) < time && millis(before) < millis(after)) {
+                self.stage.servers.set_time(time.min(millis(after)))?;
+            }
+            self.clients[slot].0.repeat(&turn, &reaction, &mut self.stage)?;
+            self.stage.sessions.name_new(after.client(slot).session());
+        }
+        Ok(())
+    }
+
+    /// Forwards the requests without a reply that the stores have taken while time passed.
+    fn flush_polls(&mut self, view: &View<'_>) -> Result<()> {
+        for ((client, _), simulated) in self.clients.iter_mut().zip(view.clients()) {
+            if simulated.flights().is_empty() {
+                let to_stores = client.connections.iter_mut().filter(|it| it.link.address != Address::ZOOKEEPER);
+                let mut open = to_stores.filter(|it| matches!(it.state, State::Open(_)));
+                open.try_for_each(|connection| connection.link.forward(usize::MAX))?;
+            }
+        }
+        Ok(())
+    }
+}
+
+const SUCCESS: &str = "it exits with code 0";
+
+fn ending(reaction: &Reaction) -> String {
+    let last_line = reaction.log.last().map(|line| format!(", after printing {line:?}")).unwrap_or_default();
+    match &reaction.rest {
+        Rest::Exited(Ok(())) => SUCCESS.into(),
+        Rest::Exited(Err(how)) => format!("it ends with {how}{last_line}"),
+        _ => format!("it waits forever{last_line}"),
+    }
+}
+
+fn is_alive(client: &ClientView<'_>) -> bool {
+    client.has_started() && !client.is_crashed()
+}
+
+fn millis(view: &View<'_>) -> u64 {
+    view.now().as_millis() as u64
+}
+
+/// The session that a step ends. The high bits of its argument give the order in which the nodes go.
+fn session(step: Step) -> u16 {
+    step.arg & 0x3FFF
+}

@@ -1,0 +1,183 @@
+//! A connection to a real server. It holds requests until they are forwarded, and replies until they are taken.
+
+use std::collections::VecDeque;
+use std::io::{ErrorKind, Read, Write};
+use std::net::{Ipv4Addr, TcpStream};
+use std::time::Duration;
+
+use super::protocol::{Address, Expect, Protocol, Request};
+use super::{Result, Stop};
+
+/// How long a real server may take to send what it owes.
+const PATIENCE: Duration = Duration::from_secs(30);
+
+pub struct Reply {
+    pub bytes: Vec<u8>,
+    /// `None` for a watch event or a message, and for a part of a reply.
+    pub request: Option<Request>,
+}
+
+pub struct Link {
+    pub address: Address,
+    /// The real server's port.
+    pub port: u16,
+    pub held: VecDeque<Request>,
+    stream: Option<TcpStream>,
+    has_requests: bool,
+    /// The server has closed the connection.
+    is_closed: bool,
+    /// The start of the next request, and of the next reply.
+    partial_request: Vec<u8>,
+    partial_reply: Vec<u8>,
+    /// The requests without a reply, each with whether it is only a fence.
+    asked: VecDeque<(Request, bool)>,
+    replies: VecDeque<Reply>,
+}
+
+impl Link {
+    pub fn new(address: Address, port: u16) -> Self {
+        let (held, partial_request, partial_reply, asked, replies) = Default::default();
+        let (stream, has_requests, is_closed) = Default::default();
+        Self { address, port, held, stream, has_requests, is_closed, partial_request, partial_reply, asked, replies }
+    }
+
+    pub fn protocol(&self) -> &'static dyn Protocol {
+        self.address.kind.protocol()
+    }
+
+    /// Takes bytes from the client, and returns how many requests they complete. `order` tells when they came.
+    pub fn hold(&mut self, bytes: &[u8], order: usize) -> usize {
+        let (protocol, before) = (self.protocol(), self.held.len());
+        self.partial_request.extend(bytes);
+        while let Some(len) = protocol.request_len(&self.partial_request) {
+            let bytes: Vec<_> = self.partial_request.drain(..len).collect();
+            let is_first = !std::mem::replace(&mut self.has_requests, true);
+            let (expect, is_aside) = (protocol.expect(&bytes), protocol.is_aside(&bytes, is_first));
+            self.held.push_back(Request { bytes, is_first, expect, is_aside, order });
+        }
+        self.held.len() - before
+    }
+
+    /// The oldest held request that concerns more than the connection.
+    pub fn next_call(&self) -> Option<&Request> {
+        self.held.iter().find(|request| !request.is_aside)
+    }
+
+    /// Forwards the held requests up to and including [`next_call`](Self::next_call).
+    pub fn forward_call(&mut self) -> Result<()> {
+        self.forward(self.held.iter().position(|request| !request.is_aside).map_or(0, |at| at + 1))
+    }
+
+    /// Sends so many held requests, and waits until the server has applied those that cannot block.
+    pub fn forward(&mut self, count: usize) -> Result<()> {
+        for request in self.held.drain(..count.min(self.held.len())).collect::<Vec<_>>() {
+            let fence = self.protocol().fence().filter(|_| request.expect == Expect::Nothing);
+            let fence = fence.map(|bytes| Request { bytes, expect: Expect::Reply, ..request.clone() });
+            self.send(request, false)?;
+            fence.into_iter().try_for_each(|fence| self.send(fence, true))?;
+            while self.asked.front().is_some_and(|(request, _)| request.expect == Expect::Reply) && !self.is_closed {
+                if !self.receive(true)? && !self.is_closed {
+                    let real = format!("none within {} s", PATIENCE.as_secs());
+                    return Stop::unless_equal(
+                        format!("the reply of {}", self.protocol().name()),
+                        "a reply".into(),
+                        real,
+                    );
+                }
+            }
+        }
+        Ok(())
+    }
+
+    fn send(&mut self, request: Request, is_fence: bool) -> Result<()> {
+        let stream = match &mut self.stream {
+            Some(stream) => stream,
+            None => {
+                let stream = TcpStream::connect((Ipv4Addr::LOCALHOST, self.port))?;
+                stream.set_nodelay(true)?;
+                stream.set_read_timeout(Some(PATIENCE))?;
+                stream.set_write_timeout(Some(PATIENCE))?;
+                self.stream.insert(stream)
+            }
+        };
+        // A closed connection shows in the next read, after the replies that came before.
+        let _ = stream.write_all(&request.bytes);
+        if request.expect != Expect::Nothing {
+            self.asked.push_back((request, is_fence));
+        }
+        Ok(())
+    }
+
+    /// Reads once, and returns whether anything has come.
+    fn receive(&mut self, waits: bool) -> Result<bool> {
+        let Some(stream) = self.stream.as_mut().filter(|_| !self.is_closed) else { return Ok(false) };
+        let mut buffer = [0; 1 << 16];
+        stream.set_nonblocking(!waits)?;
+        let read = stream.read(&mut buffer);
+        stream.set_nonblocking(false)?;
+        match read {
+            Ok(len @ 1..) => self.partial_reply.extend(&buffer[..len]),
+            Err(error) if error.kind() == ErrorKind::Interrupted => {}
+            Err(error) if error.kind() == ErrorKind::WouldBlock => return Ok(false),
+            _ => {
+                self.is_closed = true;
+                return Ok(false);
+            }
+        }
+        let protocol = self.protocol();
+        while let Some(len) = protocol.reply_len(&self.partial_reply) {
+            let bytes: Vec<_> = self.partial_reply.drain(..len).collect();
+            let answered = self.asked.iter().position(|(request, _)| protocol.answers(request, &bytes));
+            match answered.and_then(|at| self.asked.remove(at)) {
+                Some((_, true)) => {}
+                asked => self.replies.push_back(Reply { bytes, request: asked.map(|(request, _)| request) }),
+            }
+        }
+        Ok(true)
+    }
+
+    /// Whether a request waits at the server.
+    pub fn is_blocked(&mut self) -> Result<bool> {
+        while self.receive(false)? {}
+        Ok(!self.asked.is_empty())
+    }
+
+    pub fn is_closed(&self) -> bool {
+        self.is_closed
+    }
+
+    /// Takes the real counterpart of a simulated reply. Its request is forwarded now if no step has done that, as for a
+    /// handshake or a poll while time passes.
+    pub fn take_like(&mut self, simulated: &[u8]) -> Result<Option<Reply>> {
+        let protocol = self.protocol();
+        loop {
+            let in_lane = |reply: &Reply| protocol.lane(&reply.bytes) == protocol.lane(simulated);
+            if let Some(at) = self.replies.iter().position(in_lane) {
+                return Ok(self.replies.remove(at));
+            }
+            if !self.held.is_empty() && self.asked.is_empty() && !protocol.is_pushed(simulated) {
+                self.forward(1)?;
+            } else if !self.receive(true)? {
+                return Ok(None);
+            }
+        }
+    }
+
+    /// Takes every reply that has come.
+    pub fn take_all(&mut self) -> Result<Vec<Reply>> {
+        while self.receive(false)? {}
+        Ok(self.replies.drain(..).collect())
+    }
+
+    /// Sends the checker's own requests, and returns the replies.
+    pub fn ask_all(&mut self, requests: &[u8]) -> Result<Vec<Vec<u8>>> {
+        let count = self.hold(requests, 0);
+        self.forward(count)?;
+        Ok(self.replies.drain(..).map(|reply| reply.bytes).collect())
+    }
+
+    pub fn ask(&mut self, request: &[u8]) -> Result<Vec<u8>> {
+        let reply = self.ask_all(request)?.pop();
+        reply.ok_or_else(|| Stop::server_failed(format!("{} has closed the connection", self.protocol().name())))
+    }
+}

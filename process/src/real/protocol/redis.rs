@@ -1,0 +1,240 @@
+//! Redis. Its clock follows the trace, so TTLs, `TIME` and the timeouts of blocking commands are exact.
+
+use std::path::Path;
+use std::process::Command;
+
+use overtake_host::resp;
+use overtake_sim::names::Data;
+use overtake_sim::stores::deployment::Endpoint;
+use overtake_sim::stores::{self, redis::Reply};
+use overtake_sim::world::{ServerData, View};
+
+use super::{Clock, Expect, Protocol, Request, clock_runs, line, number, unexpected};
+use crate::real::data::{Entry, list, masked, quoted, set};
+use crate::real::link::Link;
+use crate::real::{Result, Stop};
+
+pub struct Redis;
+
+/// A value in either version of the protocol.
+#[derive(Debug)]
+enum Value<'a> {
+    Nil,
+    /// The byte that gives the type, and the text.
+    Text(u8, &'a [u8]),
+    /// The same, and the elements. A map has two for each pair.
+    Many(u8, Vec<Value<'a>>),
+}
+
+impl<'a> Value<'a> {
+    /// The first value, and what follows it.
+    fn parse(bytes: &'a [u8]) -> Option<(Self, &'a [u8])> {
+        let (head, mut rest) = line(bytes)?;
+        let (kind, text) = head.split_first().map_or((b'+', head), |(kind, text)| (*kind, text));
+        let value = match (kind, number(text).and_then(|len| usize::try_from(len).ok())) {
+            (b'_', _) | (b'$' | b'*', None) => Self::Nil,
+            (b'$' | b'=' | b'!', Some(len)) => Self::Text(kind, &rest.split_off(..len + 2)?[..len]),
+            (b'*' | b'~' | b'>' | b'%', Some(len)) => {
+                let mut next = || Self::parse(rest).inspect(|(_, after)| rest = after).map(|(value, _)| value);
+                let len = if kind == b'%' { 2 * len } else { len };
+                Self::Many(kind, (0..len).map(|_| next()).collect::<Option<_>>()?)
+            }
+            _ => Self::Text(kind, text),
+        };
+        Some((value, rest))
+    }
+
+    fn of(frame: &'a [u8]) -> Self {
+        Self::parse(frame).map_or(Self::Nil, |(value, _)| value)
+    }
+
+    fn text(&self) -> &'a [u8] {
+        if let Self::Text(_, text) = self { text } else { &[] }
+    }
+
+    fn elements(&self) -> &[Self] {
+        if let Self::Many(_, elements) = self { elements } else { &[] }
+    }
+
+    /// `command` decides whether the order of a list matters.
+    fn describe(&self, command: &str) -> String {
+        let all = |values: &[Self], command| values.iter().map(|value| value.describe(command)).collect::<Vec<_>>();
+        let pairs = |values| set(all(values, "").chunks(2).map(|pair| pair.join(": ")));
+        match (self, command) {
+            (Self::Nil, _) => "nil".into(),
+            // The wording of an error depends on the version.
+            (Self::Text(b'-' | b'!', text), _) => {
+                format!("the error {}", masked(text).split(' ').next().unwrap_or_default())
+            }
+            (Self::Text(b'$' | b'=', text), _) => quoted(text),
+            (Self::Text(_, text), _) => masked(text),
+            (Self::Many(b'%', values), _) | (Self::Many(_, values), "HGETALL") => pairs(values),
+            (Self::Many(b'~', values), _)
+            | (Self::Many(_, values), "KEYS" | "HKEYS" | "HVALS" | "SMEMBERS" | "SDIFF" | "SINTER" | "SUNION") => {
+                set(all(values, ""))
+            }
+            (Self::Many(_, values), "SCAN" | "SSCAN") => list(all(values, "KEYS")),
+            (Self::Many(_, values), "HSCAN") => list(all(values, "HGETALL")),
+            (Self::Many(_, values), _) => list(all(values, "")),
+        }
+    }
+
+    /// The word with which a message, or the reply to a change of subscriptions, starts.
+    fn topic(&self) -> &'a [u8] {
+        if let [first, _, _, ..] = self.elements() { first.text() } else { &[] }
+    }
+}
+
+/// The words of a request, which may be an inline command.
+pub fn words(request: &[u8]) -> Vec<&[u8]> {
+    match request.first() {
+        Some(b'*') => Value::of(request).elements().iter().map(Value::text).collect(),
+        _ => request.split(u8::is_ascii_whitespace).filter(|word| !word.is_empty()).collect(),
+    }
+}
+
+fn name(request: &[u8]) -> String {
+    words(request).first().map(|name| masked(name).to_uppercase()).unwrap_or_default()
+}
+
+fn encoded(reply: &Reply) -> Vec<u8> {
+    let mut bytes = Vec::new();
+    resp::write(reply, 2, &mut bytes);
+    bytes
+}
+
+fn ask(admin: &mut Link, words: &[&[u8]]) -> Result<Vec<u8>> {
+    let mut request = format!("*{}\r\n", words.len()).into_bytes();
+    words.iter().for_each(|word| request.extend([format!("${}\r\n", word.len()).as_bytes(), word, b"\r\n"].concat()));
+    let reply = admin.ask(&request)?;
+    if reply.starts_with(b"-") { Err(unexpected("Redis", quoted(&reply))) } else { Ok(reply) }
+}
+
+/// Reads the keys of some databases with the same commands from either server.
+fn read(databases: Vec<usize>, mut ask: impl FnMut(&[&[u8]]) -> Result<Vec<u8>>) -> Result<Vec<Entry>> {
+    let mut entries = Vec::new();
+    for database in databases {
+        let (place, index) = (format!(" of database {database}"), database.to_string().into_bytes());
+        ask(&[b"SELECT", &index])?;
+        for key in Value::of(&ask(&[b"KEYS", b"*"])?).elements().iter().map(Value::text) {
+            let kind = masked(Value::of(&ask(&[b"TYPE", key])?).text());
+            let command: &[&[u8]] = match &*kind {
+                "hash" => &[b"HGETALL", key],
+                "list" => &[b"LRANGE", key, b"0", b"-1"],
+                "set" => &[b"SMEMBERS", key],
+                "zset" => &[b"ZRANGE", key, b"0", b"-1", b"WITHSCORES"],
+                "stream" => &[b"XRANGE", key, b"-", b"+"],
+                _ => &[b"GET", key],
+            };
+            let value = Value::of(&ask(command)?).describe(&masked(command[0]));
+            let ttl = if Value::of(&ask(&[b"PTTL", key])?).text() == b"-1" { "" } else { " with a TTL" };
+            entries.push(Entry {
+                name: format!("the key {}{}", masked(key), if database == 0 { "" } else { &place }),
+                value: format!("the {kind} {value}{ttl}"),
+                handle: vec![index.clone(), key.into()],
+            });
+        }
+    }
+    Ok(entries)
+}
+
+impl Protocol for Redis {
+    fn name(&self) -> &'static str {
+        "Redis"
+    }
+
+    fn endpoint(&self) -> Endpoint {
+        Endpoint::REDIS
+    }
+
+    fn request_len(&self, bytes: &[u8]) -> Option<usize> {
+        if bytes.starts_with(b"*") { self.reply_len(bytes) } else { Some(bytes.len() - line(bytes)?.1.len()) }
+    }
+
+    fn reply_len(&self, bytes: &[u8]) -> Option<usize> {
+        Some(bytes.len() - Value::parse(bytes)?.1.len())
+    }
+
+    fn expect(&self, request: &[u8]) -> Expect {
+        let command: Vec<Data> = words(request).into_iter().map(Data::from).collect();
+        match () {
+            () if command.first().is_none_or(|name| name.is_empty()) => Expect::Nothing,
+            () if name(request).ends_with("SUBSCRIBE") => Expect::Nothing,
+            () if stores::Redis::may_wait(&command) => Expect::LateReply,
+            () => Expect::Reply,
+        }
+    }
+
+    fn answers(&self, request: &Request, reply: &[u8]) -> bool {
+        // A subscriber of version 2 can send little but `PING`. For any other command, such a list is data.
+        let may_be_pushed = self.is_pushed(reply) || Value::of(reply).topic().ends_with(b"subscribe");
+        !(reply.starts_with(b">") || may_be_pushed && name(&request.bytes) == "PING")
+    }
+
+    fn is_pushed(&self, reply: &[u8]) -> bool {
+        matches!(Value::of(reply).topic(), b"message" | b"pmessage" | b"smessage")
+    }
+
+    fn describe(&self, request: Option<&Request>, reply: &[u8]) -> String {
+        match &*request.map(|request| name(&request.bytes)).unwrap_or_default() {
+            "HELLO" | "INFO" | "CLIENT" | "COMMAND" | "CONFIG" => "something about the server".into(),
+            command => Value::of(reply).describe(command),
+        }
+    }
+
+    fn clock(&self) -> Clock {
+        Clock::Follows
+    }
+
+    fn command(&self, _: &Path, port: u16) -> Result<Command> {
+        let mut command = Command::new("redis-server");
+        command.args(["--port", &port.to_string(), "--bind", "127.0.0.1", "--save", ""]);
+        // That thread would wait for moments that have long passed.
+        command.args(["--jemalloc-bg-thread", "no"]);
+        Ok(command)
+    }
+
+    fn prepare(&self, admin: &mut Link) -> Result<Option<String>> {
+        let time = ask(admin, &[b"TIME"])?;
+        if Value::of(&time).elements().first().and_then(|it| number(it.text())) != Some(ServerData::START / 1000) {
+            return Err(clock_runs("redis-server"));
+        }
+        let info = ask(admin, &[b"INFO", b"server"])?;
+        let info = String::from_utf8_lossy(&info);
+        Ok(Some(info.lines().find_map(|line| line.strip_prefix("redis_version:")).unwrap_or_default().into()))
+    }
+
+    fn settle(&self, admin: &mut Link) -> Result<()> {
+        // Each round of the server's loop reads all connections, in any order.
+        (0..2).try_for_each(|_| ask(admin, &[b"PING"]).map(drop))
+    }
+
+    fn simulated_data(&self, view: &View<'_>, index: u8) -> Vec<Entry> {
+        let original = &view.stores().redis[usize::from(index)];
+        let mut databases: Vec<_> = original.items().map(|(database, ..)| database).collect();
+        databases.dedup();
+        // No client has this connection.
+        let (mut copy, connection) = (original.clone(), (u16::MAX, 0));
+        let entries = read(databases, |words| {
+            let command: Vec<_> = words.iter().map(|word| Data::from_program(word)).collect();
+            Ok(encoded(&copy.command(connection, &command).unwrap_or(Reply::Nil)))
+        });
+        entries.expect("the simulated server cannot fail")
+    }
+
+    fn real_data(&self, admin: &mut Link) -> Result<Vec<Entry>> {
+        let info = ask(admin, &[b"INFO", b"keyspace"])?;
+        let database = |line: &str| line.strip_prefix("db")?.split_once(':')?.0.parse().ok();
+        read(String::from_utf8_lossy(&info).lines().filter_map(database).collect(), |words| ask(admin, words))
+    }
+
+    fn remove(&self, admin: &mut Link, entry: &Entry, is_due: bool) -> Result<()> {
+        let (database, key) = (&entry.handle[0], &entry.handle[1]);
+        ask(admin, &[b"SELECT", database])?;
+        if is_due {
+            let left = masked(Value::of(&ask(admin, &[b"PTTL", key])?).text());
+            Stop::unless_equal(format!("the TTL of {}", entry.name), "0 ms".into(), format!("{left} ms"))?;
+        }
+        ask(admin, &[b"DEL", key]).map(drop)
+    }
+}
