@@ -184,7 +184,8 @@ fn names(scenario: &Scenario) -> String {
 fn proof(scenario: &Scenario, checked: &Checked) -> String {
     let bounds = checked.coverage.iter().flat_map(|it| it.lines()).map(|line| format!("\n  within: {line}"));
     let assumptions = checked.assumptions().iter().map(|it| format!("\n  assumes: {it}"));
-    let assumptions: String = bounds.chain(assumptions).collect();
+    let help = checked.coverage.iter().filter_map(|it| it.help()).map(|help| format!("\n  help: {help}"));
+    let assumptions: String = bounds.chain(assumptions).chain(help).collect();
     format!(
         "{}: {} for {}: {} states, {} transitions, depth {}; hash collision probability {:.0e}{assumptions}",
         scenario.name(),

@@ -193,6 +193,9 @@ pub(super) fn verdict(result: &ScenarioResult, about: &str) -> Outcome<()> {
     for property in result.coverage.iter().flat_map(|coverage| &coverage.untested) {
         paragraph(2, &format!("not tested, because no run could have violated it: {property}"))?;
     }
+    if let Some(help) = result.coverage.as_ref().and_then(Coverage::help) {
+        paragraph(2, &format!("help: {help}"))?;
+    }
     match &result.why {
         Some(why) => paragraph(2, why),
         None => Ok(()),

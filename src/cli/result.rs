@@ -161,6 +161,7 @@ pub(super) fn coverage_json(coverage: &Coverage) -> Value {
         "waits_beside_pauses": coverage.waits_beside_pauses,
         "clock_skew_seconds": coverage.clock_skew.as_secs_f64(),
         "reorderings": coverage.reorderings,
+        "overtakes": coverage.overtakes,
         "random_streams": coverage.random_streams,
         "depth": coverage.depth,
         "horizon_seconds": seconds(coverage.horizon),

@@ -39,8 +39,7 @@ pub(super) fn size_text(bytes: usize) -> String {
 
 /// A duration from a text like `60s`, `500ms`, `2m`; a number alone is seconds.
 pub(super) fn time(text: &str) -> Result<Duration, String> {
-    let length = duration::parse(text).or_else(|_| duration::parse(&format!("{text}s")));
-    length.map(Duration::from_nanos).map_err(|_| format!("{text:?} is not a time such as 60s, 500ms or 2m"))
+    duration::parse_flag(text)
 }
 
 /// A duration as it is typed.

@@ -34,6 +34,8 @@ pub struct Coverage {
     pub clock_skew: Duration,
     /// The reorderings of ready tasks or `select!` branches in one run.
     pub reorderings: u8,
+    /// The requests in one run that overtake an earlier one to another server, if a run could have had more.
+    pub overtakes: Option<u8>,
     /// The sampled streams of random numbers; 0 if no client draws any.
     pub random_streams: usize,
     /// The observations after which a client was not followed, if one had more.
@@ -46,6 +48,7 @@ pub struct Coverage {
     pub idle_after: Option<Duration>,
     /// The default properties of commands that no run could have violated, such as one about a mark that is never set.
     pub untested: Vec<&'static str>,
+    is_work_stated: bool,
     lines: Vec<String>,
 }
 
@@ -64,6 +67,7 @@ impl Coverage {
         let may_start_late = setup.clients.len() > 1 && bounds.start_window != Some(0);
         let selects = cuts.has_selected
             || cuts.long_waits
+            || cuts.overtakes
             || may_start_late && (selection.long_waits == 0 || reads_wall_clock || world.ever_had_keys_that_expire())
             || bounds.skew > 0 && reads_wall_clock
             || random_streams > 0
@@ -83,12 +87,14 @@ impl Coverage {
             waits_beside_pauses: selection.waits_beside_pauses,
             clock_skew: millis(bounds.skew),
             reorderings: selection.reorderings,
+            overtakes: selection.overtakes.filter(|_| cuts.overtakes),
             random_streams,
             depth: cuts.depth.then_some(selection.depth),
             horizon: cuts.horizon.map(millis),
             cut_in_wait: cuts.short_wait(bounds, false).map(millis),
             idle_after: cuts.stalled.map(millis),
             untested: Vec::new(),
+            is_work_stated: bounds.work.is_some(),
             lines: Vec::new(),
         };
         coverage.lines = coverage.describe(scenario, selection, cuts);
@@ -100,10 +106,17 @@ impl Coverage {
         &self.lines
     }
 
+    /// Advice on a default bound that can hide a bug.
+    pub fn help(&self) -> Option<&'static str> {
+        let help = "to check that a lease is long enough, state how long work() takes with `.longest_work(…)`";
+        (self.has_work && !self.is_work_stated).then_some(help)
+    }
+
     /// Of two searches, the one with the lower value has covered less.
     pub(super) fn strength(&self) -> impl Ord + use<> {
         let reached = self.cut_in_wait.unwrap_or(Duration::MAX);
-        (self.is_exhaustive, reached, self.waits_beside_pauses, self.depth.unwrap_or(u16::MAX), self.long_waits)
+        let (depth, overtakes) = (self.depth.unwrap_or(u16::MAX), self.overtakes.unwrap_or(u8::MAX));
+        (self.is_exhaustive, reached, overtakes, self.waits_beside_pauses, depth, self.long_waits)
     }
 
     fn describe(&self, scenario: &Scenario, selection: &Selection, cuts: &Cuts) -> Vec<String> {
@@ -155,6 +168,9 @@ impl Coverage {
             Some(format!("{} of random numbers", count(self.random_streams, "sampled stream"))),
         ];
         let others = others.into_iter().flatten().collect::<Vec<_>>();
+        let overtakes = self.overtakes.map(|most| {
+            format!("{} overtaking an earlier one of the same client to another server", count(most.into(), "request"))
+        });
         let cut = self.horizon.map(|horizon| match self.depth {
             Some(depth) => format!("the first {depth} steps of each client; some runs go on beyond that"),
             None => format!("the first {}; some runs go on beyond that", time(horizon)),
@@ -171,9 +187,7 @@ impl Coverage {
             format!("a wait without a stated bound spans at most {} polls or heartbeats", selection.wait_idle)
         });
         let selected = cuts.has_selected.then(|| "starts, work and pauses end at selected instants".into());
-        [Some(pauses), work, starts, Some(others.join(", ")), threads, cut, short, horizon, capped, idle, selected]
-            .into_iter()
-            .flatten()
-            .collect()
+        let bounds = [Some(pauses), work, starts, Some(others.join(", ")), threads, overtakes];
+        bounds.into_iter().chain([cut, short, horizon, capped, idle, selected]).flatten().collect()
     }
 }

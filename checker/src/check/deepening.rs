@@ -98,7 +98,24 @@ impl<'a> Deepening<'a> {
                 Outcome::Passed(_) | Outcome::OverBudget(_) => {}
             }
         }
-        self.conclude(passed.expect("the first level is required"))
+        self.raise_overtakes(passed.expect("the first level is required"))
+    }
+
+    /// Comes last, because it multiplies the histories most. The other bounds stay as they are.
+    fn raise_overtakes(&mut self, mut passed: Passed<'a>) -> (Seen, Conclusion, Option<Coverage>) {
+        let mut next = passed.level.with_more_overtakes(&passed.cuts, self.share * self.spent());
+        while let Some(level) = next.take() {
+            match self.search(&level) {
+                Outcome::Decided(seen, conclusion) => return (seen, conclusion, None),
+                Outcome::Repeat(again) => next = Some(again),
+                Outcome::OverBudget(_) => {}
+                Outcome::Passed(complete) => {
+                    passed = *complete;
+                    next = passed.level.with_more_overtakes(&passed.cuts, self.share * self.spent());
+                }
+            }
+        }
+        self.conclude(passed)
     }
 
     fn spent(&self) -> u64 {
@@ -108,7 +125,7 @@ impl<'a> Deepening<'a> {
     fn search(&mut self, level: &Level) -> Outcome<'a> {
         let (world, automaton) = (self.world, self.world.automaton());
         let learnt = || (automaton.orders_of_lists(), automaton.names_return(), automaton.reordering_sites());
-        let (before, budget) = (learnt(), level.budget(self.spent()));
+        let (before, budget) = (learnt(), level.budget(self.spent(), self.share));
         let mut selection = level.selection.clone();
         selection.max_observed = automaton.observed() + budget;
         world.select(selection.clone());

@@ -31,6 +31,8 @@ const STAGE_BUDGET: u64 = 8_000;
 const SIDE_BUDGET: u64 = 3_000;
 /// Leases fail by a pause together with a rival at the right moment, so that stage gets a multiple of both budgets.
 const COMBINED_FACTOR: u64 = 3;
+/// The search with one overtaking request is always tried. All streams of random numbers share this budget for it.
+const FIRST_OVERTAKE_BUDGET: u64 = 64_000;
 /// A search beyond the default bounds is abandoned when it has cost this much.
 const OPTIONAL_BUDGET: u64 = 16_000;
 
@@ -48,6 +50,8 @@ enum Stage {
     Slow(usize),
     /// A search for violations at further instants, which changes no bound.
     Side,
+    /// More requests overtake one to another server.
+    Overtaking,
 }
 
 /// One search of the iterative deepening.
@@ -65,6 +69,7 @@ impl Level {
         let mut selection = Selection::unlimited(settings.bounds());
         selection.depth = settings.depth.unwrap_or(MIN_DEPTH);
         selection.reorderings = settings.reorderings.unwrap_or(1);
+        selection.overtakes = Some(settings.overtakes.unwrap_or(0));
         (selection.long_waits, selection.wait_idle, selection.patience) = (0, SHORT_WAIT, SHORT_PATIENCE);
         let states_waits = settings.work.is_some() || settings.start_window.is_some() || settings.long_waits.is_some();
         selection.waits_beside_pauses = states_waits || !has_pauses;
@@ -76,11 +81,12 @@ impl Level {
         self.stage > Stage::Prompt
     }
 
-    /// What the search may cost, if so much was spent before it.
-    pub fn budget(&self, spent: u64) -> u64 {
+    /// What the search may cost, if so much was spent before it and there are so many streams of random numbers.
+    pub fn budget(&self, spent: u64, streams: u64) -> u64 {
         match self.stage {
             _ if self.is_required => REQUIRED_BUDGET,
             Stage::Combined => COMBINED_FACTOR * OPTIONAL_BUDGET,
+            Stage::Overtaking if self.selection.overtakes == Some(1) => FIRST_OVERTAKE_BUDGET / streams,
             Stage::Side => 2 * self.side_budget(),
             _ => OPTIONAL_BUDGET.max(spent),
         }
@@ -126,6 +132,14 @@ impl Level {
             return None;
         }
         (spent < STAGE_BUDGET).then_some(next)
+    }
+
+    /// This complete level with more overtaking requests, if it has left some out.
+    pub fn with_more_overtakes(&self, cuts: &Cuts, spent: u64) -> Option<Self> {
+        let most = self.selection.overtakes.filter(|_| cuts.overtakes && self.settings.overtakes.is_none())?;
+        let mut next = Self { stage: Stage::Overtaking, is_required: false, ..self.clone() };
+        next.selection.overtakes = Some(most.checked_mul(2)?.max(1));
+        (most == 0 || spent < STAGE_BUDGET).then_some(next)
     }
 
     /// Whether this level has the default bounds, and at most combines them with pauses.

@@ -22,6 +22,7 @@ pub(crate) struct TimeSettings {
     pub ends_within: Option<Duration>,
     pub long_waits: Option<u8>,
     pub reorderings: Option<u8>,
+    pub overtakes: Option<u8>,
     pub depth: Option<u16>,
 }
 
@@ -52,6 +53,7 @@ impl TimeSettings {
         let counts = [
             ("long_waits", self.long_waits.is_some()),
             ("reorderings", self.reorderings.is_some()),
+            ("overtakes", self.overtakes.is_some()),
             ("depth", self.depth.is_some()),
         ];
         let all = self.times().into_iter().map(|(method, time)| (method, time.is_some())).chain(counts);
@@ -118,6 +120,15 @@ impl Scenario {
     /// different order. The default is 1.
     pub fn reorderings(mut self, most: u8) -> Self {
         self.time.reorderings = Some(most);
+        self
+    }
+
+    /// How many requests in one run may overtake an earlier one that their client has sent to another Redis or
+    /// memcached server. The rest are served and answered in the order of sending.
+    ///
+    /// By default this is 0, and more while that is cheap.
+    pub fn overtakes(mut self, most: u8) -> Self {
+        self.time.overtakes = Some(most);
         self
     }
 

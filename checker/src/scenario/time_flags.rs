@@ -27,7 +27,7 @@ enum Method {
 
 impl TimeFlag {
     /// Every flag.
-    pub const ALL: [Self; 9] = [
+    pub const ALL: [Self; 10] = [
         Self {
             name: "longest-pause",
             help: "The longest pause of a client, or delay of its requests [default: 2m]",
@@ -69,6 +69,11 @@ impl TimeFlag {
             method: Method::Count(Scenario::reorderings, |time| time.reorderings),
         },
         Self {
+            name: "overtakes",
+            help: "Requests in one run that overtake an earlier one to another server [default: 0, more if cheap]",
+            method: Method::Count(Scenario::overtakes, |time| time.overtakes),
+        },
+        Self {
             name: "client-depth",
             help: "Steps for which each client is followed [default: 16, more if cheap]",
             method: Method::Depth,
@@ -87,11 +92,7 @@ impl TimeFlag {
     pub fn apply(self, scenario: Scenario, value: &str) -> Result<Scenario, String> {
         let no_number = |most: u16| format!("{value:?} is not a number from 0 to {most}");
         Ok(match self.method {
-            Method::Time(set, _) => {
-                let nanos = duration::parse(value).or_else(|_| duration::parse(&format!("{value}s")));
-                let nanos = nanos.map_err(|_| format!("{value:?} is not a time such as 60s, 500ms or 2m"))?;
-                set(scenario, Duration::from_nanos(nanos))
-            }
+            Method::Time(set, _) => set(scenario, duration::parse_flag(value)?),
             Method::Count(set, _) => set(scenario, value.parse().map_err(|_| no_number(u8::MAX.into()))?),
             Method::Depth => scenario.depth(value.parse().map_err(|_| no_number(u16::MAX))?),
         })

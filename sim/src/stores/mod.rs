@@ -375,6 +375,15 @@ impl Call {
         matches!(self, Self::Redis(_) | Self::Queues(_))
     }
 
+    /// Whether the two calls go to different servers of the same kind.
+    pub(crate) fn goes_to_peer_of(&self, other: &Self) -> bool {
+        match (self, other) {
+            (Self::Redis(one), Self::Redis(other)) => one.server != other.server,
+            (Self::HashTable(one), Self::HashTable(other)) => one.node() != other.node(),
+            _ => false,
+        }
+    }
+
     /// Whether release 95dcd2ce served the call without a step, so that its traces do not mention it.
     pub(crate) fn was_implicit(&self) -> bool {
         matches!(self, Self::Documents(request) if documents::options::Command::new(request).only_declares_schema())

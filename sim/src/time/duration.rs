@@ -1,5 +1,7 @@
 //! Lengths of time as text: `5ms`, `1.5s`, `60s`. Everything is whole nanoseconds.
 
+use std::time::Duration;
+
 /// A microsecond in nanoseconds.
 pub const MICROSECOND: u64 = 1_000;
 /// A millisecond in nanoseconds.
@@ -61,6 +63,16 @@ pub fn parse(text: &str) -> Result<u64, String> {
         sum += digit * place;
     }
     if sum > LONGEST { Err(too_long()) } else { Ok(sum) }
+}
+
+/// Reads the value of a flag: like [`parse`], but a number without a unit is in seconds.
+///
+/// # Errors
+/// If the text is not a length of time.
+#[doc(hidden)]
+pub fn parse_flag(text: &str) -> Result<Duration, String> {
+    let length = parse(text).or_else(|_| parse(&format!("{text}s")));
+    length.map(Duration::from_nanos).map_err(|_| format!("{text:?} is not a time such as 60s, 500ms or 2m"))
 }
 
 /// Writes a length of time so that [`parse`] gives it back exactly.

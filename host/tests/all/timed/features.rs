@@ -24,7 +24,7 @@ pub fn replays(scenario: &Scenario, trace: &Trace) -> bool {
 }
 
 #[track_caller]
-fn breaks(scenario: Scenario) -> Finding {
+pub fn breaks(scenario: Scenario) -> Finding {
     let checked = scenario.check();
     let Verdict::Falsified(findings) = checked.verdict else { panic!("{:?}", checked.verdict) };
     assert!(replays(&scenario, &findings[0].trace), "{}", findings[0].trace);
@@ -32,12 +32,12 @@ fn breaks(scenario: Scenario) -> Finding {
 }
 
 #[track_caller]
-fn holds(scenario: Scenario) -> Coverage {
+pub fn holds(scenario: Scenario) -> Coverage {
     scenario.prove();
     scenario.check().coverage.unwrap()
 }
 
-async fn works(host: &Context) {
+pub async fn works(host: &Context) {
     host.mark("holds");
     host.work("work").await;
     host.unmark("holds");
@@ -140,6 +140,12 @@ fn a_trace_keeps_the_bounds_on_time() {
     let found = breaks(lease(5_000).longest_work(secs(7)).longest_pause(Duration::from_millis(1)));
     let bounded = bounded_as(&[lease(5_000)], &found.trace).unwrap();
     assert_eq!(bounded.time_flags(), ["--longest-pause 1ms", "--longest-work 7s"]);
+}
+
+#[test]
+fn a_pass_asks_for_the_length_of_work() {
+    assert!(holds(lease(30)).help().is_some_and(|help| help.contains(".longest_work(")));
+    assert_eq!(holds(lease(30_000).longest_work(secs(1))).help(), None);
 }
 
 #[test]

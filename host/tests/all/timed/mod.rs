@@ -4,5 +4,6 @@ mod every_tick;
 mod features;
 mod margins;
 mod oracle;
+mod overtaking;
 mod program;
 mod wire;

@@ -11,7 +11,11 @@ pub struct Redis(BufReader<TcpStream>);
 
 impl Redis {
     pub async fn connect(host: &Context) -> Result<Self> {
-        Ok(Self(BufReader::new(TcpStream::connect(host.redis_url().trim_start_matches("redis://")).await?)))
+        Self::connect_to(&host.redis_url()).await
+    }
+
+    pub async fn connect_to(url: &str) -> Result<Self> {
+        Ok(Self(BufReader::new(TcpStream::connect(url.trim_start_matches("redis://")).await?)))
     }
 
     /// Sends the words of a command. Returns a status, an integer or a string, or `nil`.

@@ -48,6 +48,8 @@ pub struct Selection {
     pub reorderings: u8,
     /// Whether those are offered everywhere, and not only where they were seen to matter.
     pub reorders_everywhere: bool,
+    /// How many requests may overtake an earlier one that their client has sent to another server, if that is bounded.
+    pub overtakes: Option<u8>,
     /// Instants, in ascending order, at which a late client may start although they are not busy.
     pub start_offsets: Vec<u64>,
     /// Whether a `work()` step can also end at evenly spaced instants.
@@ -80,6 +82,7 @@ impl Selection {
             patience: Self::MAX_PATIENCE,
             reorderings: 1,
             reorders_everywhere: false,
+            overtakes: None,
             start_offsets: Vec::new(),
             probes_work: false,
             skews: if skew == 0 { Vec::new() } else { vec![skew, -skew] },
@@ -107,6 +110,8 @@ pub struct Cuts {
     pub stalled: Option<u64>,
     /// Work could not take time, because the budget of long waits was spent.
     pub long_waits: bool,
+    /// A request could not overtake another, because that budget was spent.
+    pub overtakes: bool,
     /// A free wait was ended by the bound on idle instants.
     pub wait_idle: bool,
     /// The shortest `work()` that was ended so.

@@ -13,6 +13,8 @@ pub(in crate::world) struct Clock {
     /// How many `work()` steps have taken time, and how often replication has lagged while time passed.
     pub long_waits: u8,
     pub reorderings: u8,
+    /// The requests that have overtaken another, if the selection bounds them.
+    pub overtakes: u8,
     /// Whether time has passed before a client started, and whether one was paused.
     pub has_late_start: bool,
     pub has_paused: bool,
@@ -63,6 +65,7 @@ impl Clock {
             idle: 0,
             long_waits: 0,
             reorderings: 0,
+            overtakes: 0,
             has_late_start: false,
             has_paused: false,
             is_opening: true,

@@ -6,6 +6,7 @@
 mod calls;
 mod info;
 mod outcomes;
+mod overtaking;
 mod partial_order;
 mod record;
 mod steps;

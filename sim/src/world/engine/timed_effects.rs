@@ -132,6 +132,7 @@ impl Engine<'_> {
 
     fn take_untimed(&mut self, next: &mut Words, scene: &Scene<'_>, clock: &mut Clock, step: Step) -> u8 {
         clock.is_opening = false;
+        clock.overtakes += u8::from(self.overtakes(next, scene, step));
         let Some(slot) = step.client() else { return self.take_step(next, step) };
         let (world, is_quiet, own) = (self.world, clock.is_quiet, &mut clock.clients[slot]);
         if reaches_client(scene, step) {

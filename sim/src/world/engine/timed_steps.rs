@@ -70,7 +70,11 @@ impl Engine<'_> {
         let mut untimed = Vec::new();
         self.each_step(words, self.width, &mut |_, step| untimed.push(step));
         for step in untimed {
-            all.offer(&scene, step);
+            if Some(scene.clock.overtakes) == selection.overtakes && self.overtakes(words, &scene, step) {
+                world.cuts_mut().overtakes = true;
+            } else {
+                all.offer(&scene, step);
+            }
         }
         all.add_deadlines(&scene);
         if let Some(slot) = scene.slots().find(|slot| scene.clock.clients[*slot].reordering.is_some()) {
