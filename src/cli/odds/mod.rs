@@ -102,9 +102,11 @@ fn has_faults(study: &Study<'_>) -> bool {
     Fault::ALL.into_iter().any(|fault| study.conditions.injects(fault))
 }
 
-fn method(answer: &Odds) -> String {
+fn method(answer: &Odds, is_production_code: bool) -> String {
     let probability = answer.probability;
     match answer.method {
+        // The search either ignores the clock, or keeps within bounds that the drawn times can exceed.
+        Method::Search if is_production_code => "a bounded search found no violation".into(),
         Method::Search => "proved by searching all orders of events".into(),
         Method::Exact => "exact".into(),
         Method::Sampling => format!("{} simulated runs", grouped(probability.runs as usize)),
@@ -127,8 +129,10 @@ fn assumptions(study: &Study<'_>, parameters: &Parameters) -> [String; 2] {
 }
 
 fn print(study: &Study<'_>, answer: &Odds, asking: &Asking) -> Outcome<()> {
-    let (scenario, probability, method) = (study.question.scenario, answer.probability, method(answer));
+    let (scenario, probability) = (study.question.scenario, answer.probability);
+    let method = method(answer, scenario.has_clock());
     let wrong = match probability.value {
+        0.0 if scenario.has_clock() => "no run was found that goes wrong".into(),
         0.0 if has_faults(study) => "never goes wrong with these faults".into(),
         0.0 => "never goes wrong without faults".into(),
         p if p >= 0.01 => format!("{:.1} % of all runs go wrong", 100.0 * p),
@@ -166,7 +170,7 @@ fn to_json(
         "starts": assumptions[0],
         "parameters": parameters,
         "seed": asking.seed,
-        "method": odds.as_ref().map_or_else(|| "simulated runs".into(), method),
+        "method": odds.as_ref().map_or_else(|| "simulated runs".into(), |odds| method(odds, scenario.has_clock())),
         "states": checked.as_ref().filter(|checked| checked.seen.stopped.is_none()).map(|checked| checked.seen.states),
         "distance": findings.iter().map(|finding| finding.taken.len()).min(),
         "violated": findings.iter().map(|finding| finding.property).collect::<Vec<_>>(),
@@ -215,4 +219,16 @@ fn of_pauses(asking: &Asking, pauses: &Distribution) -> Outcome {
     Table { head, right: &[], rows: harm.iter().map(row).collect() }.lines().into_iter().try_for_each(say)?;
     field("assumes", format!("latency {}, critical section {}", asking.latency, asking.think))?;
     Ok(Exit::AsExpected)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_search_of_a_model_is_called_a_proof() {
+        let never = Odds { probability: Estimate { value: 0.0, low: 0.0, high: 0.0, runs: 0 }, method: Method::Search };
+        assert!(method(&never, false).contains("proved"));
+        assert!(!method(&never, true).contains("proved"));
+    }
 }
