@@ -66,13 +66,6 @@ pub fn judged(name: &str, scenario: Scenario) -> Scenario {
     ])
 }
 
-/// A scenario whose search gives no verdict within minutes: each order of two servers' replies is another history.
-/// Only `check` runs it.
-pub fn too_large() -> Scenario {
-    let two = scenario("").redis_servers(2).key_expiries(0).clients(2, |host| rslock(host, 2, 1));
-    judged("rslock 0.9.1, 2 servers and one try", two)
-}
-
 /// All of them.
 pub fn scenarios() -> Vec<Scenario> {
     const ONE: &str = "at most one client believes it holds the lock";
@@ -108,6 +101,8 @@ pub fn scenarios() -> Vec<Scenario> {
     vec![
         cleans_up(judged("rslock 0.9.1", rslock(1, 3))),
         expires("rslock 0.9.1", rslock(1, 3)),
+        cleans_up(judged("rslock 0.9.1, 2 servers and one try", rslock(2, 1))),
+        cleans_up(judged("rslock 0.9.1, 3 servers and one try", rslock(3, 1))),
         judged("rslock 0.9.1, one try, a connection is lost", rslock(1, 1).connection_losses(1)),
         cleans_up(judged("async-redis-lock 0.4.0", async_redis_lock())),
         expires("async-redis-lock 0.4.0", async_redis_lock()),

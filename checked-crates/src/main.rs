@@ -30,6 +30,7 @@ fn scenarios() -> Vec<Scenario> {
         locks::scenarios(),
         queues::scenarios(),
         zookeeper::scenarios(),
+        zookeeper::textbook::scenarios().into(),
         mongodb::scenarios(),
         sessions::scenarios(),
         memcached::scenarios(),
@@ -45,10 +46,7 @@ fn main() -> std::process::ExitCode {
         Some("table") => print!("{}", table::table(&scenarios())),
         Some("chart") => print!("{}", margins::chart()),
         Some("margin") => return CommandLine::new(measured.collect()).run(),
-        Some("check" | "replay") => {
-            return CommandLine::new(scenarios().into_iter().chain(measured).chain([locks::too_large()]).collect())
-                .run();
-        }
+        Some("check" | "replay") => return CommandLine::new(scenarios().into_iter().chain(measured).collect()).run(),
         _ => return CommandLine::new(scenarios()).run(),
     }
     std::process::ExitCode::SUCCESS

@@ -165,7 +165,34 @@ pub fn scenarios() -> Vec<Scenario> {
 
 #[cfg(test)]
 mod tests {
+    use mongodb::IndexModel;
+    use mongodb::bson::{DateTime, Document, doc};
+    use mongodb::options::IndexOptions;
+
     use super::*;
+
+    /// Stores a document under a TTL of 10 s, and expects to find it, or not, after so many seconds.
+    fn finds_after(seconds: u64, is_expected: bool) -> Scenario {
+        let client = move |host: Context| async move {
+            let mongo = Client::with_uri_str(host.mongodb_url()).await?;
+            let sessions = mongo.database("shop").collection::<Document>("sessions");
+            let ttl = IndexOptions::builder().expire_after(Duration::from_secs(10)).build();
+            sessions.create_index(IndexModel::builder().keys(doc! { "seen": 1 }).options(ttl).build()).await?;
+            sessions.insert_one(doc! { "_id": 1, "seen": DateTime::now() }).await?;
+            tokio::time::sleep(Duration::from_secs(seconds)).await;
+            assert_eq!(sessions.find_one(doc! { "_id": 1 }).await?.is_some(), is_expected);
+            mongodb::error::Result::Ok(())
+        };
+        scenario("a TTL index").mongodb().clients(1, client).reorderings(0).property(property::nobody_waits_forever())
+    }
+
+    #[test]
+    fn a_ttl_index_deletes_a_document_up_to_a_minute_late() {
+        finds_after(9, true).prove();
+        finds_after(11, true).falsify("no program panics");
+        finds_after(69, false).falsify("no program panics");
+        finds_after(71, false).prove();
+    }
 
     /// Whether the lock is free while its second holder has it, and the first has given it back too late.
     async fn is_free_too_soon<L: Tried>(mongo: &Client) -> bool {

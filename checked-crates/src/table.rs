@@ -15,8 +15,7 @@ const COLUMNS: [(&[&str], &str); 5] = [
 ];
 
 /// What cannot run, and why.
-pub const REFUSED: [(&str, &str, &str); 3] = [
-    ("rslock 0.9.1, 2 servers and one try", "lock", "has too many histories for a verdict"),
+pub const REFUSED: [(&str, &str, &str); 2] = [
     ("redis-rate 0.1.1", "rate limit", "asks the server by calls that block their thread"),
     ("mongodb-lock 0.3.0", "lock", "gives the lock back on a thread of its own"),
 ];

@@ -2,6 +2,7 @@
 
 #[cfg(test)]
 mod real;
+pub mod textbook;
 
 use overtake::{Context, Scenario, property};
 use zookeeper_client::{Acls, Client, CreateMode, Error, LockClient, LockOptions, LockPrefix};
