@@ -1,5 +1,6 @@
 //! Stored traces of production code keep guarding while that code changes.
 
+mod hunts;
 mod programs;
 
 use overtake_checker::finding::corpus::{Replayed, guard, guard_with, is_repaired, replay};
