@@ -50,22 +50,24 @@ impl Served {
         Self { call, is_late, is_begun, is_finished, older }
     }
 
-    /// Forwards the requests. Returns `false` if the step is a later part of a request that a real server takes whole.
-    pub fn forward(&self, client: &mut Client, servers: &mut Servers) -> Result<bool> {
+    /// Redis can be given a pipeline in parts. Another server gets a request whole, in the last step of its first call.
+    pub fn forward(&self, client: &mut Client, servers: &mut Servers) -> Result<()> {
         let server = address(&self.call);
         let Call::Redis(request) = &self.call else {
             let rank = self.older.iter().filter(|(call, _)| address(call) == server).count();
-            let connection = self.choose(client, rank, |_| true);
-            let is_whole = connection.is_some() && !self.is_begun;
-            connection.filter(|_| self.is_finished).map(|it| it.link.forward_call()).transpose()?;
-            return Ok(is_whole);
+            let Some(connection) = self.choose(client, rank, |_| true).filter(|_| self.is_finished) else {
+                return Ok(());
+            };
+            let link = &mut connection.link;
+            connection.is_in_batch = link.next_call().is_some_and(|request| link.protocol().is_batch(&request.bytes));
+            return link.forward_call();
         };
         match &request.ask {
             Ask::Commands(commands) => self.forward_commands(commands, client)?,
             Ask::Close { .. } => client.disconnect(|kind| kind == Kind::Redis),
             Ask::Message => {}
         }
-        servers.at(server).settle().map(|()| true)
+        servers.at(server).settle()
     }
 
     /// Calls are in the order in which their requests were sent, so the one with this rank belongs to the step.
@@ -110,6 +112,14 @@ impl Served {
         };
         link.forward(count)
     }
+}
+
+/// Whether the simulated server may have applied a part of a request that the real one takes whole.
+pub fn is_half_applied(client: &Client, simulated: &ClientView<'_>) -> bool {
+    let calls = (0..simulated.flights().len()).filter_map(|at| simulated.call(at));
+    let late = simulated.late_calls().iter().map(|late| (late.call.clone(), late.progress.clone()));
+    calls.chain(late).any(|(call, progress)| progress.is_some() && address(&call).kind != Kind::Redis)
+        || client.connections.iter().any(|connection| connection.is_in_batch)
 }
 
 fn is(command: &Command, name: &str) -> bool {

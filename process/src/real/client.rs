@@ -41,6 +41,8 @@ pub struct Connection {
     pub state: State,
     /// The call that Redis has begun, and how many commands each of its further steps takes.
     pub call: Option<(Call, VecDeque<usize>)>,
+    /// A batch was forwarded, and its reply has not been delivered.
+    pub is_in_batch: bool,
     /// The port to which the client has connected.
     port: u16,
 }
@@ -116,6 +118,7 @@ impl Client {
         let name = self.name.clone();
         let connection = self.open(id).expect("both processes have opened the same connections");
         let (protocol, mut bytes) = (connection.link.protocol(), Vec::new());
+        connection.is_in_batch = false;
         let handshake = connection.link.held.front().filter(|it| it.is_first);
         let handshake = handshake.filter(|_| connection.link.address == Address::ZOOKEEPER);
         if let Some(session) = handshake.and_then(|request| Session::wanted(&request.bytes))
@@ -153,7 +156,8 @@ impl Client {
                 Event::Open(id, port) => {
                     let unreachable = || refusals::unreachable(&format!("port {port} of localhost"));
                     let link = stage.servers.behind(*port).ok_or_else(unreachable)?.link();
-                    self.connections.push(Connection { link, state: State::Open(*id), call: None, port: *port });
+                    let state = State::Open(*id);
+                    self.connections.push(Connection { link, state, call: None, is_in_batch: false, port: *port });
                 }
                 Event::Data(id, bytes) => {
                     *sent.entry(*id).or_default() += self.open(*id).map_or(0, |it| it.link.hold(bytes, order));

@@ -29,8 +29,6 @@ struct Gate<'a> {
     clients: Vec<(Client, Progress)>,
     /// The seed of each process so far.
     seeds: Vec<u64>,
-    /// Who has made the last call to a store.
-    last_caller: Option<usize>,
 }
 
 /// Sets `titles` once the servers are running.
@@ -49,22 +47,20 @@ pub fn force(recording: &Recording, run: &Run<'_>, titles: &mut Vec<String>) -> 
         stage: Stage { servers, sessions: Sessions::default(), deviation: None },
         clients: views[0].clients().map(|client| (Client::new(client.name()), Progress::default())).collect(),
         seeds: Vec::new(),
-        last_caller: None,
     };
     let opening = run.steps.iter().take_while(|(step, detail, _)| is_opening(*step, detail)).count();
     gate.begin(run.scenario, &views[opening]).map_err(|stop| (Place::Start, stop))?;
 
     let mut deviation = None;
-    let steps = run.steps.iter().enumerate().skip(opening);
-    let mut take = |(at, (step, detail, _)): (usize, &(Step, &Detail, _))| {
+    let result = run.steps.iter().enumerate().skip(opening).try_for_each(|(at, (step, detail, _))| {
+        let is_last = at + 1 == run.steps.len();
         // The last step may destroy the evidence, and its reply is not delivered.
-        let is_last_call = at + 1 == run.steps.len() && matches!(step.kind, StepKind::Call | StepKind::Serve);
+        let is_last_call = is_last && matches!(step.kind, StepKind::Call | StepKind::Serve);
         let result = if is_last_call { gate.stage.servers.compare_data(&views[at]) } else { Ok(()) };
-        let result = result.and_then(|()| gate.take(*step, detail, &views[at], &views[at + 1]));
+        let result = result.and_then(|()| gate.take(*step, detail, [&views[at], &views[at + 1]], is_last));
         deviation = deviation.or(gate.stage.deviation.map(|why| (at, why)));
         result.map_err(|stop| (Place::Step(at), stop))
-    };
-    let result = steps.into_iter().try_for_each(&mut take);
+    });
     let result = result.and_then(|()| gate.finish(run, &views[run.steps.len()]).map_err(|stop| (Place::End, stop)));
     // A difference after a step that was forced only roughly says nothing about the simulated server.
     result.map_err(|stopped| match (stopped, deviation) {
@@ -149,7 +145,7 @@ impl Gate<'_> {
         launch
     }
 
-    fn take(&mut self, step: Step, detail: &Detail, before: &View<'_>, after: &View<'_>) -> Result<()> {
+    fn take(&mut self, step: Step, detail: &Detail, [before, after]: [&View<'_>; 2], is_last: bool) -> Result<()> {
         let (slot, Stage { servers, sessions, deviation }) = (usize::from(step.slot), &mut self.stage);
         if detail.order != 0 {
             *deviation = Some("a real server chooses this order itself");
@@ -157,8 +153,10 @@ impl Gate<'_> {
         match &detail.action {
             Action::Call { late, outcome, .. } => {
                 let served = Served::new(&before.client(slot), step, *late, outcome.is_some());
-                let is_whole = served.forward(&mut self.clients[slot].0, servers)?;
-                if self.last_caller.replace(slot) != Some(slot) && !is_whole {
+                served.forward(&mut self.clients[slot].0, servers)?;
+                // Others can see the state between two steps of a request, and so can the end of the trace.
+                let mut seen = after.clients().filter(|client| client.slot() != slot || is_last);
+                if seen.any(|client| calls::is_half_applied(&self.clients[client.slot()].0, &client)) {
                     *deviation = Some("a real server cannot be stopped inside a request");
                 }
             }

@@ -74,6 +74,11 @@ impl Protocol for Memcached {
         split(request).is_some_and(|(words, _)| matches!(words[..], [] | [b"version" | b"mn" | b"quit", ..]))
     }
 
+    fn is_batch(&self, request: &[u8]) -> bool {
+        let words = split(request).unwrap_or_default().0;
+        matches!(words[..], [b"get" | b"gets", _, _, ..] | [b"gat" | b"gats", _, _, _, ..])
+    }
+
     fn fence(&self) -> Option<Vec<u8>> {
         Some(b"version\r\n".into())
     }

@@ -94,6 +94,10 @@ pub trait Protocol {
     fn is_aside(&self, _request: &[u8], _is_first: bool) -> bool {
         false
     }
+    /// Whether the simulated server applies the request in several calls.
+    fn is_batch(&self, _request: &[u8]) -> bool {
+        false
+    }
     /// A request without effect, whose reply shows that those before it are applied.
     fn fence(&self) -> Option<Vec<u8>> {
         None

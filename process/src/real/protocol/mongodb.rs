@@ -178,6 +178,12 @@ impl Protocol for MongoDb {
         body(request).keys().next().is_some_and(|name| NAMES.contains(&&*name.to_lowercase()))
     }
 
+    fn is_batch(&self, request: &[u8]) -> bool {
+        let mut input = request.to_vec();
+        let Some((_, command)) = overtake_host::mongodb::next(&mut input) else { return false };
+        ["documents", "updates", "deletes", "ops"].iter().any(|field| documents(&command, field).count() > 1)
+    }
+
     fn fence(&self) -> Option<Vec<u8>> {
         Some(request("admin", doc! { "ping": 1 }))
     }
