@@ -165,7 +165,8 @@ fn replay_in_stream(scenario: &Scenario, translated: &Translated) -> Result<Repl
         let world = scenario.world()?;
         let matched = match_steps(&world, translated, property);
         let because = matched.as_ref().ok().and_then(|run| judge(&world, &run.taken, run.cycle, property));
-        if let Some(run) = matched.as_ref().ok().filter(|_| world.has_clock()) {
+        let before_stale = matched.as_ref().err().and_then(|stale| steps_before(&world, &translated.trace, stale));
+        if let Some(run) = matched.as_ref().ok().or(before_stale.as_ref()).filter(|_| world.has_clock()) {
             world.verify_run(std::iter::once(world.initial()).chain(run.taken.iter().map(|taken| &taken.state[..])));
             world.automaton().unpark();
         }
@@ -184,6 +185,17 @@ fn replay_in_stream(scenario: &Scenario, translated: &Translated) -> Result<Repl
         let (trace, notes) = (translated.trace.clone(), translated.notes.clone());
         return Ok(Replay { outcome, reproduced: false, trace, notes });
     }
+}
+
+/// The run up to a stale step, in a world of processes.
+///
+/// Only verification shows that a process reads the wall clock or draws numbers, and the step may depend on that.
+fn steps_before(world: &World, trace: &Trace, stale: &Stale) -> Option<Matched> {
+    if !world.automaton().any_runner(|profile| profile.is_process) {
+        return None;
+    }
+    let steps = trace.all_steps().into_iter().take(stale.number - 1).collect();
+    equivalent(world, &Trace { steps, cycle: Vec::new(), ..trace.clone() }).ok()
 }
 
 /// The run of equivalent steps, unless only a more tolerant match shows the violation.
