@@ -183,7 +183,7 @@ impl Client {
         sent
     }
 
-    /// Runs a setup or a check, which needs no gate, from the time `origin` on. Without that, servers' clocks stand still.
+    /// Runs a setup or a check, which needs no gate. The servers' clocks move only if it has an `origin` in time.
     ///
     /// Returns its last reaction: it has exited, or it waits forever.
     pub fn run_alone(&mut self, origin: Option<u64>, stage: &mut Stage) -> Result<Reaction> {

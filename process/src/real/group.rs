@@ -46,7 +46,8 @@ impl Group {
     pub fn new() -> io::Result<Self> {
         let directory = std::path::absolute(tempfile::Builder::new().prefix("overtake-").tempdir()?.keep())?;
         // If the checker is killed, the server may still write for a moment.
-        let sweeper = Guard::start(r#"rm -rf -- "$0" || { sleep 1; rm -rf -- "$0"; }"#, &directory)?;
+        let script = r#"command -p rm -rf -- "$0" || { command -p sleep 1; command -p rm -rf -- "$0"; }"#;
+        let sweeper = Guard::start(script, &directory)?;
         Ok(Self { leader: Guard::start("kill -s KILL 0", &directory)?, _sweeper: sweeper, directory, server: None })
     }
 
