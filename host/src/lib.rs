@@ -19,5 +19,5 @@ pub use protocol::mongodb;
 pub use protocol::redis::resp;
 pub use runtime::machine;
 #[doc(hidden)]
-pub use runtime::network::Network;
+pub use runtime::{forked, network::Network};
 pub use serve::Ports;

@@ -21,7 +21,7 @@ const F_OFD_SETLKW: usize = 38;
 pub fn handle(call: &mut Call<'_>) -> isize {
     threads::note_progress();
     let (number, [first, second, third, fourth, ..]) = (call.number(), call.arguments());
-    if !may_be_busy_waiting(number) {
+    if !may_be_busy_waiting(number, first) {
         clock::reset_spins();
     }
     match number {
@@ -50,7 +50,12 @@ pub fn handle(call: &mut Call<'_>) -> isize {
         nr::EPOLL_WAIT | nr::EPOLL_PWAIT | nr::EPOLL_PWAIT2 => polling::epoll(call),
         nr::FUTEX => futex::handle(call),
 
-        nr::CLOCK_GETTIME => stored(second, clock::read(first as i32)),
+        nr::CLOCK_GETTIME => {
+            if clock::is_spinning(1) {
+                threads::yield_now(call.signal_mask());
+            }
+            stored(second, clock::read(first as i32))
+        }
         nr::GETTIMEOFDAY => {
             let [seconds, nanos] = clock::read(clock::REALTIME);
             stored(first, [seconds, nanos / 1000])
@@ -129,9 +134,13 @@ pub fn handle(call: &mut Call<'_>) -> isize {
 }
 
 /// Whether the call can be part of a loop that waits without blocking.
-fn may_be_busy_waiting(number: usize) -> bool {
+fn may_be_busy_waiting(number: usize, descriptor: usize) -> bool {
+    // An event loop wakes itself through an `eventfd`.
+    let is_wake_up = matches!(number, nr::READ | nr::WRITE) && files::identify(descriptor).0 == files::Kind::Anonymous;
     let polls = [nr::POLL, nr::PPOLL, nr::SELECT, nr::PSELECT6, nr::EPOLL_WAIT, nr::EPOLL_PWAIT, nr::EPOLL_PWAIT2];
-    polls.contains(&number) || matches!(number, nr::SCHED_YIELD | nr::NANOSLEEP | nr::CLOCK_NANOSLEEP)
+    is_wake_up
+        || polls.contains(&number)
+        || matches!(number, nr::SCHED_YIELD | nr::CLOCK_GETTIME | nr::NANOSLEEP | nr::CLOCK_NANOSLEEP)
 }
 
 fn stored(address: usize, value: impl memory::Plain) -> isize {

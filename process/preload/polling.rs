@@ -25,11 +25,7 @@ fn after_timespec(timeout: usize) -> Option<u64> {
 fn wait(call: &Call<'_>, deadline: Option<u64>, mask: usize, mut count: impl FnMut() -> isize) -> isize {
     let mask = memory::read_optional(mask).unwrap_or(call.signal_mask());
     // An event loop that never blocks must not starve the threads that it waits for.
-    if deadline == Some(clock::now()) {
-        let ready = count();
-        if ready != 0 {
-            return ready;
-        }
+    if threads::has_polled_often() {
         threads::yield_now(mask);
     }
     threads::wait(deadline, mask, || Some(count()).filter(|count| *count != 0)).unwrap_or_else(|it| it.or_timed_out(0))

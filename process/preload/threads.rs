@@ -40,6 +40,8 @@ struct Thread {
     /// Signals from other threads.
     signals: u64,
     is_housekeeping: bool,
+    /// Its calls of `poll` and the like since it last blocked.
+    polls: u32,
 }
 
 struct Scheduler {
@@ -168,6 +170,15 @@ pub fn exit(code: usize) -> ! {
     }
 }
 
+/// Counts a call of `poll` or the like, and returns whether the thread has made many without blocking.
+pub fn has_polled_often() -> bool {
+    const MAX_POLLS: u32 = 64;
+    SCHEDULER.with(|it| {
+        it.running().polls = it.running().polls.saturating_add(1);
+        it.running().polls > MAX_POLLS
+    })
+}
+
 /// Lets the other threads run. A thread that does so over and over is waiting for time to pass, and sleeps instead.
 pub fn yield_now(mask: u64) {
     const COST_IN_CLOCK_READS: u32 = 50;
@@ -210,7 +221,7 @@ pub fn wait<T>(deadline: Option<u64>, mask: u64, mut attempt: impl FnMut() -> Op
         }
         SCHEDULER.with(|it| (it.running().blocked_in, it.running().deadline) = (it.epoch, deadline));
         schedule();
-        SCHEDULER.with(|it| it.running().deadline = None);
+        SCHEDULER.with(|it| (it.running().deadline, it.running().polls) = (None, 0));
     }
 }
 

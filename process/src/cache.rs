@@ -124,7 +124,9 @@ impl Cursor {
         let (mut instance, mut cost) = self.reach(tree)?;
         let reaction = Arc::new(timed(&mut cost, || instance.take_turn(&turn))?);
         let (child, has_exited) = (tree.nodes.len(), matches!(reaction.rest, Rest::Exited(_)));
-        if let (None, Rest::Exited(result)) = (&tree.nodes[self.node].edge, &reaction.rest) {
+        if let (None, Rest::Exited(result)) = (&tree.nodes[self.node].edge, &reaction.rest)
+            && (self.cache.command.closure.is_none() || result.is_err())
+        {
             return Err(refusals::never_connected(result, &reaction.log));
         }
         let edge = Edge { parent: self.node, turn: turn.clone(), reaction };

@@ -11,6 +11,7 @@ use std::time::Duration;
 
 use futures_util::FutureExt;
 use overtake_host::Network;
+use overtake_host::forked::STEP_PORT;
 use overtake_platform::{Refusal, environment, sandbox};
 use overtake_recipes::Environment;
 use overtake_sim::program::Context;
@@ -21,6 +22,7 @@ use crate::cache::{Cache, Cursor};
 use crate::instance::{Launch, refusals};
 use crate::output;
 use crate::real::tape::Tape;
+use crate::steps::Steps;
 use crate::turn::{ConnectionId, Event, Reaction, Rest, Turn};
 
 /// A client that exchanges this many messages with the servers without one step of the world is refused.
@@ -33,6 +35,9 @@ pub struct Driver {
     network: Network,
     /// The client's ends of its connections to the protocols.
     ends: BTreeMap<ConnectionId, UnixStream>,
+    steps: Steps,
+    /// The error that a forked closure has returned.
+    error: Option<String>,
     /// `None` before the first turn.
     rest: Option<Rest>,
     timer: Option<Pin<Box<dyn Future<Output = ()>>>>,
@@ -60,7 +65,17 @@ impl Driver {
         let launch = Launch { seed: setup.seed, wall_clock: setup.wall_clock, addresses: addresses(&ctx) };
         let tape = sandbox::outside(|| Tape::start(&cache.command, &launch));
         let cursor = sandbox::outside(|| Cursor::new(cache, launch, setup));
-        Self { network: Network::new(&ctx), ctx, cursor, ends: BTreeMap::new(), rest: None, timer: None, tape }
+        Self {
+            network: Network::new(&ctx),
+            ctx,
+            cursor,
+            ends: BTreeMap::new(),
+            steps: Steps::default(),
+            error: None,
+            rest: None,
+            timer: None,
+            tape,
+        }
     }
 
     fn run(&mut self) -> Poll<Result<(), String>> {
@@ -88,8 +103,9 @@ impl Driver {
             self.apply(&reaction);
             if let Rest::Exited(result) = &reaction.rest {
                 self.ends.clear();
+                self.steps = Steps::default();
                 self.serve();
-                return Poll::Ready(result.clone());
+                return Poll::Ready(self.error.take().map_or_else(|| result.clone(), Err));
             }
         }
         let evidence = "the client keeps sending commands that concern only its connection, such as `PING`";
@@ -102,7 +118,7 @@ impl Driver {
 
     /// Takes what the servers have sent.
     fn receive(&mut self) -> Vec<Event> {
-        let mut events = Vec::new();
+        let mut events = self.steps.replies();
         for (id, mut end) in std::mem::take(&mut self.ends) {
             let mut bytes = Vec::new();
             let is_open = loop {
@@ -127,14 +143,20 @@ impl Driver {
     fn apply(&mut self, reaction: &Reaction) {
         for event in &reaction.events {
             match event {
+                _ if self.steps.handle(&self.ctx, event) => {}
+                Event::Open(id, STEP_PORT) => self.steps.open(*id),
                 Event::Open(id, port) => self.open(*id, *port),
                 Event::Data(id, bytes) => self.send(*id, bytes.clone()),
                 Event::Close(id) => _ = self.ends.remove(id),
             }
             self.serve();
         }
-        reaction.directives.iter().for_each(|directive| output::obey(&self.ctx, directive));
         reaction.log.iter().cloned().for_each(log);
+        for directive in &reaction.directives {
+            let mut directive = directive.clone().into_bytes();
+            inside(&mut directive);
+            self.error = output::obey(&self.ctx, &String::from_utf8_lossy(&directive)).or(self.error.take());
+        }
         self.rest = Some(reaction.rest.clone());
     }
 

@@ -15,14 +15,18 @@ mod output;
 #[cfg(supported)]
 pub mod real;
 #[cfg(supported)]
+mod steps;
+#[cfg(supported)]
 mod turn;
 #[cfg(supported)]
 mod wire;
 
 use std::ffi::OsString;
 use std::path::PathBuf;
+use std::sync::Arc;
 
-use overtake_sim::program::Program;
+use overtake_sim::program::machine::Ends;
+use overtake_sim::program::{Context, Program};
 
 /// How to start a client.
 #[derive(Clone, Debug)]
@@ -38,6 +42,25 @@ pub struct Command {
     pub memory: usize,
     /// What it is for.
     pub role: Role,
+    /// If set, the checker is forked and runs this instead of a program.
+    closure: Option<Closure>,
+}
+
+#[derive(Clone)]
+struct Closure(#[cfg_attr(not(supported), expect(dead_code))] Arc<dyn Fn(Context) -> Ends + Send + Sync>);
+
+impl std::fmt::Debug for Closure {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str("Closure")
+    }
+}
+
+/// A program whose clients run the closure of the given one, each in a process of its own.
+pub fn forked(program: &Program) -> Program {
+    let Some(code) = program.code() else { return program.clone() };
+    // The child relies on what this finds out about tokio. A failure leaves `select!` random, which replays expose.
+    let _ = overtake_platform::self_test::for_hosted();
+    Command { closure: Some(Closure(Arc::new(code))), ..Command::new([program.name()]) }.into_program()
 }
 
 /// The part that a command has in its scenario.
@@ -56,7 +79,14 @@ impl Command {
     /// A command that runs in the current directory.
     pub fn new(words: impl IntoIterator<Item = impl Into<OsString>>) -> Self {
         let words = words.into_iter().map(Into::into).collect();
-        Self { words, directory: ".".into(), environment: Vec::new(), memory: 2 << 30, role: Role::Client }
+        Self {
+            words,
+            directory: ".".into(),
+            environment: Vec::new(),
+            memory: 2 << 30,
+            role: Role::Client,
+            closure: None,
+        }
     }
 
     /// The program whose clients run this command. Nothing is started before a check needs it.
@@ -64,7 +94,7 @@ impl Command {
         let name = self.words.iter().map(|word| word.to_string_lossy()).collect::<Vec<_>>().join(" ");
         #[cfg(supported)]
         {
-            let cache = std::sync::Arc::new(cache::Cache::new(self));
+            let cache = Arc::new(cache::Cache::new(self));
             Program::external(name, move |ctx| Box::pin(driver::Driver::new(ctx, cache.clone())))
         }
         #[cfg(not(supported))]

@@ -3,8 +3,9 @@
 use std::collections::BTreeSet;
 use std::sync::{Mutex, PoisonError};
 
+use overtake_host::forked::{LINE_BREAK, SEPARATOR};
 use overtake_platform::Refusal;
-use overtake_platform::refusal::Cause;
+use overtake_platform::refusal::{Cause, PANIC_PREFIX};
 use overtake_sim::program::Context;
 
 use crate::turn::Reaction;
@@ -53,9 +54,16 @@ fn keep(is_error: bool, line: &[u8], reaction: &mut Reaction) {
     }
 }
 
-/// Carries out `mark NAME`, `mark NAME VALUE` or `unmark NAME`.
-pub fn obey(ctx: &Context, directive: &str) {
-    match directive.splitn(3, ' ').collect::<Vec<_>>()[..] {
+/// Carries out `mark NAME`, `mark NAME VALUE` or `unmark NAME`. A forked closure also reports how it ends: its error is
+/// returned, and its panic is resumed.
+pub fn obey(ctx: &Context, directive: &str) -> Option<String> {
+    let (directive, is_forked) = (&directive.replace(LINE_BREAK, "\n"), directive.contains(SEPARATOR));
+    match directive.splitn(3, if is_forked { SEPARATOR } else { ' ' }).collect::<Vec<_>>()[..] {
+        ["error", error] if is_forked => return Some(error.into()),
+        ["panic", message] if is_forked => match message.strip_prefix(PANIC_PREFIX) {
+            Some(refusal) => Refusal::unsupported(refusal, "or remove `.in_processes()`").raise(),
+            None => std::panic::resume_unwind(Box::new(message.to_owned())),
+        },
         ["mark", name] => ctx.mark(interned(name)),
         ["mark", name, value] => ctx.mark_with(interned(name), value),
         ["unmark", name] => ctx.unmark(interned(name)),
@@ -67,9 +75,10 @@ pub fn obey(ctx: &Context, directive: &str) {
         )
         .raise(),
     }
+    None
 }
 
-fn interned(name: &str) -> &'static str {
+pub fn interned(name: &str) -> &'static str {
     overtake_platform::internal_static! {
         static NAMES: Mutex<BTreeSet<&'static str>> = Mutex::new(BTreeSet::new());
     }

@@ -21,6 +21,8 @@ pub use crate::runner::state::{Mark, NodeKey, Outcome};
 pub mod machine {
     pub use crate::client::current::{inside, log, outside};
     pub use crate::client::real_servers::RealServers;
+    #[doc(hidden)]
+    pub use crate::client::remote::{LocalStep, Remote};
     pub use crate::heap::{STILL, Variables, days_ahead, is_on_machine, other_start, pass};
     pub use crate::runner::hosted::{Code, Ends, Machine, take_panic};
 }

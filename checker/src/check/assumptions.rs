@@ -41,7 +41,9 @@ impl fmt::Display for Assumption {
             Self::NoEarlyExpiries => f.write_str("0 key expiries: a key expires only at the end of its TTL"),
             Self::StartDate => f.write_str("the date does not matter: every run starts at 2027-12-31 23:59:59.999 UTC"),
             Self::NoKeyExpiries => f.write_str("0 key expiries: no key expires while its client is alive"),
-            Self::SharedStatics => f.write_str("no static holds per-process state: all clients share one copy"),
+            Self::SharedStatics => {
+                f.write_str("no static holds per-process state: all clients share one copy without `.in_processes()`")
+            }
             Self::Spared(client) => write!(f, "no fault hits {client}"),
             Self::HitWhile(client, mark) => write!(f, "faults hit {client} only while it has the mark {mark:?}"),
             Self::NotCompared(data) => write!(f, "a serial order may differ in: {}", data.join("; ")),
@@ -56,7 +58,7 @@ pub(super) fn of_proof(searched: &World) -> Vec<Assumption> {
     let (automaton, setup) = (searched.automaton(), searched.setup());
     let (equivalent, mut undetectable) = (automaton.taken_to_be_alike(), self_test::undetectable());
     let no_expiries = if searched.has_clock() { Assumption::NoEarlyExpiries } else { Assumption::NoKeyExpiries };
-    if searched.has_clock() && !self_test::reorders_tasks() {
+    if searched.has_clock() && automaton.any_runner(|profile| !profile.is_process) && !self_test::reorders_tasks() {
         undetectable.push("the order of tasks in this version of tokio");
     }
     let general = [

@@ -52,6 +52,10 @@ pub struct Coverage {
     lines: Vec<String>,
 }
 
+fn count(count: usize, noun: &str) -> String {
+    format!("{count} {noun}{}", if count == 1 { "" } else { "s" })
+}
+
 impl Coverage {
     pub(super) fn new(scenario: &Scenario, world: &World, selection: &Selection, cuts: &Cuts) -> Self {
         let (bounds, setup, millis) = (selection.bounds, world.setup(), Duration::from_millis);
@@ -112,6 +116,13 @@ impl Coverage {
         (self.has_work && !self.is_work_stated).then_some(help)
     }
 
+    /// Records that fewer streams of random numbers were searched than planned.
+    pub(super) fn set_streams(&mut self, streams: usize) {
+        let [planned, searched] = [self.random_streams, streams].map(|it| count(it, "sampled stream"));
+        self.lines.iter_mut().for_each(|line| *line = line.replace(&planned, &searched));
+        self.random_streams = streams;
+    }
+
     /// Of two searches, the one with the lower value has covered less.
     pub(super) fn strength(&self) -> impl Ord + use<> {
         let reached = self.cut_in_wait.unwrap_or(Duration::MAX);
@@ -122,7 +133,6 @@ impl Coverage {
     fn describe(&self, scenario: &Scenario, selection: &Selection, cuts: &Cuts) -> Vec<String> {
         let clients = scenario.size();
         let time = |time: Duration| seconds(time.as_millis() as u64);
-        let count = |count: usize, noun: &str| format!("{count} {noun}{}", if count == 1 { "" } else { "s" });
         let pauses = match self.pauses {
             0 => "0 pauses: requests and replies take no time".into(),
             pauses => {

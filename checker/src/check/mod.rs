@@ -48,6 +48,12 @@ use crate::search::table::collision_odds;
 /// A proof with at most this many states is rechecked.
 const MAX_STATES_TO_RECHECK: usize = 2_000;
 
+/// Processes get another stream of random numbers if the last one took at most this many observations.
+const MAX_COST_TO_RESAMPLE: u64 = 8_000;
+
+/// The budgets for raising bounds are divided by this for processes, whose observations are more expensive.
+const PROCESS_COST: u64 = 4;
+
 /// Which nondeterminism a search explores.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Scope {
@@ -112,9 +118,14 @@ fn search_each_random_stream(scenario: &Scenario, options: &Options) -> Result<C
         done.push(stream);
         // The pass reports the bounds of the stream that has covered least.
         let strength = |checked: &Checked| checked.coverage.as_ref().map(Coverage::strength);
-        let checked = weakest.take().filter(|other| strength(other) < strength(&checked)).unwrap_or(checked);
+        let is_expensive = scenario.has_processes() && checked.world.automaton().observed() > MAX_COST_TO_RESAMPLE;
+        let mut checked = weakest.take().filter(|other| strength(other) < strength(&checked)).unwrap_or(checked);
         let next = scenario.streams().into_iter().find(|stream| !done.contains(stream));
         match next.filter(|_| scenario.draws_numbers()) {
+            Some(_) if is_expensive => {
+                checked.coverage.iter_mut().for_each(|coverage| coverage.set_streams(done.len()));
+                return Ok(checked);
+            }
             Some(next) => (stream, weakest) = (next, Some(checked)),
             None => return Ok(checked),
         }
@@ -145,7 +156,8 @@ fn search(scenario: &Scenario, options: &Options, scope: Scope) -> Result<Checke
     }
     let (seen, conclusion, classes, coverage) = if world.has_clock() {
         let streams = if scenario.draws_numbers() { scenario.streams().len() as u64 } else { 1 };
-        let (seen, conclusion, coverage) = Deepening::new(scenario, &world, options, streams).run();
+        let share = if scenario.has_processes() { PROCESS_COST } else { streams };
+        let (seen, conclusion, coverage) = Deepening::new(scenario, &world, options, share).run();
         (seen, conclusion, None, coverage)
     } else {
         let rounds = Rounds::new(&world, scenario.all_properties(), options);

@@ -78,6 +78,22 @@ struct Group {
     setup: ClientSetup,
     /// The program keeps its runner, whichever servers the scenario has.
     has_own_runner: bool,
+    /// The closure as a process. All checks of the scenario share its cache.
+    #[cfg(feature = "host")]
+    forked: std::sync::Arc<std::sync::OnceLock<Program>>,
+}
+
+impl Group {
+    fn new(count: usize, program: Program, setup: ClientSetup) -> Self {
+        Self {
+            count,
+            program,
+            setup,
+            has_own_runner: false,
+            #[cfg(feature = "host")]
+            forked: Default::default(),
+        }
+    }
 }
 
 /// Clients, servers, fault bounds, properties and the expected verdict. Start with [`scenario`], since
@@ -108,6 +124,8 @@ pub struct Scenario {
     final_data: FinalDataSettings,
     /// Runs the closures of a scenario for production code.
     host_runtime: Option<Machine>,
+    #[cfg(feature = "host")]
+    is_in_processes: bool,
     may_grow: bool,
     properties: Vec<Property>,
     /// The index of the property added last.
@@ -197,7 +215,7 @@ impl Scenario {
     {
         let name = name.into();
         let program = Program::new(name.clone(), program);
-        self.groups.push(Group { count: 1, program, setup: ClientSetup::new(name, 0), has_own_runner: false });
+        self.groups.push(Group::new(1, program, ClientSetup::new(name, 0)));
         self
     }
 

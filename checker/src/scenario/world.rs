@@ -37,7 +37,7 @@ impl Scenario {
     /// The streams of random numbers under which the scenario must hold. They also determine the order of hash maps.
     pub(crate) fn streams(&self) -> Vec<u64> {
         let drawing = self.groups.iter().filter(|group| group.program.draws_numbers() || group.program.has_drawn());
-        let mut streams: Vec<u64> = drawing.flat_map(|group| group.program.streams()).chain([0]).collect();
+        let mut streams: Vec<u64> = drawing.flat_map(|group| self.program_of(group).streams()).chain([0]).collect();
         streams.sort_unstable();
         streams.dedup();
         streams

@@ -34,7 +34,8 @@ fn rust_source(path: &Path) -> String {
 
 /// The first string literal of each call that creates a diagnostic.
 fn headlines() -> BTreeSet<String> {
-    let folders = ["checker/src", "host/src", "models/src", "platform/src", "sim/src", "src", "threads/src"];
+    let folders =
+        ["checker/src", "host/src", "models/src", "platform/src", "process/src", "sim/src", "src", "threads/src"];
     let everything = folders.map(|folder| rust_source(&root().join(folder))).concat();
     let constructors =
         ["diagnostic.rs", "refusal.rs"].map(|file| rust_source(&root().join("platform/src").join(file))).concat();
@@ -56,7 +57,7 @@ fn the_manual_has_exactly_the_headlines_of_the_source() {
 
 #[test]
 fn every_headline_has_a_test() {
-    let tests = rust_source(&root().join("checker/tests/help"));
+    let tests = ["checker/tests/help", "tests/cli/run"].map(|folder| rust_source(&root().join(folder))).concat();
     let mut untested = headlines();
     for headline in NOT_PROVOKED {
         assert!(untested.remove(headline), "{headline:?} no longer exists");

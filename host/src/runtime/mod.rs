@@ -4,6 +4,7 @@
 //! progress. The runtime's next timer then becomes an operation of the world.
 
 mod clockless;
+pub mod forked;
 mod logs;
 pub mod network;
 mod random;

@@ -4,6 +4,7 @@
 mod addresses;
 mod bad_input;
 mod final_data;
+mod in_processes;
 mod machine;
 mod memcached_reference;
 mod memcached_world;

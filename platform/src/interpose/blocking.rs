@@ -80,7 +80,8 @@ unsafe extern "C" fn recv(socket: c_int, buffer: *mut libc::c_void, len: libc::s
     // SAFETY: `F_GETFL` takes no pointer.
     if is_hosted() && read < 0 && unsafe { libc::fcntl(socket, libc::F_GETFL) } & libc::O_NONBLOCK == 0 {
         let evidence = "the client made a call that blocks its thread until a server replies";
-        Refusal::new(Cause::Unsupported, "blocking call", evidence, "use the library's asynchronous client").record();
+        let help = "add `.in_processes()` to the scenario, or use the library's asynchronous client";
+        Refusal::new(Cause::Unsupported, "blocking call", evidence, help).record();
     }
     read as libc::ssize_t
 }

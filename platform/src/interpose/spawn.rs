@@ -13,7 +13,7 @@ fn thread() -> Refusal {
         Cause::Unsupported,
         "client starts a thread",
         "the checker does not schedule threads; `spawn_blocking`, `tokio::fs` and resolving a host name all start one",
-        "use `tokio::spawn`, and give addresses as numbers",
+        "add `.in_processes()` to the scenario; or use `tokio::spawn`, and give addresses as numbers",
     )
 }
 

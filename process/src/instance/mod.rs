@@ -3,6 +3,7 @@
 mod channel;
 mod child;
 mod executable;
+mod fork;
 mod layout;
 mod patience;
 pub mod refusals;
@@ -91,7 +92,8 @@ impl Instance {
             processes,
             progress: Progress::default(),
             lineage: lineage.into(),
-            unwelcomed: Some(unwelcomed), memory: None,
+            unwelcomed: Some(unwelcomed),
+            memory: None,
         })
     }
 
@@ -129,7 +131,8 @@ impl Instance {
             processes,
             progress: self.progress.clone(),
             lineage: self.lineage.clone(),
-            unwelcomed: None, memory: None,
+            unwelcomed: None,
+            memory: None,
         })
     }
 

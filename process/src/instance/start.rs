@@ -14,7 +14,7 @@ use rustix::pipe::{PipeFlags, pipe_with};
 
 use super::channel::Channel;
 use super::child::Child;
-use super::{executable, refusals};
+use super::{executable, fork, refusals};
 use crate::Command;
 
 const LIBRARY: &[u8] = include_bytes!(concat!(env!("OUT_DIR"), "/preload.so"));
@@ -84,6 +84,24 @@ fn library() -> io::Result<String> {
 }
 
 pub fn start(command: &Command, launch: &Launch) -> Result<Started, Refusal> {
+    let prepare = || -> io::Result<_> {
+        let (stdout, stderr) = (memory_file("overtake-stdout")?, memory_file("overtake-stderr")?);
+        let inodes = [stdout.metadata()?.dev(), stdout.metadata()?.ino(), stderr.metadata()?.ino()];
+        let ((channel, far_end), (lifeline, held)) = (Channel::pair()?, pipe_with(PipeFlags::CLOEXEC)?);
+        let streams = [far_end, stdout.into(), stderr.try_clone()?.into()];
+        let lineage = Lineage { launch: launch.clone(), streams: inodes, _lifeline: held };
+        Ok((library()?, streams, channel, lineage, Unwelcomed { lifeline, stderr }))
+    };
+    let failed = |error: io::Error| refusals::system("start a client", &error);
+    let (library, streams, channel, lineage, unwelcomed) = prepare().map_err(failed)?;
+    let child = match &command.closure {
+        Some(closure) => fork::spawn(closure, launch, &library, streams).map_err(failed)?,
+        None => execute(command, launch, &library, streams)?,
+    };
+    Ok(Started { child, channel, lineage, unwelcomed })
+}
+
+fn execute(command: &Command, launch: &Launch, library: &str, streams: [OwnedFd; 3]) -> Result<Child, Refusal> {
     let variable = |name: &str| {
         let given = command.environment.iter().rfind(|(given, _)| given == name);
         given.map(|(_, value)| value.into()).or_else(|| std::env::var_os(name)).unwrap_or_default()
@@ -94,30 +112,26 @@ pub fn start(command: &Command, launch: &Launch) -> Result<Started, Refusal> {
     };
     let word = command.words.first().cloned().unwrap_or_default();
     let directory = std::path::absolute(&command.directory).unwrap_or_else(|_| command.directory.clone());
+    if !directory.is_dir() {
+        return Err(refusals::cannot_run(
+            format!("there is no directory {}", directory.display()),
+            "correct `directory`",
+        ));
+    }
     let program = executable::find(&word, &directory, &variable("PATH"))?;
     executable::inspect(&program, &directory)?;
 
-    let prepare = || -> io::Result<_> {
-        let (stdout, stderr) = (memory_file("overtake-stdout")?, memory_file("overtake-stderr")?);
-        let streams = [stdout.metadata()?.dev(), stdout.metadata()?.ino(), stderr.metadata()?.ino()];
-        let ((channel, far_end), (lifeline, held)) = (Channel::pair()?, pipe_with(PipeFlags::CLOEXEC)?);
-        let mut process = std::process::Command::new(&program);
-        process.arg0(&word).args(&command.words[1..]).current_dir(&directory);
-        process.stdin(far_end).stdout(stdout).stderr(stderr.try_clone()?);
-        ADDRESSES.iter().for_each(|name| _ = process.env_remove(name));
-        process.envs(launch.addresses.iter().cloned()).env("PYTHONUNBUFFERED", "1");
-        process.envs(command.environment.iter().cloned());
-        process.env("JAVA_TOOL_OPTIONS", prefixed(JAVA_OPTIONS, " ", "JAVA_TOOL_OPTIONS"));
-        process.env("LD_PRELOAD", prefixed(&library()?, ":", "LD_PRELOAD"));
-        let lineage = Lineage { launch: launch.clone(), streams, _lifeline: held };
-        Ok((process, channel, lineage, Unwelcomed { lifeline, stderr }))
-    };
-    let (process, channel, lineage, unwelcomed) =
-        prepare().map_err(|error| refusals::system("start a client", &error))?;
-    let child = Child::spawn(process).map_err(|error| {
+    let (mut process, [channel, stdout, stderr]) = (std::process::Command::new(&program), streams);
+    process.arg0(&word).args(&command.words[1..]).current_dir(&directory);
+    process.stdin(channel).stdout(stdout).stderr(stderr);
+    ADDRESSES.iter().for_each(|name| _ = process.env_remove(name));
+    process.envs(launch.addresses.iter().cloned()).env("PYTHONUNBUFFERED", "1");
+    process.envs(command.environment.iter().cloned());
+    process.env("JAVA_TOOL_OPTIONS", prefixed(JAVA_OPTIONS, " ", "JAVA_TOOL_OPTIONS"));
+    process.env("LD_PRELOAD", prefixed(library, ":", "LD_PRELOAD"));
+    Child::spawn(process).map_err(|error| {
         let help =
             "make sure that the command works on its own; a script needs a `#!` line with an existing interpreter";
         refusals::cannot_run(format!("{} did not start: {error}", program.display()), help)
-    })?;
-    Ok(Started { child, channel, lineage, unwelcomed })
+    })
 }

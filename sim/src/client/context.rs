@@ -14,11 +14,11 @@ use overtake_platform::sandbox;
 use overtake_platform::seeds::futures_select;
 use overtake_recipes::{Environment, FencedResource, Stale, Token};
 
-use super::current;
 use super::observation::Obs;
 use super::operations::Task;
 use super::operations::{Inner, Kind};
 use super::zookeeper::SimZooKeeper;
+use super::{current, remote};
 use crate::base::fenced_write::Effect;
 use crate::names::{Text, many_ids, who};
 use crate::stores::deployment::ServerKind;
@@ -36,6 +36,9 @@ impl Context {
 
     /// Sets a mark that properties can read, with a value such as the path of the lock node.
     pub fn mark_with(&self, name: &'static str, value: &str) {
+        if let Some(link) = &self.inner.borrow().link {
+            return link.remote.mark(name, Some(value));
+        }
         sandbox::wiped(|| {
             let mut value = value.as_bytes().to_vec();
             current::inside(&mut value);
@@ -45,11 +48,17 @@ impl Context {
 
     /// Sets a mark that properties can read.
     pub fn mark(&self, name: &'static str) {
+        if let Some(link) = &self.inner.borrow().link {
+            return link.remote.mark(name, None);
+        }
         self.set_mark(name, None);
     }
 
     /// Removes a mark.
     pub fn unmark(&self, name: &'static str) {
+        if let Some(link) = &self.inner.borrow().link {
+            return link.remote.unmark(name);
+        }
         self.inner.borrow_mut().marks.remove(name);
     }
 
@@ -124,6 +133,13 @@ impl Context {
     }
 
     fn start_task<T: 'static>(&self, task: impl Future<Output = T> + 'static, background: bool) -> JoinHandle<T> {
+        if self.inner.borrow().link.is_some() {
+            Refusal::unsupported(
+                "a client in a process of its own spawns a task on the `Context`",
+                "use `tokio::spawn`",
+            )
+            .raise();
+        }
         let joint = Rc::new(RefCell::new(Joint { result: None, joins: None, runs: None, aborted: false }));
         let shared = joint.clone();
         let mut orders = Orders::new(self.clone());
@@ -155,6 +171,7 @@ impl Context {
 
     pub(crate) fn op(&self, kind: Kind) -> OpFuture {
         let id = self.inner.borrow_mut().issue(kind);
+        remote::relay(&self.inner, id);
         OpFuture { inner: self.inner.clone(), id, done: false }
     }
 }
@@ -178,6 +195,9 @@ impl Environment for Context {
 
     fn unique_id(&self) -> String {
         let mut inner = self.inner.borrow_mut();
+        if let Some(link) = &inner.link {
+            return link.remote.unique_id();
+        }
         if inner.real.is_some() {
             inner.drawn += 1;
             return crate::names::unique_id(many_ids(inner.slot, inner.drawn - 1));
@@ -339,6 +359,9 @@ impl Drop for OpFuture {
         // A future may be dropped while the run itself is being torn down.
         let Ok(mut inner) = self.inner.try_borrow_mut() else { return };
         inner.ops[self.id].held = false;
+        if let Some(link) = &mut inner.link {
+            link.steps.remove(&self.id);
+        }
         if !self.done {
             let watch = inner.ops[self.id].watch;
             inner.ops[self.id].dropped = true;

@@ -13,6 +13,7 @@ use super::clock::{self, SharedClock};
 use super::learnt::Learnt;
 use super::observation::{Obs, OpView, Unread};
 use super::real_servers::RealServers;
+use super::remote::Link;
 use super::uuids;
 use crate::base::fenced_write::Effect;
 use crate::names::{OwnerId, Text};
@@ -133,6 +134,8 @@ pub(crate) struct Inner {
     pub logged: Vec<String>,
     /// The server addresses, if the client runs against real servers instead of a world.
     pub real: Option<RealServers>,
+    /// Set if the client is a closure in a process of its own.
+    pub link: Option<Box<Link>>,
 }
 
 impl Inner {
@@ -174,6 +177,7 @@ impl Inner {
         if self.real.is_some() {
             // Without a scheduler, local operations complete immediately.
             match op.kind {
+                Kind::Work(_) | Kind::Timer(_) | Kind::Choice(_) if self.link.is_some() => {}
                 Kind::Work(_) | Kind::Timer(_) => op.ends(Obs::Fire(0)),
                 Kind::Choice(_) => op.ends(Obs::Choice(0, 0)),
                 Kind::Interrupt => {}

@@ -66,6 +66,18 @@ impl Program {
         Self::with_runner(name, Arc::new(ExternalRunner::new(Closure::new(driver))))
     }
 
+    /// The program's code, if it is a closure.
+    #[doc(hidden)]
+    pub fn code(&self) -> Option<impl Fn(Context) -> Ends + Send + Sync + use<>> {
+        self.closure.clone().map(|closure| move |ctx| closure.call(ctx))
+    }
+
+    /// The same program, whose clients the runner of another one runs.
+    #[doc(hidden)]
+    pub fn with_runner_of(self, other: &Self) -> Self {
+        Self { runner: other.runner.clone(), ..self }
+    }
+
     /// A program whose clients the given runner runs.
     #[doc(hidden)]
     pub fn with_runner(name: impl Into<Arc<str>>, runner: Arc<dyn Runner>) -> Self {

@@ -22,7 +22,7 @@ impl<T> Default for Interner<T> {
 }
 
 impl<T: Hash + Eq> Interner<T> {
-    /// The number of the value, and whether it is new.
+    /// The number of the value.
     pub fn intern(&self, value: T) -> u32 {
         let hash = FxBuildHasher.hash_one(&value);
         let mut shard = self.shards[(hash >> 60) as usize].lock().expect("interner");

@@ -65,7 +65,11 @@ impl Table {
     pub(in crate::automaton::table) fn verify_leaves(&self) {
         let mut growth = self.tree().growth();
         let is_open = |at: &usize| !growth.vertices[*at].has_child && !growth.vertices[*at].is_verified;
-        let leaves: Vec<_> = (0..growth.vertices.len()).filter(is_open).map(|at| at as VertexId).collect();
+        let mut leaves: Vec<_> = (0..growth.vertices.len()).filter(is_open).map(|at| at as VertexId).collect();
+        if self.programs.iter().any(|program| program.profile().is_process) {
+            // In depth-first order, the snapshots of a process along one leaf's path serve the next leaf.
+            leaves.sort_by_cached_key(|leaf| growth.path(*leaf).iter().map(|vertex| vertex.node).collect::<Vec<_>>());
+        }
         self.verify_all(&mut growth, leaves);
         drop(growth);
         if self.tree().max_parked == 0 {

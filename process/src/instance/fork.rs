@@ -1,0 +1,81 @@
+//! Forks the checker, so that a Rust closure runs in a process of its own under the library.
+#![allow(unsafe_code, reason = "the child is forked and loads a library")]
+
+use std::ffi::CString;
+use std::io;
+use std::os::fd::{AsRawFd, BorrowedFd, OwnedFd};
+
+use overtake_host::forked::{self, System};
+use overtake_sim::program::machine::{Code, RealServers};
+use rustix::process::Pid;
+
+use super::child::Child;
+use super::start::Launch;
+use crate::Closure;
+
+/// Unoptimised libraries need a deep stack.
+const STACK_SIZE: usize = 16 << 20;
+
+fn print(mut bytes: &[u8]) {
+    // SAFETY: the child's standard output stays open.
+    let stdout = unsafe { BorrowedFd::borrow_raw(libc::STDOUT_FILENO) };
+    while let Ok(written @ 1..) = rustix::io::write(stdout, bytes) {
+        bytes = &bytes[written..];
+    }
+}
+
+fn exit_with(code: libc::c_int) -> ! {
+    // SAFETY: `_exit` has no preconditions.
+    unsafe { libc::_exit(code) }
+}
+
+fn servers(launch: &Launch) -> RealServers {
+    let one = |wanted| launch.addresses.iter().find(|(name, _)| *name == wanted).map(|(_, value)| value.clone());
+    let all = |wanted| one(wanted).iter().flat_map(|list| list.split(',')).map(String::from).collect();
+    RealServers {
+        redis: all("REDIS_URLS"),
+        zookeeper: one("ZOOKEEPER"),
+        mongodb: one("MONGODB_URI"),
+        memcached: all("MEMCACHED"),
+    }
+}
+
+/// `streams` become the child's standard input, output and error.
+pub fn spawn(closure: &Closure, launch: &Launch, library: &str, streams: [OwnedFd; 3]) -> io::Result<Child> {
+    let (library, servers) = (CString::new(library)?, servers(launch));
+    let fork = || {
+        // SAFETY: the parent is unaffected. The child has only this thread, so it blocks on a lock that another one
+        // holds now. The C library resets its own locks, and such a hang differs from the replay that verifies it.
+        match unsafe { libc::fork() } {
+            0 => {
+                attach(&library, &streams);
+                let code: Code = Box::new({
+                    let closure = closure.0.clone();
+                    move |ctx| closure(ctx)
+                });
+                forked::run(code, servers, System { print, exit: || exit_with(0) })
+            }
+            id => Pid::from_raw(id.max(0)).map(Child::adopt).ok_or_else(io::Error::last_os_error),
+        }
+    };
+    // A new thread has fresh thread-locals, and the hooks for clients in this process ignore it.
+    std::thread::scope(|scope| {
+        std::thread::Builder::new().stack_size(STACK_SIZE).spawn_scoped(scope, fork)?.join().expect("it does not panic")
+    })
+}
+
+/// Leaves the child with only these descriptors, and loads the library, whose constructor takes control.
+fn attach(library: &CString, streams: &[OwnedFd; 3]) {
+    // SAFETY: the strings are terminated, and no other thread reads the environment. The child exits without returning
+    // to the parent's code, so the owners of the closed descriptors are never dropped.
+    let is_attached = unsafe {
+        streams.iter().zip(0..).all(|(stream, number)| libc::dup2(stream.as_raw_fd(), number) == number)
+            && libc::syscall(libc::SYS_close_range, 3, u32::MAX, 0) == 0
+            && libc::setpgid(0, 0) == 0
+            && libc::setenv(c"LD_PRELOAD".as_ptr(), library.as_ptr(), 1) == 0
+            && !libc::dlopen(library.as_ptr(), libc::RTLD_NOW).is_null()
+    };
+    if !is_attached {
+        exit_with(127);
+    }
+}
