@@ -5,6 +5,7 @@ use std::sync::atomic::Ordering;
 
 use overtake_checker::expected::check_for_expected;
 use overtake_checker::finding::replay::Taken;
+use overtake_checker::output::escape;
 use overtake_checker::story::{Timeline, headline, opening, sentences, standing};
 use overtake_checker::{
     Checked, Coverage, Expected, Finding, Options, Property, Scenario, Verdict, check as check_now,
@@ -246,7 +247,30 @@ pub(super) fn finding(checked: &Checked, finding: &Finding, verbose: bool, is_to
     say("")?;
     if verbose {
         explain(&checked.world, &finding.taken, finding.cycle)?;
-        say("")?;
+        return say("");
+    }
+    last_output(&checked.world, &finding.taken)
+}
+
+/// The last lines that each process has printed, such as a stack trace.
+fn last_output(world: &World, taken: &[Taken]) -> Outcome<()> {
+    const MAX_LINES: usize = 12;
+    let states = std::iter::once(world.initial()).chain(taken.iter().map(|taken| &taken.state[..]));
+    let views: Vec<_> = states.map(|state| world.view(state)).collect();
+    for (slot, client) in world.setup().clients.iter().enumerate() {
+        if !world.setup().programs[usize::from(client.program)].profile().is_process {
+            continue;
+        }
+        let later = views.windows(2).flat_map(|pair| pair[1].client(slot).logged_since(Some(&pair[0].client(slot))));
+        let lines: Vec<_> = views[0].client(slot).logged_since(None).into_iter().chain(later).collect();
+        if !lines.is_empty() {
+            let more = if lines.len() > MAX_LINES { " (-v shows all)" } else { "" };
+            paragraph(2, &format!("{} printed{more}:", client.name))?;
+            for line in &lines[lines.len().saturating_sub(MAX_LINES)..] {
+                say(format!("  > {}", escape::terminal(line)))?;
+            }
+            say("")?;
+        }
     }
     Ok(())
 }

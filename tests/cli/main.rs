@@ -16,6 +16,7 @@ mod frozen_traces;
 mod guard;
 mod linearizable;
 mod malformed_traces;
+mod run;
 mod stored_files;
 mod time;
 mod timelines;

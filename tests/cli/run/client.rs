@@ -1,0 +1,175 @@
+//! The program that the tests of `run` check. They compile it with `rustc`; it uses only the standard library.
+
+use std::hash::{BuildHasher, RandomState};
+use std::io::{BufRead, BufReader, Write};
+use std::net::{TcpStream, UdpSocket};
+use std::process::Command;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Barrier, mpsc};
+use std::time::{Duration, Instant, SystemTime};
+use std::{env, fs, thread};
+
+struct Redis(BufReader<TcpStream>);
+
+impl Redis {
+    fn connect() -> Self {
+        Self(BufReader::new(TcpStream::connect(&env::var("REDIS_URL").unwrap()["redis://".len()..]).unwrap()))
+    }
+
+    /// Returns the reply as text, which is empty for nil.
+    fn call(&mut self, command: &str) -> String {
+        let words: Vec<_> = command.split(' ').map(|word| format!("${}\r\n{word}\r\n", word.len())).collect();
+        self.0.get_mut().write_all(format!("*{}\r\n{}", words.len(), words.concat()).as_bytes()).unwrap();
+        let mut lines = (&mut self.0).lines().map(Result::unwrap);
+        match lines.next().expect("a reply") {
+            nil if nil == "$-1" => String::new(),
+            length if length.starts_with('$') => lines.next().unwrap(),
+            line => line[1..].into(),
+        }
+    }
+
+    fn number(&mut self, key: &str) -> u64 {
+        self.call(&format!("GET {key}")).parse().unwrap_or(0)
+    }
+
+    fn read_and_write(&mut self) {
+        let count = self.number("count");
+        self.call(&format!("SET count {}", count + 1));
+    }
+}
+
+/// Holds a lock with a lease of 3 s while `work` runs.
+fn with_lock(token: &str, work: impl FnOnce()) {
+    let mut redis = Redis::connect();
+    while redis.call(&format!("SET lock {token} NX PX 3000")).is_empty() {
+        thread::sleep(Duration::from_secs(1));
+    }
+    println!("overtake: mark holds");
+    work();
+    println!("overtake: unmark holds");
+    redis.call("DEL lock");
+}
+
+fn wall_seconds() -> u64 {
+    SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap().as_secs()
+}
+
+fn main() {
+    let args: Vec<String> = env::args().collect();
+    let number = || args[2].parse::<u64>().unwrap();
+    match args[1].as_str() {
+        "racy" => Redis::connect().read_and_write(),
+        "atomic" => _ = Redis::connect().call("INCR count"),
+        "set" => _ = Redis::connect().call(&format!("SET count {}", number())),
+        "expect" => assert_eq!(Redis::connect().number("count"), number(), "the count is wrong"),
+        "usual-port" => _ = Redis(BufReader::new(TcpStream::connect("localhost:6379").unwrap())).call("INCR count"),
+        "lock" => with_lock("token", || thread::sleep(Duration::from_secs(number()))),
+        "busy-lock" => with_lock("token", || {
+            let start = Instant::now();
+            while start.elapsed().as_secs() < number() {}
+        }),
+        "renewed-lock" => with_lock("token", || {
+            let (stop, stopped) = mpsc::channel::<()>();
+            let period = Duration::from_secs(number());
+            let watchdog = thread::spawn(move || {
+                let mut redis = Redis::connect();
+                while stopped.recv_timeout(period) == Err(mpsc::RecvTimeoutError::Timeout) {
+                    redis.call("PEXPIRE lock 3000");
+                }
+            });
+            thread::sleep(Duration::from_secs(5));
+            drop(stop);
+            watchdog.join().unwrap();
+        }),
+        "static" => {
+            static IS_INITIALISED: AtomicBool = AtomicBool::new(false);
+            let mut redis = Redis::connect();
+            if !IS_INITIALISED.swap(true, Ordering::Relaxed) {
+                redis.call("SET count 0");
+            }
+            redis.call("INCR count");
+        }
+        "threads" => {
+            let threads = [(); 2].map(|()| thread::spawn(|| Redis::connect().read_and_write()));
+            threads.into_iter().for_each(|thread| thread.join().unwrap());
+            assert_eq!(Redis::connect().number("count"), 2, "the threads lost an update");
+        }
+        "thread-order" => {
+            Redis::connect().call("INCR count");
+            let (first, order) = mpsc::channel();
+            for name in ["older", "newer"] {
+                let first = first.clone();
+                thread::spawn(move || first.send(name));
+            }
+            assert_eq!(order.recv().unwrap(), "older", "the newer thread ran first");
+        }
+        "deadlock" => {
+            Redis::connect().call("INCR count");
+            Arc::new(Barrier::new(2)).wait();
+        }
+        // Each client claims a name that no other must have.
+        "process-id" | "random" | "constant" => {
+            let name = match args[1].as_str() {
+                "process-id" => std::process::id().to_string(),
+                "random" => RandomState::new().hash_one(0).to_string(),
+                _ => "0e1f2a3b4c5d4e6f8a7b8c9d0e1f2a3b".into(),
+            };
+            assert_eq!(Redis::connect().call(&format!("SETNX name:{name} 1")), "1", "the name is taken");
+        }
+        // A client that starts late finds a timestamp that is too old.
+        "timestamp" => {
+            let mut redis = Redis::connect();
+            redis.call(&format!("SETNX since {}", wall_seconds()));
+            assert!(wall_seconds() < redis.number("since") + 5, "the timestamp is old");
+            thread::sleep(Duration::from_secs(number()));
+            redis.call("INCR count");
+        }
+        "large" => {
+            let (mut redis, value) = (Redis::connect(), "x".repeat(1 << 20));
+            redis.call(&format!("SET large {value}"));
+            assert!(redis.call("GET large") == value);
+        }
+        "parent" => {
+            let child = Command::new(&args[0]).args(&args[2..]).env_remove("LD_PRELOAD").status().unwrap();
+            assert!(child.success());
+        }
+        "exec" => _ = Command::new(&args[2]).status(),
+        "file" => {
+            let mut redis = Redis::connect();
+            let runs = fs::read_to_string("runs").unwrap_or_default() + "x";
+            fs::write("runs", &runs).unwrap();
+            redis.call(&format!("SET count {}", runs.len()));
+        }
+        // A file that is open for writing and reading keeps the process from being copied, so each branch repeats the start.
+        "file-later" => {
+            let mut file = fs::File::options().create(true).read(true).append(true).open("runs").unwrap();
+            file.write_all(b"x").unwrap();
+            let mut redis = Redis::connect();
+            redis.call(&format!("SET runs {}", file.metadata().unwrap().len()));
+            redis.read_and_write();
+        }
+        "log" => {
+            let mut redis = Redis::connect();
+            writeln!(fs::File::options().create(true).append(true).open("log").unwrap(), "started").unwrap();
+            redis.call("INCR count");
+        }
+        "connect" => _ = TcpStream::connect(&args[2]),
+        "datagram" => _ = UdpSocket::bind("127.0.0.1:0").unwrap().send_to(b"x", &args[2]),
+        "print" => {
+            println!("{}", args[2]);
+            Redis::connect().call("INCR count");
+        }
+        "abort" => {
+            Redis::connect().call("INCR count");
+            std::process::abort();
+        }
+        "spin" => {
+            Redis::connect().call("INCR count");
+            fs::write("spinning", fs::read_link("/proc/self").unwrap().to_str().unwrap()).unwrap();
+            loop {
+                std::hint::spin_loop();
+            }
+        }
+        other => panic!("there is no program {other}"),
+    }
+}
