@@ -40,6 +40,7 @@ public final class Counter {
             client.start();
             var mutex = new Mutex(client);
             mutex.acquire();
+            System.out.println("overtake: mark works");
             try {
                 if (args[0].equals("fix")) {
                     long count = redis("EVAL", FENCED_READ, "0", mutex.token());
@@ -50,6 +51,7 @@ public final class Counter {
                     redis("SET", "counter", Long.toString(redis("GET", "counter") + 1));
                 }
             } finally {
+                System.out.println("overtake: unmark works");
                 mutex.release();
             }
         }
