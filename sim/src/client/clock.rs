@@ -8,14 +8,16 @@ use super::context::Context;
 use super::observation::Obs;
 use super::operations::{Inner, Kind};
 use crate::runner::ProcessSetup;
-use crate::runner::process::{Input, LocalTime, Reordering};
+use crate::runner::process::{Input, LocalTime, Renewal, Reordering};
 use crate::time::duration::MILLISECOND;
 
 #[derive(Debug, Default)]
 pub(crate) struct SharedClock {
     woke: u64,
     reordering: Option<Reordering>,
-    session_expiry: Option<u64>,
+    renewal: Option<Renewal>,
+    /// Whether that was during the current input.
+    has_renewed: bool,
 }
 
 /// The time of the client on this thread.
@@ -34,7 +36,7 @@ impl Inner {
         let woke = now().max(input.at).max(due);
         environment::advance_clock(Duration::from_millis(woke) - environment::elapsed());
         if let Some(clock) = &mut self.clock {
-            (clock.woke, clock.reordering) = (woke, input.reordering);
+            (clock.woke, clock.reordering, clock.has_renewed) = (woke, input.reordering, false);
         }
     }
 
@@ -45,7 +47,7 @@ impl Inner {
             woke: clock.woke,
             now: environment::elapsed().as_millis() as u64,
             work_since: works.map(|op| op.began).min(),
-            session_expiry: clock.session_expiry,
+            renewal: clock.renewal,
         }
     }
 }
@@ -79,12 +81,18 @@ impl Context {
         self.inner.borrow_mut().clock.iter_mut().for_each(|clock| clock.woke = now());
     }
 
-    /// Records that ZooKeeper has heard from the client. That comes too late for a session that has already expired.
+    /// Records that the client has sent something to ZooKeeper. That comes too late for an expired session.
     pub fn renew_session(&self, timeout_millis: u64, is_new: bool) {
-        if let Some(clock) = &mut self.inner.borrow_mut().clock
-            && (is_new || clock.session_expiry.is_none_or(|expiry| now() < expiry))
-        {
-            clock.session_expiry = Some(now() + timeout_millis + 1);
-        }
+        let Some(clock) = &mut self.inner.borrow_mut().clock else { return };
+        let since = match clock.renewal.filter(|_| clock.has_renewed) {
+            _ if is_new => 0,
+            // The client has blocked its thread for too long.
+            Some(last) if last.expiry <= now() => return,
+            Some(last) => last.since,
+            None => now(),
+        };
+        let lifetime = timeout_millis + 1;
+        clock.renewal = Some(Renewal { since, expiry: now() + lifetime, lifetime });
+        clock.has_renewed = true;
     }
 }

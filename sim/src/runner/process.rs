@@ -46,8 +46,19 @@ pub(crate) struct LocalTime {
     pub now: u64,
     /// When its oldest pending `work()` began.
     pub work_since: Option<u64>,
-    /// When its ZooKeeper session expires, unless the server hears from it before.
-    pub session_expiry: Option<u64>,
+    /// The last renewal of its ZooKeeper session.
+    pub renewal: Option<Renewal>,
+}
+
+/// What a client has sent to ZooKeeper while it handled one input.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub(crate) struct Renewal {
+    /// It only counts if the session was alive at this time, which the client cannot know.
+    pub since: u64,
+    /// When the session then expires, unless the server hears from the client before.
+    pub expiry: u64,
+    /// How long after a renewal the session expires.
+    pub lifetime: u64,
 }
 
 /// A living client. Dropping it ends the client.

@@ -211,6 +211,26 @@ fn heartbeats_keep_a_session_alive() {
 }
 
 #[test]
+fn a_heartbeat_renews_a_session_that_a_delayed_request_has_kept_alive() {
+    let client = |host: Context| async move {
+        let start = tokio::time::Instant::now();
+        let run = async {
+            let mut zookeeper = ZooKeeper::connect(&host, secs(5)).await?;
+            zookeeper.create_ephemeral("/lock").await?;
+            // Only a delay of the first request lets the session live until the heartbeat.
+            tokio::time::sleep_until(start + secs(6)).await;
+            zookeeper.ping().await?;
+            sleep(secs(4)).await;
+            zookeeper.exists("/lock").await
+        };
+        assert!(run.await.is_err(), "the session is alive");
+    };
+    let session = || scenario("delayed").zookeeper().clients(1, client).property(no_program_panics());
+    holds(session());
+    breaks(session().longest_pause(secs(2)));
+}
+
+#[test]
 fn ready_tasks_run_in_another_order() {
     let race = || {
         alone(async |host| {

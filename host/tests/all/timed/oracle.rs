@@ -5,6 +5,7 @@
 use overtake_checker::Verdict;
 
 use super::every_tick::{Ties, has_two_holders};
+use super::features::replays;
 use super::program::{Case, Server};
 
 #[derive(Debug, Default)]
@@ -65,6 +66,18 @@ fn redis() {
 #[test]
 fn zookeeper() {
     compare(Server::ZooKeeper);
+}
+
+/// In these programs, a client only lives to take the lock because its delayed request has renewed its session.
+#[test]
+fn a_delayed_request_renews_the_session_when_it_arrives() {
+    for seed in [1944, 2702, 4684] {
+        let case = Case::random(Server::ZooKeeper, seed);
+        assert!(has_two_holders(&case, Ties::Survive), "seed {seed}");
+        let scenario = case.scenario();
+        let Verdict::Falsified(findings) = scenario.check().verdict else { panic!("seed {seed} is missed") };
+        assert!(replays(&scenario, &findings[0].trace), "{}", findings[0].trace);
+    }
 }
 
 /// The comparison catches a checker that ignores any one of the three bounds.

@@ -48,13 +48,15 @@ impl World {
         FxBuildHasher.hash_one((client.key(&self.automaton).map(|key| (&key.marks, &key.outcome, key.idle)), work))
     }
 
-    /// Copies the expiry time of the client's session, which only the client's own history knows, to the clock.
+    /// Copies the last renewal of the client's session, which only the client's own history knows, to the clock.
     pub(in crate::world) fn note_session(&self, client: &Client, clock: &mut ClientClock) {
-        let Some(expiry) = self.automaton.local_time(client.node).and_then(|time| time.session_expiry) else { return };
+        let Some(renewal) = self.automaton.local_time(client.node).and_then(|time| time.renewal) else { return };
         if client.session != 0 && !client.key(&self.automaton).is_some_and(|key| key.ended) {
-            let index = (client.session % 16) as u8;
-            clock.sessions.retain(|session| session.0 != index);
-            clock.sessions.push((index, clock.origin + expiry));
+            let (index, expiry) = ((client.session % 16) as u8, clock.origin + renewal.expiry);
+            if clock.sessions.iter().all(|session| session.0 != index) {
+                clock.sessions.push((index, expiry));
+            }
+            clock.renew_session(index, clock.origin + renewal.since, expiry);
         }
     }
 

@@ -84,6 +84,13 @@ impl Clock {
 }
 
 impl ClientClock {
+    /// Postpones the expiry of a session, if it was still alive when the server heard from the client.
+    pub fn renew_session(&mut self, index: u8, heard: u64, expiry: u64) {
+        if let Some(session) = self.sessions.iter_mut().find(|session| session.0 == index && heard < session.1) {
+            session.1 = session.1.max(expiry);
+        }
+    }
+
     /// Forgets everything that only a living client needs.
     pub fn retire(&mut self) {
         let (sessions, timestamps) = (std::mem::take(&mut self.sessions), std::mem::take(&mut self.timestamps));

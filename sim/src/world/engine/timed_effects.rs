@@ -147,6 +147,13 @@ impl Engine<'_> {
             own.has_polled |= is_quiet;
             world.cuts_mut().note_wake_up(clock.now - own.origin);
         }
+        // A request that a pause has delayed renews the session when it arrives.
+        if step.kind == StepKind::Serve
+            && clock.has_paused
+            && let Some(renewal) = scene.time(slot).and_then(|time| time.renewal)
+        {
+            own.renew_session((scene.clients[slot].session % 16) as u8, clock.now, clock.now + renewal.lifetime);
+        }
         let notified = self.take_step(next, step);
         if step.kind == StepKind::Restart {
             self.relaunch(next, clock, slot);
