@@ -143,6 +143,7 @@ pub const F_SETFL: usize = 4;
 pub const F_DUPFD_CLOEXEC: usize = 1030;
 pub const O_ACCMODE: usize = 3;
 pub const O_WRONLY: usize = 1;
+pub const O_EXCL: usize = 0o200;
 pub const O_APPEND: usize = 0o2000;
 pub const O_NONBLOCK: usize = 0o4000;
 pub const O_CLOEXEC: usize = 0o200_0000;

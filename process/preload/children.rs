@@ -62,11 +62,17 @@ pub fn exec(call: &Call<'_>) -> isize {
     if access < 0 {
         return access;
     }
+    const R_OK: usize = 4;
+    let library = LIBRARY.with(|library| library.clone());
+    // The loader would only warn, and run the program uncontrolled.
+    if sys::call(nr::ACCESS, [input(&[&library[..], b"\0"].concat()[..]), R_OK]) < 0 {
+        control::refuse(Tag::Unsupported, "a program that runs as another user");
+    }
     network::drain();
     control::send(&Frame::new(Tag::Exec, []).with_bytes(memory::read_text(path)));
     control::receive();
 
-    let (mut variables, library) = (memory::read_pointers(environment), LIBRARY.with(|library| library.clone()));
+    let mut variables = memory::read_pointers(environment);
     let mut preload = [PRELOAD, &library].concat();
     variables.retain(|variable| {
         let variable = memory::read_text(*variable);
@@ -104,8 +110,10 @@ pub fn wait(call: &Call<'_>) -> isize {
     }
 }
 
-/// The kernel tells the checker of a child's exit just before it sends `SIGCHLD`. `waitid` waits for its lock.
-pub fn await_notifications() {
+/// Whether the process has a child, even one that has exited.
+///
+/// The kernel tells the checker of a child's exit just before it sends `SIGCHLD`. This call waits until it has.
+pub fn has_children() -> bool {
     const EXITED_WITHOUT_REAPING: usize = 0x0100_0004;
-    sys::call(nr::WAITID, [0, 0, output(&mut [0u64; 16]), EXITED_WITHOUT_REAPING | WNOHANG]);
+    sys::call(nr::WAITID, [0, 0, output(&mut [0u64; 16]), EXITED_WITHOUT_REAPING | WNOHANG]) == 0
 }

@@ -122,6 +122,7 @@ fn arm(lifeline: usize) {
 
 /// Reports that every thread is blocked, and waits for the next turn.
 pub fn idle(deadline: Option<u64>, has_run: bool) {
+    files::refuse_held_lock();
     send(&Frame::new(Tag::Idle, [deadline.unwrap_or(NEVER), has_run.into(), 0]));
     wait_for_turn();
 }
@@ -144,7 +145,7 @@ fn wait_for_turn() {
             (Tag::Resume, _) => {
                 network::flush();
                 clock::advance_to(words[0]);
-                children::await_notifications();
+                children::has_children();
                 return threads::begin_turn(words[1] != 0);
             }
             _ => sys::exit(1),

@@ -16,6 +16,25 @@ const SHARED_STATE: [&[u8]; 2] = [b"hsperfdata_", b"/var/lib/libuuid/"];
 /// The device and inodes of the files that stand for standard output and error.
 static CAPTURED: Global<(u64, [u64; 2])> = Global::new((0, [0; 2]));
 
+/// The files and directories that the client has created for itself, with a terminating zero.
+static TEMPORARY: Global<Vec<Vec<u8>>> = Global::new(Vec::new());
+/// The descriptors through which the client holds an exclusive lock.
+static LOCKED: Global<Vec<usize>> = Global::new(Vec::new());
+
+pub fn has_temporary_files() -> bool {
+    TEMPORARY.with(|paths| {
+        paths.retain(|path| sys::call(nr::ACCESS, [input(&path[..]), 0]) == 0);
+        !paths.is_empty()
+    })
+}
+
+/// Clients share their runs, so a file lock would not exclude another client.
+pub fn refuse_held_lock() {
+    if LOCKED.with(|locked| !locked.is_empty()) {
+        control::refuse(Tag::Unsupported, "a file lock that is held while the client waits");
+    }
+}
+
 pub fn capture(device: u64, inodes: [u64; 2]) {
     CAPTURED.with(|it| *it = (device, inodes));
 }
@@ -63,7 +82,14 @@ pub fn open(call: &Call<'_>, at: usize) -> isize {
     let rest = path.starts_with(b"/proc/").then(|| path.strip_prefix(own().as_bytes())).flatten();
     let real = rest.map(|rest| [b"/proc/self/", rest, b"\0"].concat());
     arguments[at] = real.as_deref().map_or(arguments[at], input);
-    sys::call(call.number(), arguments)
+    let result = sys::call(call.number(), arguments);
+    let contains = |part: &[u8]| path.windows(part.len()).any(|it| it == part);
+    let is_new = result >= 0 && (call.number() == nr::MKDIR || arguments[at + 1] & abi::O_EXCL != 0);
+    // A cache is meant to stay.
+    if is_new && (contains(b"/tmp") || contains(b"/temp")) && !contains(b"cache") {
+        TEMPORARY.with(|paths| paths.push([&path[..], b"\0"].concat()));
+    }
+    result
 }
 
 /// The address and length of each buffer of a read or write.
@@ -159,6 +185,7 @@ pub fn write(call: &Call<'_>) -> isize {
 
 /// A call that closes or replaces this descriptor.
 pub fn close(call: &Call<'_>, descriptor: usize) -> isize {
+    LOCKED.with(|locked| locked.retain(|held| *held != descriptor));
     if RESERVED.contains(&(descriptor as u32 as usize)) { EBADF } else { call.forward() }
 }
 
@@ -173,6 +200,18 @@ pub fn close_range(call: &Call<'_>) -> isize {
 pub fn lock(number: usize, arguments: [usize; 3]) -> isize {
     match sys::call(number, arguments) {
         EAGAIN | EACCES => control::refuse(Tag::Unsupported, "a file lock that another process holds"),
-        result => result,
+        0 => {
+            const LOCK_EX: usize = 2;
+            const F_WRLCK: u16 = 1;
+            let [descriptor, operation, range] = arguments;
+            let is_exclusive =
+                if number == nr::FLOCK { operation & LOCK_EX != 0 } else { memory::read::<u16>(range) == F_WRLCK };
+            LOCKED.with(|locked| {
+                locked.retain(|held| *held != descriptor);
+                locked.extend(is_exclusive.then_some(descriptor));
+            });
+            0
+        }
+        error => error,
     }
 }

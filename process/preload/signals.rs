@@ -56,12 +56,17 @@ pub fn sigaction(call: &Call<'_>) -> isize {
     sys::call(nr::RT_SIGACTION, [signal, action.as_ref().map_or(0, input), previous, size])
 }
 
+pub fn pending() -> u64 {
+    let mut pending = 0u64;
+    sys::call(nr::RT_SIGPENDING, [output(&mut pending), 8]);
+    pending
+}
+
 /// Runs the handlers of the pending signals outside the mask. If there are any, returns whether the call restarts.
 pub fn deliver(mask: u64) -> Option<bool> {
     const SA_RESTART: u64 = 0x1000_0000;
     const SIG_IGN: u64 = 1;
-    let mut pending = 0u64;
-    sys::call(nr::RT_SIGPENDING, [output(&mut pending), 8]);
+    let pending = pending();
     if pending & !mask == 0 {
         return None;
     }
@@ -77,8 +82,14 @@ pub fn deliver(mask: u64) -> Option<bool> {
     restarts
 }
 
+/// Sends a signal to this process. Like the kernel, it prefers the main thread.
 fn raise(signal: usize) -> isize {
-    sys::call(nr::KILL, [sys::call(nr::GETPID, []) as usize, signal])
+    let main = identity::process_id() as usize;
+    if threads::find(main).is_some() {
+        kill_thread(main, signal)
+    } else {
+        kill_thread(threads::current() as usize, signal)
+    }
 }
 
 pub fn raise_all(set: u64) {
@@ -87,10 +98,13 @@ pub fn raise_all(set: u64) {
     }
 }
 
-/// The process group also holds the copies of this client, so a signal for it goes to this process alone.
+/// The real process group holds all copies of this client, so a signal for a group goes to its leader alone.
 pub fn kill(call: &Call<'_>) -> isize {
     let [target, signal, ..] = call.arguments();
-    if target as i32 <= 0 || target as u32 == identity::process_id() { raise(signal) } else { call.forward() }
+    let (target, group) = ((target as i32).unsigned_abs(), sys::call(nr::GETPGID, [0]) as u32);
+    let is_own = [0, identity::process_id()].contains(&target)
+        || (call.arguments()[0] as i32) < 0 && [1, group].contains(&target);
+    if is_own { raise(signal) } else { sys::call(nr::KILL, [target as usize, signal]) }
 }
 
 pub fn kill_thread(id: usize, signal: usize) -> isize {
@@ -98,7 +112,7 @@ pub fn kill_thread(id: usize, signal: usize) -> isize {
         None => return ESRCH,
         Some(_) if signal > 64 => return EINVAL,
         Some(_) if signal == 0 => {}
-        Some(id) if id == threads::current() => raise_all(bit(signal)),
+        Some(id) if id == threads::current() && threads::is_running() => raise_all(bit(signal)),
         Some(id) => threads::post(id, signal),
     }
     0

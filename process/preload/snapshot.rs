@@ -9,7 +9,7 @@ use crate::raw::Global;
 use crate::raw::context::Call;
 use crate::raw::sys::{self, input, output};
 use crate::wire::{Frame, Tag};
-use crate::{files, network, polling};
+use crate::{children, files, network, polling, signals};
 
 /// A pipe or socket with more unread bytes cannot be copied.
 const MAX_UNREAD: usize = 64 << 10;
@@ -57,7 +57,11 @@ pub fn note_mapping(call: &Call<'_>) -> isize {
 /// Creates a copy that talks over the given channel. It becomes a child of the checker.
 pub fn copy(channel: usize) {
     const CLONE_PARENT: usize = 0x8000;
-    let can_copy = !HAS_SHARED_MEMORY.with(|it| *it);
+    // A copy would have neither the children nor the signals, and would share the memory and the files.
+    let can_copy = !(children::has_children()
+        || signals::pending() != 0
+        || HAS_SHARED_MEMORY.with(|it| *it)
+        || files::has_temporary_files());
     let copy = if can_copy { sys::call(nr::CLONE, [CLONE_PARENT | abi::SIGCHLD]) } else { -1 };
     if copy != 0 {
         sys::call(nr::CLOSE, [channel]);

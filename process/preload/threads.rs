@@ -51,6 +51,7 @@ struct Scheduler {
     /// Counts the events that may unblock a thread.
     epoch: u64,
     turn_began_in: u64,
+    idle_in: u64,
     is_newest_first: bool,
     created: u32,
 }
@@ -60,6 +61,7 @@ static SCHEDULER: Global<Scheduler> = Global::new(Scheduler {
     current: 0,
     epoch: 1,
     turn_began_in: 0,
+    idle_in: 0,
     is_newest_first: false,
     created: 0,
 });
@@ -111,6 +113,11 @@ pub fn note_progress() {
 
 pub fn current() -> u32 {
     SCHEDULER.with(|it| it.current)
+}
+
+/// Whether the current thread is running. Between turns, it only holds the stack on which the library waits.
+pub fn is_running() -> bool {
+    SCHEDULER.with(|it| it.epoch != it.idle_in)
 }
 
 /// The id that `gettid` returns. That of the main thread is the process id.
@@ -237,6 +244,7 @@ fn schedule() {
             continue;
         }
         let (deadline, has_run) = SCHEDULER.with(|it| (it.deadline(), it.epoch != it.turn_began_in));
+        SCHEDULER.with(|it| it.idle_in = it.epoch);
         control::idle(deadline, has_run);
         after = None;
     };

@@ -5,20 +5,27 @@
 //! has become more expensive than a copy. Parking affects only the cost: every repeated reaction must be the known one.
 
 use std::collections::{BTreeMap, HashMap};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 use std::time::{Duration, Instant};
 
+use overtake_platform::Refusal;
 use overtake_platform::refusal::Cause;
-use overtake_platform::{Refusal, io};
 use overtake_sim::runner::{ProcessSetup, Purpose};
 
 use crate::Command;
 use crate::instance::{Instance, Launch, reap_dying, refusals};
+use crate::parking::{self, Share};
 use crate::turn::{Reaction, Rest, Turn};
 
 /// A snapshot is kept where the turns since the last one took this many times as long as a copy.
 const SNAPSHOT_FACTOR: u32 = 6;
-const MAX_PARKED: usize = 1000;
+const MIN_PARKED: usize = 2;
+/// The processes of a command that has not run for this long are ended first.
+const MAX_IDLE: Duration = Duration::from_secs(5);
+
+overtake_platform::internal_static! {
+    static CACHES: Mutex<Vec<Weak<Cache>>> = Mutex::new(Vec::new());
+}
 
 type NodeId = usize;
 
@@ -43,7 +50,7 @@ struct Parked {
     is_snapshot: bool,
     /// How long it would take to get here from the nearest snapshot above.
     cost: Duration,
-    bytes: usize,
+    _share: Share,
     /// The process with the lowest value is ended first.
     worth: Duration,
 }
@@ -58,6 +65,7 @@ struct Tree {
     /// The moving average of the time that a copy takes.
     copy_cost: Option<Duration>,
     repetitions: usize,
+    last_parked: Option<Instant>,
 }
 
 pub struct Cache {
@@ -66,12 +74,27 @@ pub struct Cache {
 }
 
 impl Cache {
-    pub fn new(command: Command) -> Self {
-        Self { command, tree: Mutex::default() }
+    pub fn new(command: Command) -> Arc<Self> {
+        let cache = Arc::new(Self { command, tree: Mutex::default() });
+        let mut caches = CACHES.lock().unwrap_or_else(PoisonError::into_inner);
+        caches.retain(|cache| cache.strong_count() > 0);
+        caches.push(Arc::downgrade(&cache));
+        cache
     }
 
     fn tree(&self) -> MutexGuard<'_, Tree> {
         self.tree.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+/// Ends the processes of the commands that are idle. The caller's own tree is locked, and so is left alone.
+fn end_idle_commands() {
+    let caches: Vec<_> =
+        CACHES.lock().unwrap_or_else(PoisonError::into_inner).iter().filter_map(Weak::upgrade).collect();
+    for mut tree in caches.iter().flat_map(|cache| cache.tree.try_lock()) {
+        if tree.last_parked.is_some_and(|time| time.elapsed() > MAX_IDLE) {
+            tree.parked.clear();
+        }
     }
 }
 
@@ -205,19 +228,20 @@ impl Tree {
         is_snapshot: bool,
         memory: usize,
     ) -> Result<(), Refusal> {
-        let mut bytes = instance.memory();
+        let bytes = instance.memory();
         if bytes > memory {
             let evidence = format!("a client occupies {} MiB, and {} MiB are left for it", bytes >> 20, memory >> 20);
             return Err(Refusal::limit(evidence, "raise `--memory`"));
         }
-        let new = Parked { instance, is_snapshot, cost, bytes, worth: self.inflation + cost };
-        bytes += self.parked.values().map(|parked| parked.bytes).sum::<usize>();
-        // Each parked process needs a descriptor of the checker.
-        let max_parked = (io::max_descriptors() / 8).clamp(1, MAX_PARKED);
-        while bytes > memory || self.parked.len() >= max_parked {
+        let new = Parked { instance, is_snapshot, cost, _share: Share::new(bytes), worth: self.inflation + cost };
+        self.last_parked = Some(Instant::now());
+        if parking::is_over(memory) {
+            end_idle_commands();
+        }
+        // Other commands must not take the last few, or every turn would need a new start.
+        while parking::is_over(memory) && self.parked.len() > MIN_PARKED {
             let least = self.parked.iter().min_by_key(|(_, parked)| parked.worth).map(|(node, _)| *node);
-            let ended = least.and_then(|node| self.parked.remove(&node)).expect("the excess is parked");
-            (bytes, self.inflation) = (bytes - ended.bytes, ended.worth);
+            self.inflation = least.and_then(|node| self.parked.remove(&node)).expect("some are parked").worth;
         }
         self.parked.insert(node, new);
         Ok(())

@@ -32,9 +32,13 @@ const MAX_TURNS: usize = 10_000;
 pub struct Driver {
     ctx: Context,
     cursor: Cursor,
+    /// The working directory, with a slash at its end.
+    directory: String,
     network: Network,
     /// The client's ends of its connections to the protocols.
     ends: BTreeMap<ConnectionId, UnixStream>,
+    /// Ends that the client has closed. A server still executes the requests that it has received before.
+    closing: Vec<UnixStream>,
     steps: Steps,
     /// The error that a forked closure has returned.
     error: Option<String>,
@@ -64,12 +68,16 @@ impl Driver {
         environment::record(|usage| (usage.entropy, usage.random_numbers) = (true, true));
         let launch = Launch { seed: setup.seed, wall_clock: setup.wall_clock, addresses: addresses(&ctx) };
         let tape = sandbox::outside(|| Tape::start(&cache.command, &launch));
+        let directory = sandbox::outside(|| cache.command.directory.canonicalize()).unwrap_or_default();
+        let directory = directory.parent().map_or("\0".into(), |_| format!("{}/", directory.display()));
         let cursor = sandbox::outside(|| Cursor::new(cache, launch, setup));
         Self {
             network: Network::new(&ctx),
             ctx,
             cursor,
+            directory,
             ends: BTreeMap::new(),
+            closing: Vec::new(),
             steps: Steps::default(),
             error: None,
             rest: None,
@@ -83,7 +91,11 @@ impl Driver {
         let now = self.ctx.local_millis();
         for _ in 0..MAX_TURNS {
             let events = self.receive();
-            match self.rest {
+            match self.rest.clone() {
+                Some(Rest::Exited(result)) if self.closing.is_empty() => {
+                    return Poll::Ready(self.error.take().map_or(result, Err));
+                }
+                Some(Rest::Exited(_)) => return Poll::Pending,
                 Some(Rest::Idle(deadline)) if events.is_empty() && deadline.is_none_or(|it| it > now) => {
                     if let Some(deadline) = deadline {
                         let ctx = self.ctx.clone();
@@ -101,11 +113,9 @@ impl Driver {
             let reaction = sandbox::outside(|| self.cursor.advance(turn)).unwrap_or_else(|refusal| refusal.raise());
             taped.into_iter().for_each(|(tape, turn)| tape.push(turn, reaction.clone()));
             self.apply(&reaction);
-            if let Rest::Exited(result) = &reaction.rest {
-                self.ends.clear();
+            if let Rest::Exited(_) = reaction.rest {
+                self.closing.extend(std::mem::take(&mut self.ends).into_values());
                 self.steps = Steps::default();
-                self.serve();
-                return Poll::Ready(self.error.take().map_or_else(|| result.clone(), Err));
             }
         }
         let evidence = "the client keeps sending commands that concern only its connection, such as `PING`";
@@ -114,6 +124,10 @@ impl Driver {
 
     fn serve(&mut self) {
         while self.network.work() {}
+        if !self.closing.is_empty() && !self.network.owes_reply() {
+            self.closing.clear();
+            while self.network.work() {}
+        }
     }
 
     /// Takes what the servers have sent.
@@ -147,11 +161,12 @@ impl Driver {
                 Event::Open(id, STEP_PORT) => self.steps.open(*id),
                 Event::Open(id, port) => self.open(*id, *port),
                 Event::Data(id, bytes) => self.send(*id, bytes.clone()),
-                Event::Close(id) => _ = self.ends.remove(id),
+                Event::Close(id) => self.closing.extend(self.ends.remove(id)),
             }
             self.serve();
         }
-        reaction.log.iter().cloned().for_each(log);
+        // A trace may quote the log, and must replay in another checkout.
+        reaction.log.iter().for_each(|line| log(line.replace(&self.directory, "")));
         for directive in &reaction.directives {
             let mut directive = directive.clone().into_bytes();
             inside(&mut directive);

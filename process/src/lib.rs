@@ -13,7 +13,12 @@ mod instance;
 #[cfg(supported)]
 mod output;
 #[cfg(supported)]
+mod parking;
+#[cfg(all(supported, feature = "real"))]
 pub mod real;
+#[cfg(all(supported, not(feature = "real")))]
+#[path = "unrecorded.rs"]
+mod real;
 #[cfg(supported)]
 mod steps;
 #[cfg(supported)]
@@ -38,7 +43,7 @@ pub struct Command {
     pub directory: PathBuf,
     /// Variables that are added to the checker's own environment.
     pub environment: Vec<(String, String)>,
-    /// The bytes of memory that the parked processes of this command may occupy.
+    /// The bytes of memory that the parked processes of all commands may occupy while this one runs.
     pub memory: usize,
     /// What it is for.
     pub role: Role,
@@ -94,7 +99,7 @@ impl Command {
         let name = self.words.iter().map(|word| word.to_string_lossy()).collect::<Vec<_>>().join(" ");
         #[cfg(supported)]
         {
-            let cache = Arc::new(cache::Cache::new(self));
+            let cache = cache::Cache::new(self);
             Program::external(name, move |ctx| Box::pin(driver::Driver::new(ctx, cache.clone())))
         }
         #[cfg(not(supported))]

@@ -42,6 +42,12 @@ impl Lines {
 
 fn keep(is_error: bool, line: &[u8], reaction: &mut Reaction) {
     let line = String::from_utf8_lossy(line);
+    // A mark may follow an unfinished line.
+    let start = ["mark", "unmark"].iter().find_map(|word| line.find(&format!("{PREFIX} {word} ")));
+    if let Some(start @ 1..) = start.filter(|_| !is_error) {
+        keep(false, line[..start].as_bytes(), reaction);
+        return keep(false, line[start..].as_bytes(), reaction);
+    }
     match line.trim_end().strip_prefix(PREFIX) {
         Some(directive) if !is_error => reaction.directives.push(directive.trim_start().into()),
         _ if line.trim().is_empty() || line.starts_with(NOISE) => {}

@@ -60,7 +60,8 @@ impl<'a> Deepening<'a> {
     }
 
     fn deepen(&mut self) -> (Seen, Conclusion, Option<Coverage>) {
-        let mut level = Level::first(self.scenario.time(), self.scenario.budget().interrupts > 0);
+        let mut level =
+            Level::first(self.scenario.time(), self.scenario.budget().interrupts > 0, self.scenario.has_processes());
         let (mut passed, mut may_deepen, mut sides) = (None, true, Vec::new());
         loop {
             match self.search(&level) {

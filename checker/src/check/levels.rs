@@ -9,6 +9,8 @@ use crate::scenario::TimeSettings;
 /// The default bound on each client's observations, and the highest.
 const MIN_DEPTH: u16 = 16;
 const MAX_DEPTH: u16 = 2048;
+/// The default for processes. A lock of Curator whose session expires needs more than 16 steps to show its late write.
+const MIN_PROCESS_DEPTH: u16 = 32;
 /// The highest depth that an endless client must be followed to with long waits, which multiply its histories.
 const MAX_REQUIRED_DEPTH: u16 = 48;
 /// The bounds on idle instants until the stage that raises them.
@@ -65,9 +67,9 @@ pub(super) struct Level {
 }
 
 impl Level {
-    pub fn first(settings: TimeSettings, has_pauses: bool) -> Self {
+    pub fn first(settings: TimeSettings, has_pauses: bool, has_processes: bool) -> Self {
         let mut selection = Selection::unlimited(settings.bounds());
-        selection.depth = settings.depth.unwrap_or(MIN_DEPTH);
+        selection.depth = settings.depth.unwrap_or(if has_processes { MIN_PROCESS_DEPTH } else { MIN_DEPTH });
         selection.reorderings = settings.reorderings.unwrap_or(1);
         selection.overtakes = Some(settings.overtakes.unwrap_or(0));
         (selection.long_waits, selection.wait_idle, selection.patience) = (0, SHORT_WAIT, SHORT_PATIENCE);

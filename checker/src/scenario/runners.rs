@@ -72,6 +72,12 @@ impl Scenario {
         self.any_runner(|profile| profile.is_process)
     }
 
+    /// Whether every client is a command, as opposed to a closure.
+    #[doc(hidden)]
+    pub fn has_only_commands(&self) -> bool {
+        self.groups.iter().all(|group| group.program.profile().is_process)
+    }
+
     /// Whether the runner of any group passes the test.
     pub(super) fn any_runner(&self, test: impl Fn(Profile) -> bool) -> bool {
         self.groups.iter().any(|group| test(self.program_of(group).profile()))

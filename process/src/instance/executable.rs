@@ -54,6 +54,8 @@ pub fn inspect(program: &Path, directory: &Path) -> Result<(), Refusal> {
             path = OsStr::from_bytes(interpreter).into();
         } else if file.metadata().is_ok_and(|it| it.permissions().mode() & 0o6000 != 0) {
             return Err(refuse("sets its user or group id"));
+        } else if rustix::fs::fgetxattr(&file, "security.capability", &mut [0u8; 64][..]).is_ok() {
+            return Err(refuse("has file capabilities"));
         } else if start.starts_with(b"\x7fELF") {
             return obstacle(file).unwrap_or(Some("is not a 64-bit program")).map_or(Ok(()), |what| Err(refuse(what)));
         } else {

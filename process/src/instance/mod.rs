@@ -63,7 +63,9 @@ struct Progress {
 
 pub struct Instance {
     child: Child,
-    /// The child comes first.
+    /// How the child has ended. The client goes on until its descendants have ended too.
+    status: Option<Result<(), String>>,
+    /// The oldest comes first.
     processes: Vec<Process>,
     progress: Progress,
     lineage: Arc<Lineage>,
@@ -94,12 +96,13 @@ impl Instance {
             lineage: lineage.into(),
             unwelcomed: Some(unwelcomed),
             memory: None,
+            status: None,
         })
     }
 
     /// The bytes that the client occupies. Measuring that takes as long as a turn, so the value may be some turns old.
     pub fn memory(&mut self) -> usize {
-        const MAX_USES: u32 = 8;
+        const MAX_USES: u32 = 32;
         let measure = || (self.processes.iter().map(|process| child::memory(process.id)).sum(), 0);
         let (bytes, uses) = self.memory.filter(|(_, uses)| *uses < MAX_USES).unwrap_or_else(measure);
         self.memory = Some((bytes, uses + 1));
@@ -108,7 +111,7 @@ impl Instance {
 
     /// An independent client in the same state; `None` if it has several processes, or state that cannot be copied.
     pub fn copy(&mut self) -> Option<Self> {
-        let [original] = &self.processes[..] else { return None };
+        let ([original], None) = (&self.processes[..], &self.status) else { return None };
         if !original.state.is_idle || std::mem::replace(&mut self.progress.cannot_be_copied, true) {
             return None;
         }
@@ -133,6 +136,7 @@ impl Instance {
             lineage: self.lineage.clone(),
             unwelcomed: None,
             memory: None,
+            status: None,
         })
     }
 
@@ -147,21 +151,24 @@ impl Instance {
             match self.run(at, turn, &mut reaction, &mut patience)? {
                 Stop::Idle { has_run } => (at, settled) = (at + 1, if has_run { 1 } else { settled + 1 }),
                 Stop::Started => return Ok(reaction),
-                Stop::Exited if at == 0 => {
-                    if let Some(unwelcomed) = &self.unwelcomed {
-                        self.progress.lines.push(true, &unwelcomed.errors(), &mut reaction);
-                    }
-                    self.progress.lines.finish(&mut reaction);
-                    return Ok(Reaction { rest: Rest::Exited(self.child.wait()), ..reaction });
-                }
                 Stop::Exited => {
                     let Process { exit, state, .. } = self.processes.remove(at);
                     reaction.events.extend(state.connections.into_values().map(Event::Close));
                     // Its other descriptors may close after its channel.
-                    exit.iter().for_each(|exit| while poll(&mut [PollFd::new(exit, PollFlags::IN)], None).is_err() {});
+                    match exit {
+                        Some(exit) => while poll(&mut [PollFd::new(&exit, PollFlags::IN)], None).is_err() {},
+                        None => self.status = Some(self.child.wait()),
+                    }
                     settled = 0;
                 }
             }
+        }
+        if let (Some(status), []) = (&self.status, &self.processes[..]) {
+            if let Some(unwelcomed) = &self.unwelcomed {
+                self.progress.lines.push(true, &unwelcomed.errors(), &mut reaction);
+            }
+            self.progress.lines.finish(&mut reaction);
+            return Ok(Reaction { rest: Rest::Exited(status.clone()), ..reaction });
         }
         let deadline = self.processes.iter().filter_map(|process| process.state.deadline).min();
         Ok(Reaction { rest: Rest::Idle(deadline), ..reaction })

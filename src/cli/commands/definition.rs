@@ -202,7 +202,7 @@ impl Definition {
             let mut command = Command::new(words.split()?);
             command.directory = self.directory.as_ref().map_or_else(|| base.into(), |directory| base.join(directory));
             command.environment = self.env.clone().into_iter().chain(own.clone()).collect();
-            command.memory = memory / 2 / groups.len();
+            command.memory = memory / 2;
             command.role = role;
             Ok(command.into_program())
         };

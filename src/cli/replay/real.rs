@@ -16,7 +16,7 @@ const CHECK_PASSES: &str = "the check passes";
 
 /// `run` violates the trace's property.
 pub(super) fn confirm(run: &Run, trace: &Trace) -> Outcome<Real> {
-    if run.world.automaton().any_runner(|profile| !profile.is_process) {
+    if !run.scenario.has_only_commands() {
         return Err(super::needs_commands(&trace.scenario));
     }
     let steps: Vec<_> = run.taken.iter().map(|taken| taken.text.clone()).collect();

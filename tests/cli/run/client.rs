@@ -44,6 +44,7 @@ fn with_lock(token: &str, work: impl FnOnce()) {
     while redis.call(&format!("SET lock {token} NX PX 3000")).is_empty() {
         thread::sleep(Duration::from_secs(1));
     }
+    print!("working: ");
     println!("overtake: mark holds");
     work();
     println!("overtake: unmark holds");
@@ -132,6 +133,24 @@ fn main() {
         "parent" => {
             let child = Command::new(&args[0]).args(&args[2..]).env_remove("LD_PRELOAD").status().unwrap();
             assert!(child.success());
+        }
+        "orphan" => {
+            #[expect(clippy::zombie_processes, reason = "the child is to outlive its parent")]
+            Command::new(&args[0]).args(&args[2..]).spawn().unwrap();
+        }
+        // The last request is still queued behind another when the client exits.
+        "no-reply" => {
+            let mut redis = Redis::connect();
+            let count = redis.number("count");
+            write!(redis.0.get_mut(), "SET seen 1\r\nPING\r\nSET count {}\r\n", count + 1).unwrap();
+        }
+        "temporary" => {
+            let mut redis = Redis::connect();
+            let folders = (0..).map(|number| env::current_dir().unwrap().join(format!("tmp{number}")));
+            let folder = folders.into_iter().find(|folder| fs::create_dir(folder).is_ok()).unwrap();
+            redis.call("INCR count");
+            fs::write(folder.join("file"), redis.call("INCR count")).unwrap();
+            fs::remove_dir_all(folder).unwrap();
         }
         "exec" => _ = Command::new(&args[2]).status(),
         "file" => {

@@ -5,6 +5,7 @@
 mod client;
 mod config;
 mod errors;
+mod real;
 mod verdicts;
 
 use std::path::{Path, PathBuf};

@@ -75,7 +75,18 @@ fn a_late_client_has_a_later_wall_clock() {
 #[test]
 fn a_child_process_is_controlled_too() {
     expect(&run("", "parent racy"), 1, &[SERIAL]);
+    expect(&run("", "orphan racy"), 1, &[SERIAL]);
     expect(&run("", "parent lock 2"), 0, &["at most one live holder"]);
+}
+
+#[test]
+fn requests_are_executed_after_their_client_has_exited() {
+    expect(&run("", "no-reply"), 1, &[SERIAL]);
+}
+
+#[test]
+fn a_temporary_directory_belongs_to_one_run() {
+    expect(&run("", "temporary"), 0, &[]);
 }
 
 #[test]
