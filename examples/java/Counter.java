@@ -14,7 +14,7 @@ import org.apache.curator.retry.ExponentialBackoffRetry;
  *
  * <p>{@code Counter bug} trusts the lock. A Full GC can outlast the session, and the write then arrives after that of
  * the next holder. {@code Counter fix} sends the number of its lock node as a fencing token, and fails if Redis has
- * seen a higher one.
+ * seen a higher one. {@code Counter setup} creates the parent of the lock nodes.
  */
 public final class Counter {
     private static final String FENCED_READ =
@@ -38,6 +38,10 @@ public final class Counter {
         var retry = new ExponentialBackoffRetry(1000, 3);
         try (CuratorFramework client = CuratorFrameworkFactory.newClient(System.getenv("ZOOKEEPER"), retry)) {
             client.start();
+            if (args[0].equals("setup")) {
+                client.create().forPath("/lock");
+                return;
+            }
             var mutex = new Mutex(client);
             mutex.acquire();
             System.out.println("overtake: mark works");

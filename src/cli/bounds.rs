@@ -157,7 +157,9 @@ impl Bounds {
                 let invalid = |_| Failure::bad_input(format!("`{key}` takes a number, not {value:?}"));
                 bounds.faults.push((flag, value.parse().map_err(invalid)?));
             } else {
-                return Err(Failure::bad_input(format!("unknown key {key:?}; the keys are the flags of `run`")));
+                return Err(Failure::bad_input(format!(
+                    "unknown key {key:?}; the keys are the flags of `run`, such as `key-expiries`"
+                )));
             }
         }
         Ok(bounds)

@@ -29,6 +29,8 @@ fn connect(url: &str) -> RedisResult<Connection> {
 
 #[test]
 fn a_client_may_block_on_another_thread() {
+    // tokio's statics then hold descriptors of this process.
+    tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
     let add = |is_atomic: bool| {
         let client = move |host: Context| async move {
             let url = host.redis_url();

@@ -127,6 +127,10 @@ pub fn nobody_takes_anothers_key() -> Property {
         let stores = view.stores();
         let in_redis = stores.redis.iter().find_map(|redis| redis.seized());
         let Some(seized) = in_redis.or_else(|| stores.dht.as_ref()?.seized()) else { return Ok(()) };
+        // A key from the initial data belongs to no client.
+        if slot_of(seized.from) >= view.clients().count() {
+            return Ok(());
+        }
         let name = |process| view.client(slot_of(process)).name().to_owned();
         let (by, from) = (name(seized.by), name(seized.from));
         Err(format!("{by} has {} `{}`, a key of {from}", seized.how, seized.key.short()))

@@ -27,7 +27,7 @@ pub fn find(program: &OsStr, directory: &Path, search_path: &OsStr) -> Result<Pa
     let is_program =
         |path: &PathBuf| path.metadata().is_ok_and(|it| it.is_file() && it.permissions().mode() & 0o111 != 0);
     candidates.into_iter().find(is_program).ok_or_else(|| {
-        let help = "give the program and its arguments as separate words, as in `-- python3 job.py`";
+        let help = "give the program and its arguments as separate words, as in `-- python3 job.py`, or `chmod +x` it";
         cannot_run(format!("there is no executable file {program:?}{place}"), help)
     })
 }

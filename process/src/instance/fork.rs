@@ -3,10 +3,12 @@
 
 use std::ffi::CString;
 use std::io;
-use std::os::fd::{AsRawFd, BorrowedFd, OwnedFd};
+use std::os::fd::{AsRawFd, BorrowedFd, OwnedFd, RawFd};
+use std::os::unix::net::UnixStream;
 
 use overtake_host::forked::{self, System};
 use overtake_sim::program::machine::{Code, RealServers};
+use rustix::io::fcntl_dupfd_cloexec;
 use rustix::process::Pid;
 
 use super::child::Child;
@@ -15,6 +17,8 @@ use crate::Closure;
 
 /// Unoptimised libraries need a deep stack.
 const STACK_SIZE: usize = 16 << 20;
+/// The library reserves descriptors just above this.
+const MAX_STAND_IN: RawFd = 760;
 
 fn print(mut bytes: &[u8]) {
     // SAFETY: the child's standard output stays open.
@@ -66,6 +70,7 @@ pub fn spawn(closure: &Closure, launch: &Launch, library: &str, streams: [OwnedF
 
 /// Leaves the child with only these descriptors, and loads the library, whose constructor takes control.
 fn attach(library: &CString, streams: &[OwnedFd; 3]) {
+    let sockets: Vec<_> = (3..MAX_STAND_IN).filter(|number| is_nonblocking_socket(*number)).collect();
     // SAFETY: the strings are terminated, and no other thread reads the environment. The child exits without returning
     // to the parent's code, so the owners of the closed descriptors are never dropped.
     let is_attached = unsafe {
@@ -75,7 +80,33 @@ fn attach(library: &CString, streams: &[OwnedFd; 3]) {
             && libc::setenv(c"LD_PRELOAD".as_ptr(), library.as_ptr(), 1) == 0
             && !libc::dlopen(library.as_ptr(), libc::RTLD_NOW).is_null()
     };
-    if !is_attached {
+    if !is_attached || stand_in_for(&sockets).is_err() {
         exit_with(127);
     }
+}
+
+fn is_nonblocking_socket(number: RawFd) -> bool {
+    let (mut kind, mut len) = (0, size_of::<libc::c_int>() as libc::socklen_t);
+    // SAFETY: the buffer has the given length, and the calls fail for a number that is not open.
+    unsafe {
+        libc::getsockopt(number, libc::SOL_SOCKET, libc::SO_DOMAIN, (&raw mut kind).cast(), &raw mut len) == 0
+            && kind == libc::AF_UNIX
+            && libc::fcntl(number, libc::F_GETFL) & libc::O_NONBLOCK != 0
+    }
+}
+
+/// Lets these numbers refer to a socket that is never readable.
+///
+/// tokio keeps a socket pair for signals in a static, and cannot start a runtime if that is closed.
+fn stand_in_for(numbers: &[RawFd]) -> io::Result<()> {
+    let (near, far) = UnixStream::pair()?;
+    near.set_nonblocking(true)?;
+    let ends = (fcntl_dupfd_cloexec(&near, MAX_STAND_IN)?, fcntl_dupfd_cloexec(&far, MAX_STAND_IN)?);
+    drop((near, far));
+    for number in numbers {
+        // SAFETY: the number is closed, and its owner in the parent's memory gets a socket back.
+        unsafe { libc::dup2(ends.0.as_raw_fd(), *number) };
+    }
+    std::mem::forget(ends);
+    Ok(())
 }

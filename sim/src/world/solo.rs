@@ -1,7 +1,7 @@
 //! Runs one program alone and without faults, under the clock, against a copy of some data.
 
 use super::clock::{Clock, ClockEvent, Timekeeping};
-use super::{Budget, ClientSetup, Engine, Reductions, ServerData, Setup, Step, TimeBounds, World};
+use super::{Budget, ClientSetup, Engine, Reductions, ServerData, Setup, Step, StepKind, TimeBounds, World};
 use crate::program::{Automaton, Outcome, ProgramError};
 
 /// Runs the clients of a setup one at a time. All runs share a tree of histories, so a client is only executed where
@@ -144,11 +144,15 @@ fn run_to_end(world: &World, start: u64) -> SoloRun {
 }
 
 /// What is due expires first, and time passes only when nothing else can happen. Work takes no time.
+///
+/// Replies go before calls, and the newest call goes first. Concurrent tasks of the client thus run one after another.
 fn next_step(enabled: &[Step]) -> Option<Step> {
     let rank = |step: Step| match ClockEvent::of(step) {
-        Some(ClockEvent::Expire(_)) => Some(0),
-        None if !step.is_fault() && !step.is_unusual() => Some(1),
-        Some(ClockEvent::Advance) => Some(2),
+        Some(ClockEvent::Expire(_)) => Some((0, 0)),
+        None if step.is_fault() || step.is_unusual() => None,
+        None if step.kind == StepKind::Call => Some((2, u16::MAX - step.arg)),
+        None => Some((1, 0)),
+        Some(ClockEvent::Advance) => Some((3, 0)),
         _ => None,
     };
     enabled.iter().filter_map(|step| Some((rank(*step)?, *step))).min_by_key(|(rank, _)| *rank).map(|(_, step)| step)

@@ -9,6 +9,7 @@ use overtake_process::{Command, Role};
 use overtake_sim::program::Program;
 use serde::{Deserialize, Serialize};
 
+use super::locks::nobody_takes_anothers_lock;
 use crate::cli::bounds::Bounds;
 use crate::cli::exit::{Failure, Outcome};
 
@@ -40,7 +41,7 @@ pub enum DefaultProperty {
     Ends,
     /// At most one client has the mark `holds`
     Holds,
-    /// Nobody deletes, overwrites or renews another client's expiring key
+    /// Nobody deletes, overwrites or renews another client's lock
     Keys,
     /// The final data is that of a serial order
     Serial,
@@ -175,7 +176,7 @@ impl Definition {
             scenario = scenario.property_if_it_applies(properties::at_most_one_live_holder());
         }
         if has(DefaultProperty::Keys) {
-            scenario = scenario.property_if_it_applies(properties::nobody_takes_anothers_key());
+            scenario = scenario.property_if_it_applies(nobody_takes_anothers_lock());
         }
         if has(DefaultProperty::Ends) {
             scenario = scenario.property_if_it_applies(properties::nobody_waits_forever());

@@ -2,6 +2,7 @@
 
 mod config;
 mod definition;
+mod locks;
 mod run;
 
 pub(super) use config::load;

@@ -2,7 +2,7 @@
 
 use std::ffi::OsString;
 use std::hash::{DefaultHasher, Hash, Hasher};
-use std::path::{Path, PathBuf};
+use std::path::{Component, Path, PathBuf};
 
 use super::config;
 use super::definition::{DefaultProperty, Definition, Servers, Words};
@@ -75,7 +75,7 @@ impl Running {
         let value = |text: String| text.parse().map_or(toml::Value::String(text), toml::Value::Integer);
         Ok(Definition {
             name: self.name.clone().unwrap_or_else(|| self.command.join(" ")),
-            directory: Some(directory),
+            directory: way_back(self.save.as_deref().and_then(Path::parent).unwrap_or(&self.output.out), directory),
             redis: self.redis.map(Servers::Count),
             memcached: self.memcached.map(Servers::Count),
             mongodb: self.mongodb,
@@ -95,10 +95,20 @@ impl Running {
     }
 }
 
+/// The current directory as seen from `folder`: relative if that lies below it, so that both can move together.
+fn way_back(folder: &Path, current: PathBuf) -> Option<PathBuf> {
+    let below = folder.components().filter(|part| *part != Component::CurDir);
+    let is_link = folder.ancestors().any(Path::is_symlink);
+    let up: Option<PathBuf> =
+        below.map(|part| (matches!(part, Component::Normal(_)) && !is_link).then_some("..")).collect();
+    Some(up.unwrap_or(current)).filter(|path| !path.as_os_str().is_empty())
+}
+
 /// A trace never names a command to run, so a counterexample is saved together with a file that defines its scenario.
 pub fn run(line: &CommandLine, how: &Running, typed: &[OsString]) -> Outcome {
     let definition = how.definition()?;
-    let (scenario, text) = (definition.scenario(Path::new("."), how.search.memory)?, config::text(&definition)?);
+    let scenario = Definition { directory: None, ..definition.clone() }.scenario(Path::new("."), how.search.memory)?;
+    let text = config::text(&definition)?;
     let path = how.save.clone().unwrap_or_else(|| {
         let mut hasher = DefaultHasher::new();
         text.hash(&mut hasher);

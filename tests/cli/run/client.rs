@@ -93,7 +93,6 @@ fn main() {
         "threads" => {
             let threads = [(); 2].map(|()| thread::spawn(|| Redis::connect().read_and_write()));
             threads.into_iter().for_each(|thread| thread.join().unwrap());
-            assert_eq!(Redis::connect().number("count"), 2, "the threads lost an update");
         }
         "thread-order" => {
             Redis::connect().call("INCR count");
@@ -151,6 +150,14 @@ fn main() {
             redis.call("INCR count");
             fs::write(folder.join("file"), redis.call("INCR count")).unwrap();
             fs::remove_dir_all(folder).unwrap();
+        }
+        "rate-limit" => _ = ["INCR hits", "EXPIRE hits 60"].map(|command| Redis::connect().call(command)),
+        "send" => _ = Redis::connect().call(&args[2]),
+        "touch-session" => {
+            let mut redis = Redis::connect();
+            if !redis.call("GET session").is_empty() {
+                redis.call(&format!("SET session touched EX 3600{}", if args[2] == "fix" { " XX" } else { "" }));
+            }
         }
         "exec" => _ = Command::new(&args[2]).status(),
         "file" => {

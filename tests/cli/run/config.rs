@@ -63,6 +63,19 @@ fn clients_have_commands_of_their_own() {
 }
 
 #[test]
+fn an_expiring_key_must_not_come_back() {
+    let check = |variant: &str| {
+        let clients = format!(
+            "[{{ command = './client touch-session {variant}' }}, {{ command = './client send \"DEL session\"' }}]"
+        );
+        let rest = format!("setup = './client send \"SET session new EX 3600\"'\nclient = {clients}");
+        with_config(&scenario("logout", &rest)).run(&["check", "logout"])
+    };
+    expect(&check("bug"), 1, &["session is \"touched\" with a TTL, and would be absent"]);
+    expect(&check("fix"), 0, &[]);
+}
+
+#[test]
 fn hunts_and_margins_work() {
     let folder = with_config(
         &(scenario("count", "command = './client racy'") + &scenario("lock", "command = './client lock 2'")),

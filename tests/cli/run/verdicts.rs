@@ -26,6 +26,11 @@ fn sleeps_and_leases_share_the_clock() {
 }
 
 #[test]
+fn clients_may_share_an_expiring_key_that_is_no_lock() {
+    expect(&run("", "rate-limit"), 0, &[]);
+}
+
+#[test]
 fn a_busy_wait_takes_time() {
     expect(&run("--long-waits 0", "busy-lock 5"), 1, &["hold the lock at the same time"]);
 }
@@ -43,7 +48,7 @@ fn each_client_has_its_own_statics() {
 
 #[test]
 fn the_threads_of_one_client_race() {
-    expect(&run("--clients 1", "threads"), 1, &["the threads lost an update"]);
+    expect(&run("--clients 1", "threads"), 1, &["count is \"1\", and would be \"2\""]);
 }
 
 #[test]

@@ -18,6 +18,8 @@ const MAX_SHOWN: usize = 160;
 pub(super) struct Losses {
     pub early_expiry: bool,
     pub eviction: bool,
+    /// A fault or a failure may have kept a client from deleting an expiring key, such as its lock.
+    pub cleanup: bool,
 }
 
 /// Data that is ready for comparisons.
@@ -89,7 +91,9 @@ impl Contents {
                         let is_fresh = own.is_fresh(record, losses);
                         let conflicts =
                             |it: &Record| it.life == Life::Lasting || is_fresh && other.is_fresh(it, losses);
-                        (!namesakes.any(conflicts)).then_some("data that expires")
+                        let outlasts_both = is_fresh && other.is_fresh(record, losses) && !losses.cleanup;
+                        let must_exist = outlasts_both && namesakes.clone().next().is_none();
+                        (!must_exist && !namesakes.any(conflicts)).then_some("data that expires")
                     }
                     Life::EmptyNode { is_parent } => is_parent.then_some("empty parent nodes"),
                 };

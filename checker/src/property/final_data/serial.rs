@@ -178,7 +178,9 @@ fn has_struck(view: &View<'_>, fault: Fault) -> usize {
 
 fn losses(view: &View<'_>) -> Losses {
     let eviction = [Fault::Eviction, Fault::NodeLoss, Fault::NodeRestart].iter().any(|it| has_struck(view, *it) > 0);
-    Losses { early_expiry: has_struck(view, Fault::KeyExpiry) > 0, eviction }
+    let has_failed = view.clients().any(|client| client.outcome() != Some(&Outcome::Finished));
+    let cleanup = has_failed || Fault::ALL.into_iter().any(|fault| has_struck(view, fault) > 0);
+    Losses { early_expiry: has_struck(view, Fault::KeyExpiry) > 0, eviction, cleanup }
 }
 
 fn groups(view: &View<'_>, actual: &Contents, losses: Losses) -> Vec<Group> {
