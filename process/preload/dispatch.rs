@@ -3,7 +3,7 @@
 use crate::abi::error::{EINVAL, ENOSYS};
 use crate::abi::{self, nr};
 use crate::raw::context::Call;
-use crate::raw::{memory, sys};
+use crate::raw::{Global, memory, sys};
 use crate::wire::Tag;
 use crate::{children, clock, control, files, futex, identity, network, polling, signals, snapshot, threads};
 
@@ -18,9 +18,13 @@ const F_SETLKW: usize = 7;
 const F_OFD_SETLK: usize = 37;
 const F_OFD_SETLKW: usize = 38;
 
+/// The numbers of the last two calls, the older first.
+static RECENT: Global<[usize; 2]> = Global::new([0; 2]);
+
 pub fn handle(call: &mut Call<'_>) -> isize {
     threads::note_progress();
     let (number, [first, second, third, fourth, ..]) = (call.number(), call.arguments());
+    let previous = RECENT.with(|recent| std::mem::replace(recent, [recent[1], number]));
     if !may_be_busy_waiting(number, first) {
         clock::reset_spins();
     }
@@ -72,6 +76,8 @@ pub fn handle(call: &mut Call<'_>) -> isize {
         nr::ALARM => signals::set_alarm(1000 * u64::from(first as u32), 0).0.div_ceil(1000) as isize,
         nr::SETITIMER if first == ITIMER_REAL => signals::setitimer(second, third),
         nr::TIMER_CREATE => control::refuse(Tag::Unsupported, "a timer from `timer_create`"),
+        // The crate `polling`, which `async-io` uses, starts with these calls. It falls back to the timeout of `epoll`.
+        nr::TIMERFD_CREATE if previous == [nr::EPOLL_CREATE1, nr::EVENTFD2] => ENOSYS,
         nr::TIMERFD_CREATE => control::refuse(Tag::Unsupported, "a timer from `timerfd_create`"),
 
         nr::GETRANDOM => identity::fill_random(first, second),
