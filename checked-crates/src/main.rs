@@ -4,6 +4,7 @@
 //! `cargo run --manifest-path checked-crates/Cargo.toml` checks them all; `check`, `replay` and the other commands work
 //! as in `overtake`. `table` and `chart` print their parts of `REPORT.md`.
 
+mod limits;
 mod locks;
 mod margins;
 mod memcached;
@@ -34,6 +35,7 @@ fn scenarios() -> Vec<Scenario> {
         mongodb::scenarios(),
         sessions::scenarios(),
         memcached::scenarios(),
+        limits::scenarios(),
     ]
     .into_iter()
     .flatten()

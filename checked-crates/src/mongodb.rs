@@ -102,6 +102,17 @@ async fn watches(host: Context, lost: impl FnOnce(&MongoLockHandle) -> watch::Re
     lock.release().await.map_err(told)
 }
 
+/// Waits for the lock, works and drops the guard. Another thread then releases the lock, so the process stays a while.
+async fn mongodb_lock(host: Context) -> Result<(), String> {
+    let client = Client::with_uri_str(host.mongodb_url()).await.map_err(told)?;
+    let mutex = mongodb_lock::Mutex::new(&client.database("shop"), "locks").await.map_err(told)?;
+    let guard = mutex.lock(LASTS / 2, LASTS / 3, "orders").await.map_err(told)?;
+    works(&host).await;
+    drop(guard);
+    tokio::time::sleep(Duration::from_secs(1)).await;
+    Ok(())
+}
+
 const ONE: &str = "at most one client believes it holds the lock";
 const LEFT: &str = "nothing is left behind";
 const TRUE: &str = "a lock that is said to be lost is lost";
@@ -116,6 +127,15 @@ pub fn scenarios() -> Vec<Scenario> {
     };
     let mongo_lock_async = || scenario("").mongodb().clients(2, mongo_lock_async).may_fail();
     let distributed_lock = || scenario("").mongodb().clients(2, distributed_lock_mongo).may_fail();
+    let mongodb_lock = |name: &str| {
+        let two = scenario("").mongodb().in_processes().clients(2, mongodb_lock).may_fail();
+        judged(&format!("mongodb-lock 0.3.0{name}"), two).always(LEFT, |world| {
+            match world.everybody_is_done() && !world.documents("shop.locks").is_empty() {
+                true => Err("everybody is done, and the lock is still taken".into()),
+                false => Ok(()),
+            }
+        })
+    };
     fn late<L: Tried + 'static>(name: &str) -> Scenario {
         let two = scenario("").mongodb().client("overruns", overruns::<L>).client("follows", follows::<L>);
         judged(name, two).about(
@@ -160,6 +180,8 @@ pub fn scenarios() -> Vec<Scenario> {
             .expect_violation(TRUE)
             .fixed_by("distributed-lock-mongo 0.2.0, lost_token, repaired"),
         watched("distributed-lock-mongo 0.2.0, lost_token, repaired", |_| repaired::lost_token()),
+        mongodb_lock(""),
+        mongodb_lock(", a process dies").crashes(1).expect_violation(LEFT),
     ]
 }
 

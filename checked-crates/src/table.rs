@@ -14,12 +14,6 @@ const COLUMNS: [(&[&str], &str); 5] = [
     (&["the key expires", "a session expires"], "the key or session expires"),
 ];
 
-/// What cannot run, and why.
-pub const REFUSED: [(&str, &str, &str); 2] = [
-    ("redis-rate 0.1.1", "rate limit", "asks the server by calls that block their thread"),
-    ("mongodb-lock 0.3.0", "lock", "gives the lock back on a thread of its own"),
-];
-
 fn row_and_column(scenario: &Scenario) -> (&str, usize) {
     let name = scenario.name();
     let ends = |column: &(&[&str], &str)| {
@@ -54,18 +48,11 @@ pub fn table(scenarios: &[Scenario]) -> String {
     for (name, recipe, cells) in rows {
         let _ = writeln!(table, "| {name} | {recipe} | {} |", cells.join(" | "));
     }
-    for (name, recipe, why) in REFUSED {
-        let _ = writeln!(table, "| {name} | {recipe} | cannot run: {why} {}|", "| ".repeat(COLUMNS.len() - 1));
-    }
     table
 }
 
 #[cfg(test)]
 mod tests {
-    use overtake::{Context, Options, Verdict, check, property};
-
-    use crate::scenario;
-
     #[test]
     fn the_report_has_the_table_of_today() {
         let kept = include_str!("../../src/report/crates.md");
@@ -74,33 +61,5 @@ mod tests {
             kept,
             "write it with: cargo run … -- table > src/report/crates.md"
         );
-    }
-
-    #[test]
-    fn what_cannot_run_says_why() {
-        async fn asks(host: Context) -> Result<(), String> {
-            let client = redis_rate_redis::Client::open(host.redis_url()).map_err(|error| error.to_string())?;
-            let limit = redis_rate::new_limit!(1, 5, 10);
-            redis_rate::Limiter::new(client).allow("orders", &limit).map(drop).map_err(|error| error.to_string())
-        }
-        let limit = scenario("redis-rate").redis().clients(1, asks).property(property::nobody_waits_forever());
-        let verdict = check(&limit, &Options::default()).unwrap().verdict;
-        assert!(
-            matches!(&verdict, Verdict::NotCheckable(why) if why.contains("a call that blocks its thread")),
-            "{verdict:?}"
-        );
-    }
-
-    #[test]
-    fn a_lock_that_needs_a_thread_says_so() {
-        async fn holds(host: Context) -> Result<(), String> {
-            let client = mongodb::Client::with_uri_str(host.mongodb_url()).await.map_err(|error| error.to_string())?;
-            let lock = mongodb_lock::Mutex::new(&client.database("shop"), "locks").await;
-            let lock = lock.map_err(|error| error.to_string())?;
-            lock.lock_default("orders").await.map(drop).map_err(|error| error.to_string())
-        }
-        let lock = scenario("mongodb-lock").mongodb().clients(1, holds).property(property::nobody_waits_forever());
-        let verdict = check(&lock, &Options::default()).unwrap().verdict;
-        assert!(matches!(&verdict, Verdict::NotCheckable(why) if why.contains("thread")), "{verdict:?}");
     }
 }

@@ -1,16 +1,18 @@
 //! Both findings on a real ensemble of two servers, from Debian's package.
 
 use std::cell::Cell;
+use std::fmt::Debug;
 use std::path::Path;
 use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
-use overtake::RealServers;
+use overtake::{Context, RealServers};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::time::{sleep, timeout};
-use zookeeper_client::{Client, Error};
+use zookeeper_client::Client;
 
+use super::{v0_8, v0_11};
 use crate::real::Server;
 
 const MOMENT: Duration = Duration::from_millis(50);
@@ -62,7 +64,7 @@ async fn until(is_so: impl AsyncFn() -> bool) {
 }
 
 /// The program must come to wait behind a node of its own session.
-async fn waits_for_itself(observer: &Client, program: impl Future<Output = Result<(), Error>>) {
+async fn waits_for_itself(observer: &Client, program: impl Future<Output = Result<(), impl Debug>>) {
     let mut program = Box::pin(program);
     let ended = timeout(Duration::from_secs(10), &mut program).await;
     assert!(ended.is_err(), "it has ended: {ended:?}");
@@ -78,6 +80,19 @@ async fn waits_for_itself(observer: &Client, program: impl Future<Output = Resul
 #[tokio::test]
 #[ignore = "needs a real server"]
 async fn real_servers_keep_a_node_that_nobody_knows() {
+    orphans_nodes(v0_8::holds, v0_8::gives_up_once).await;
+}
+
+#[tokio::test]
+#[ignore = "needs a real server"]
+async fn real_servers_keep_a_node_of_version_0_11_as_well() {
+    orphans_nodes(v0_11::holds, v0_11::gives_up_once).await;
+}
+
+async fn orphans_nodes<E: Debug>(
+    holds: impl AsyncFn(Context, usize) -> Result<(), E>,
+    gives_up_once: impl AsyncFn(Context) -> Result<(), E>,
+) {
     let free = [(); 6].map(|()| std::net::TcpListener::bind("127.0.0.1:0").unwrap());
     let [follower, leader, quorum_1, votes_1, quorum_2, votes_2] = free.map(|port| port.local_addr().unwrap().port());
     let (link, door) =
@@ -124,10 +139,10 @@ async fn real_servers_keep_a_node_that_nobody_knows() {
     let findings = async {
         let address = |port: u16| format!("127.0.0.1:{port}");
         let host = |port| RealServers { zookeeper: Some(address(port)), ..Default::default() }.host();
-        until(async || super::holds(host(follower), 1).await.is_ok()).await;
+        until(async || holds(host(follower), 1).await.is_ok()).await;
         let observer = Client::connect(&address(leader)).await.unwrap();
-        waits_for_itself(&observer, super::gives_up_once(host(leader))).await;
-        waits_for_itself(&observer, super::holds(host(port(&door)), 1)).await;
+        waits_for_itself(&observer, gives_up_once(host(leader))).await;
+        waits_for_itself(&observer, holds(host(port(&door)), 1)).await;
     };
     tokio::select! {
         done = timeout(Duration::from_secs(180), findings) => done.expect("this test needs the package zookeeper"),
