@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use overtake_checker::Property;
-use overtake_checker::property::Kind;
+use overtake_checker::property::{Kind, Requirement};
 use overtake_models::properties::nobody_takes_anothers_key;
 use overtake_recipes::client::stores::dht::Request;
 use overtake_sim::names::Data;
@@ -20,7 +20,7 @@ pub fn nobody_takes_anothers_lock() -> Property {
         let violation = check(view).err().filter(|_| seized(view).is_some_and(|seized| is_lock(view, seized)));
         violation.map_or(Ok(()), |why| Err(format!("{why}; if that is no lock, use `--without keys`")))
     }));
-    property
+    property.requires(Requirement::ExpiringKeys)
 }
 
 fn seized<'a>(view: &View<'a>) -> Option<&'a Seized> {

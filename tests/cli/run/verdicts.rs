@@ -12,6 +12,11 @@ fn a_lost_update_is_found_without_a_property() {
 }
 
 #[test]
+fn the_default_properties_fit_every_server() {
+    expect(&run("--memcached --mongodb --zookeeper", "atomic"), 0, &[]);
+}
+
+#[test]
 fn setup_and_check_are_programs() {
     let flags = "--setup './client set 5' --check './client expect 7'";
     expect(&run(flags, "racy"), 1, &["the check passes", "the count is wrong"]);
