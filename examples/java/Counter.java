@@ -18,8 +18,8 @@ import org.apache.curator.retry.ExponentialBackoffRetry;
  */
 public final class Counter {
     private static final String FENCED_READ =
-        "if tonumber(redis.call('get', 'fence') or -1) < tonumber(ARGV[1]) then redis.call('set', 'fence', ARGV[1]) end "
-            + "return tonumber(redis.call('get', 'counter') or 0)";
+        "if tonumber(redis.call('get', 'fence') or -1) < tonumber(ARGV[1]) then "
+            + "redis.call('set', 'fence', ARGV[1]) end return tonumber(redis.call('get', 'counter') or 0)";
     private static final String FENCED_WRITE =
         "if redis.call('get', 'fence') ~= ARGV[1] then return 0 end redis.call('set', 'counter', ARGV[2]) return 1";
 

@@ -55,7 +55,8 @@ const operations = {
     await db.collection("users").updateOne({ guid: "u", createdOn: { $lt: LEGACY } }, { $set: { legacy: true } });
   },
   async registerAgain(db) {
-    await db.collection("users").updateOne({ guid: "u" }, { $set: { createdOn: new Date("2024-06-01"), legacy: false } });
+    const fields = { createdOn: new Date("2024-06-01"), legacy: false };
+    await db.collection("users").updateOne({ guid: "u" }, { $set: fields });
   },
 
   // 5: close the open payments, while a customer completes one.

@@ -249,12 +249,12 @@ pub(super) fn finding(checked: &Checked, finding: &Finding, verbose: bool, is_to
         explain(&checked.world, &finding.taken, finding.cycle)?;
         return say("");
     }
-    last_output(&checked.world, &finding.taken)
+    printed(&checked.world, &finding.taken)
 }
 
-/// The last lines that each process has printed, such as a stack trace.
-fn last_output(world: &World, taken: &[Taken]) -> Outcome<()> {
-    const MAX_LINES: usize = 12;
+/// What each process has printed. A stack trace has its message at the start or at the end, so the middle is left out.
+fn printed(world: &World, taken: &[Taken]) -> Outcome<()> {
+    const MAX_LINES: usize = 16;
     let states = std::iter::once(world.initial()).chain(taken.iter().map(|taken| &taken.state[..]));
     let views: Vec<_> = states.map(|state| world.view(state)).collect();
     for (slot, client) in world.setup().clients.iter().enumerate() {
@@ -262,11 +262,13 @@ fn last_output(world: &World, taken: &[Taken]) -> Outcome<()> {
             continue;
         }
         let later = views.windows(2).flat_map(|pair| pair[1].client(slot).logged_since(Some(&pair[0].client(slot))));
-        let lines: Vec<_> = views[0].client(slot).logged_since(None).into_iter().chain(later).collect();
+        let mut lines: Vec<_> = views[0].client(slot).logged_since(None).into_iter().chain(later).collect();
+        if lines.len() > MAX_LINES {
+            lines.splice(MAX_LINES / 2..lines.len() - MAX_LINES / 2, ["… (-v shows all)".into()]);
+        }
         if !lines.is_empty() {
-            let more = if lines.len() > MAX_LINES { " (-v shows all)" } else { "" };
-            paragraph(2, &format!("{} printed{more}:", client.name))?;
-            for line in &lines[lines.len().saturating_sub(MAX_LINES)..] {
+            paragraph(2, &format!("{} printed:", client.name))?;
+            for line in &lines {
                 say(format!("  > {}", escape::terminal(line)))?;
             }
             say("")?;

@@ -166,7 +166,7 @@ fn main() {
             fs::write("runs", &runs).unwrap();
             redis.call(&format!("SET count {}", runs.len()));
         }
-        // A file that is open for writing and reading keeps the process from being copied, so each branch repeats the start.
+        // A file that is open for writing and reading prevents copies, so each branch repeats the start.
         "file-later" => {
             let mut file = fs::File::options().create(true).read(true).append(true).open("runs").unwrap();
             file.write_all(b"x").unwrap();

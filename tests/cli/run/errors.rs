@@ -18,7 +18,11 @@ fn a_command_that_does_not_start_or_connect() {
 
 #[test]
 fn a_static_program_never_runs() {
-    let (folder, path) = (folder(), compile("run-static-client", &["-Ctarget-feature=+crt-static"]));
+    // It needs no static C library, which some distributions do not install.
+    let source = "#![no_std] #![no_main] #[panic_handler] fn panic(_: &core::panic::PanicInfo) -> ! { loop {} } \
+                  #[unsafe(no_mangle)] extern \"C\" fn _start() -> ! { loop {} }";
+    let flags = ["-Cpanic=abort", "-Ctarget-feature=+crt-static", "-Clink-arg=-nostartfiles"];
+    let (folder, path) = (folder(), compile("run-static-client", source, &flags));
     let path = path.to_str().unwrap();
     expect(&folder.run(&["run", "--redis", "--", path, "atomic"]), 6, &["is statically linked"]);
     expect(&ran(command(&folder, "", "exec").arg(path)), 6, &["is statically linked"]);

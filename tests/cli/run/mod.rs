@@ -16,20 +16,13 @@ use crate::command_line_common::{Folder, Ran, overtake, ran};
 
 const SERIAL: &str = "the final data is that of a serial order";
 
-fn compile(name: &str, flags: &[&str]) -> PathBuf {
+fn compile(name: &str, source: &str, flags: &[&str]) -> PathBuf {
     let folder = tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).unwrap();
     let (built, path) = (folder.path().join(name), Path::new(env!("CARGO_TARGET_TMPDIR")).join(name));
-    let source = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/cli/run/client.rs");
-    assert!(
-        Command::new("rustc")
-            .args(["--edition=2024", source])
-            .args(flags)
-            .arg("-o")
-            .arg(&built)
-            .status()
-            .unwrap()
-            .success()
-    );
+    std::fs::write(folder.path().join("client.rs"), source).unwrap();
+    let mut rustc = Command::new("rustc");
+    rustc.arg("--edition=2024").arg(folder.path().join("client.rs")).args(flags).arg("-o").arg(&built);
+    assert!(rustc.status().unwrap().success());
     // Under nextest, each test is a process that builds its own.
     std::fs::rename(built, &path).unwrap();
     path
@@ -37,7 +30,7 @@ fn compile(name: &str, flags: &[&str]) -> PathBuf {
 
 /// A folder in which `./client` is the test program.
 fn folder() -> Folder {
-    static CLIENT: LazyLock<PathBuf> = LazyLock::new(|| compile("run-client", &[]));
+    static CLIENT: LazyLock<PathBuf> = LazyLock::new(|| compile("run-client", include_str!("client.rs"), &[]));
     let folder = Folder::new();
     std::os::unix::fs::symlink(&*CLIENT, folder.path().join("client")).unwrap();
     folder
