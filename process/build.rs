@@ -1,4 +1,5 @@
-//! Compiles the preloaded libraries, which the crate embeds. Cargo cannot depend on a shared library of another package.
+//! Compiles the preloaded libraries, which the crate embeds. Cargo cannot depend on a shared library of another
+//! package.
 
 use std::env;
 use std::path::PathBuf;

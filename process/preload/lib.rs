@@ -1,4 +1,5 @@
-//! The library that is preloaded into a client's process. It stands in for the kernel wherever that is nondeterministic.
+//! The library that is preloaded into a client's process. It stands in for the kernel wherever that is
+//! nondeterministic.
 //!
 //! Linux's *syscall user dispatch* turns every system call of the process into a `SIGSYS`, and `dispatch` either
 //! emulates the call or forwards it. The process keeps a single kernel thread: the client's threads are coroutines

@@ -14,11 +14,11 @@ impl Scenario {
         self
     }
 
-    /// Runs each client's closure in a process of its own, forked from this one. The client then has its own statics, and
-    /// may start threads, call `spawn_blocking`, resolve `localhost` and use blocking connections.
+    /// Runs each client's closure in a process of its own, forked from this one. The client then has its own statics,
+    /// and may start threads, call `spawn_blocking`, resolve `localhost` and use blocking connections.
     ///
-    /// Runs are more expensive, and explore orders of threads instead of orders of tasks and `select!` branches. Setting
-    /// `OVERTAKE_PROCESSES=1` does the same for every scenario. This needs Linux 5.11 or later on x86-64.
+    /// Runs are more expensive, and explore orders of threads instead of orders of tasks and `select!` branches.
+    /// Setting `OVERTAKE_PROCESSES=1` does the same for every scenario. This needs Linux 5.11 or later on x86-64.
     #[cfg(feature = "host")]
     pub fn in_processes(mut self) -> Self {
         self.is_in_processes = true;
@@ -57,8 +57,8 @@ impl Scenario {
         }
     }
 
-    /// A process is assumed to ignore the wall clock until a replay with a later one differs. That does not show whether
-    /// it compares its clock with a skewed one, or with the timestamps of another program.
+    /// A process is assumed to ignore the wall clock until a replay with a later one differs. That does not show
+    /// whether it compares its clock with a skewed one, or with the timestamps of another program.
     pub(super) fn share_wall_clock(&self) {
         let programs = || self.groups.iter().map(|group| self.program_of(group));
         if self.time.bounds().skew > 0 || programs().any(|program| program.reads_wall_clock()) {

@@ -1,7 +1,7 @@
 //! Runs a client's closure in a forked process, on an ordinary tokio runtime.
 //!
-//! Marks and the outcome go to standard output as directives, whose fields are joined by [`SEPARATOR`]. Each step such as
-//! `work()` is a connection to [`STEP_PORT`], which sends one line and receives one byte when the step is over.
+//! Marks and the outcome go to standard output as directives, whose fields are joined by [`SEPARATOR`]. Each step such
+//! as `work()` is a connection to [`STEP_PORT`], which sends one line and receives one byte when the step is over.
 
 use std::any::Any;
 use std::hash::{BuildHasher, RandomState};
