@@ -6,6 +6,7 @@
 #![cfg_attr(not(glibc_x86_64), allow(dead_code, reason = "the hooks that read this state are not compiled in"))]
 
 use std::cell::Cell;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use crate::seeds::extremes::Extreme;
@@ -78,6 +79,20 @@ thread_local! {
     pub(crate) static ELAPSED: Cell<Duration> = const { Cell::new(Duration::ZERO) };
     /// Under the shared clock: the milliseconds by which the client's wall clock is ahead of its monotonic one.
     pub(crate) static WALL_OFFSET: Cell<Option<i64>> = const { Cell::new(None) };
+}
+
+internal_static! {
+    static CAPTURES_LOGS: AtomicBool = AtomicBool::new(false);
+}
+
+/// Lets hosted clients take the logger of this process, which must be a forked child.
+pub fn capture_logs() {
+    CAPTURES_LOGS.store(true, Ordering::Relaxed);
+}
+
+/// Whether hosted clients may take the logger of this process.
+pub fn captures_logs() -> bool {
+    CAPTURES_LOGS.load(Ordering::Relaxed)
 }
 
 pub(crate) fn begin(perturbation: Perturbation) {

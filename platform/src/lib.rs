@@ -21,6 +21,7 @@ pub mod diagnostic;
 #[cfg(elf)]
 mod elf;
 pub mod environment;
+pub mod fork;
 #[cfg(glibc)]
 mod interpose;
 pub mod io;

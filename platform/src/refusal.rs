@@ -19,6 +19,8 @@ pub enum Cause {
     Limit,
     /// The client uses something that is not simulated.
     Unsupported,
+    /// The client does something that only a process of its own can do.
+    NeedsProcess,
     /// The client uses a server that the scenario does not have.
     MissingServer,
     /// The scenario's settings contradict each other.

@@ -67,10 +67,10 @@ impl Sandbox {
         Self(index)
     }
 
-    /// Holds every lock that a run in this sandbox needs, so that a child forked meanwhile can release them.
+    /// Holds the lock that a run in this sandbox needs, so that a child forked meanwhile can release it.
     #[cfg(elf)]
     pub(crate) fn lock_for_fork(&self) -> impl Sized {
-        (STACKS[self.0].lock(), arena::lock_for_fork())
+        STACKS[self.0].lock()
     }
 
     /// Runs code whose allocations can be inspected.

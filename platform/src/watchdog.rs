@@ -1,7 +1,10 @@
-//! Ends the process when a client blocks its thread or loops without yielding. Such a thread cannot be recovered.
+//! Notices a client that blocks its thread or loops without yielding. Such a thread cannot be recovered.
+//!
+//! A hosted client's thread is abandoned. A model runs on the thread of the search, so it ends the process.
 
 use std::io::Write;
 use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::mpsc::{Receiver, RecvTimeoutError};
 use std::sync::{Arc, Mutex, MutexGuard, Once, PoisonError};
 use std::time::Duration;
 
@@ -37,8 +40,8 @@ pub fn watched<T>(program: &Arc<str>, code: impl FnOnce() -> T) -> T {
             runs().retain(|run| run.id != self.0);
         }
     }
-    // A forked child has no watchdog thread; it sets an alarm.
-    let _unregister = (!crate::allocator::is_forked()).then(|| {
+    // A forked child has no watchdog thread; it sets a timer.
+    let _unregister = (!crate::fork::is_child()).then(|| {
         // If the thread cannot start, a stuck client hangs, which is not a wrong verdict.
         let start = || std::thread::Builder::new().name("overtake watchdog".into()).spawn(watch);
         START.call_once(|| _ = crate::sandbox::outside(start));
@@ -56,14 +59,40 @@ fn watch() {
             break program;
         }
     };
-    let diagnostic = Diagnostic::new(
-        "client never yields",
-        format!("{program:?} has blocked its thread, or looped without waiting, for {MAX_SECONDS} s"),
-        "await instead: use the channels and locks of tokio or futures, and `ctx.sleep`",
-    );
+    let diagnostic = never_yields(&program);
     // `eprintln!` would be captured by the test harness and lost.
     let _ = writeln!(std::io::stderr(), "error: {diagnostic}");
     std::process::exit(EXIT_CODE);
+}
+
+/// The error for a program that is stuck.
+pub fn never_yields(program: &str) -> Diagnostic {
+    Diagnostic::new(
+        "client never yields",
+        format!("{program:?} has blocked its thread, or looped without waiting, for {MAX_SECONDS} s"),
+        "await instead: use the channels and locks of tokio or futures, and `ctx.sleep`",
+    )
+}
+
+/// Waits for a message from a client's thread, for as long as that keeps raising `progress`.
+///
+/// # Errors
+/// With a timeout if the thread is stuck.
+pub fn receive<T>(messages: &Receiver<T>, progress: &AtomicU64) -> Result<T, RecvTimeoutError> {
+    // The parent of a forked child takes a thread that wakes up for progress.
+    if crate::fork::is_child() {
+        return messages.recv().map_err(|_| RecvTimeoutError::Disconnected);
+    }
+    let (mut last, mut ticks) = (progress.load(Ordering::Relaxed), 0);
+    loop {
+        match messages.recv_timeout(Duration::from_secs(1)) {
+            Err(RecvTimeoutError::Timeout) if ticks < MAX_SECONDS => {
+                let now = progress.load(Ordering::Relaxed);
+                ticks = if std::mem::replace(&mut last, now) == now { ticks + 1 } else { 0 };
+            }
+            result => return result,
+        }
+    }
 }
 
 /// Ages the runs by one tick, and returns the program of one that is overdue.

@@ -4,7 +4,7 @@ use crate::abi::error::{EINVAL, ENOSYS};
 use crate::abi::{self, nr};
 use crate::raw::context::Call;
 use crate::raw::{Global, memory, sys};
-use crate::wire::Tag;
+use crate::wire::{IS_NEWEST_FIRST, Tag};
 use crate::{children, clock, control, files, futex, identity, network, polling, signals, snapshot, threads};
 
 const CLONE_THREAD: usize = 0x1_0000;
@@ -22,6 +22,9 @@ const F_OFD_SETLKW: usize = 38;
 static RECENT: Global<[usize; 2]> = Global::new([0; 2]);
 
 pub fn handle(call: &mut Call<'_>) -> isize {
+    if call.number() == IS_NEWEST_FIRST {
+        return threads::is_newest_first().into();
+    }
     threads::note_progress();
     let (number, [first, second, third, fourth, ..]) = (call.number(), call.arguments());
     let previous = RECENT.with(|recent| std::mem::replace(recent, [recent[1], number]));

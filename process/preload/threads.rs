@@ -106,6 +106,10 @@ pub fn begin_turn(is_newest_first: bool) {
     });
 }
 
+pub fn is_newest_first() -> bool {
+    SCHEDULER.with(|it| it.is_newest_first)
+}
+
 /// Notes that blocked threads may be able to go on.
 pub fn note_progress() {
     SCHEDULER.with(|it| it.epoch += 1);

@@ -132,59 +132,63 @@ impl Cursor {
 
     /// Gives the client its next turn.
     pub fn advance(&mut self, turn: Turn) -> Result<Arc<Reaction>, Refusal> {
-        let cache = self.cache.clone();
-        let mut tree = cache.tree();
+        let tree = self.cache.tree();
         let is_root = tree.nodes[self.node].edge.is_none();
         let key = (if is_root { (Purpose::Search, 0) } else { self.lane }, turn);
-        self.node = match tree.nodes[self.node].children.get(&key) {
-            Some(child) => *child,
-            None => self.grow(&mut tree, key)?,
-        };
-        Ok(tree.edge(self.node).reaction.clone())
+        let known = tree.nodes[self.node].children.get(&key).copied();
+        drop(tree);
+        self.node = known.map_or_else(|| self.grow(key, is_root), Ok)?;
+        Ok(self.cache.tree().edge(self.node).reaction.clone())
     }
 
-    fn grow(&self, tree: &mut Tree, (lane, turn): (Lane, Turn)) -> Result<NodeId, Refusal> {
-        let (mut instance, mut cost) = self.reach(tree)?;
-        let reaction = Arc::new(timed(&mut cost, || instance.take_turn(&turn))?);
-        let (child, has_exited) = (tree.nodes.len(), matches!(reaction.rest, Rest::Exited(_)));
-        if let (None, Rest::Exited(result)) = (&tree.nodes[self.node].edge, &reaction.rest)
+    /// The tree is not locked during a turn, so that other cursors can run their processes meanwhile.
+    fn grow(&self, key: (Lane, Turn), is_root: bool) -> Result<NodeId, Refusal> {
+        let (mut instance, mut cost) = self.reach()?;
+        let reaction = Arc::new(timed(&mut cost, || instance.take_turn(&key.1))?);
+        if let (true, Rest::Exited(result)) = (is_root, &reaction.rest)
             && (self.cache.command.closure.is_none() || result.is_err())
         {
             return Err(refusals::never_connected(result, &reaction.log));
         }
-        let edge = Edge { parent: self.node, turn: turn.clone(), reaction };
+        let bytes = (!matches!(reaction.rest, Rest::Exited(_))).then(|| instance.memory());
+        let mut tree = self.cache.tree();
+        if let Some(known) = tree.nodes[self.node].children.get(&key).copied() {
+            return tree.compare(known, &reaction).map(|()| known);
+        }
+        let (child, edge) = (tree.nodes.len(), Edge { parent: self.node, turn: key.1.clone(), reaction });
         tree.nodes.push(Node { edge: Some(edge), children: HashMap::new() });
-        tree.nodes[self.node].children.insert((lane, turn), child);
-        if !has_exited {
-            tree.park(child, instance, cost, false, self.cache.command.memory)?;
+        tree.nodes[self.node].children.insert(key, child);
+        if let Some(bytes) = bytes {
+            tree.park(child, (instance, bytes), cost, false, self.cache.command.memory)?;
         }
         Ok(child)
     }
 
     /// A process in the state of this cursor, and what it has cost since the last snapshot.
-    fn reach(&self, tree: &mut Tree) -> Result<(Instance, Duration), Refusal> {
-        let (mut path, mut at) = (Vec::new(), self.node);
-        let (mut instance, mut cost) = loop {
-            if let Some(found) = tree.unpark(at) {
-                break found;
+    fn reach(&self) -> Result<(Instance, Duration), Refusal> {
+        let (mut tree, mut path, mut at) = (self.cache.tree(), Vec::new(), self.node);
+        let found = loop {
+            match (tree.unpark(at), &tree.nodes[at].edge) {
+                (None, Some(edge)) => path.push((std::mem::replace(&mut at, edge.parent), edge.turn.clone())),
+                (found, _) => break found,
             }
-            let Some(edge) = &tree.nodes[at].edge else {
-                break (Instance::start(&self.cache.command, &self.launch)?, Duration::ZERO);
-            };
-            path.push(std::mem::replace(&mut at, edge.parent));
         };
+        drop(tree);
+        let start = || Instance::start(&self.cache.command, &self.launch).map(|new| (new, Duration::ZERO));
+        let (mut instance, mut cost) = found.map_or_else(start, Ok)?;
         loop {
+            let mut tree = self.cache.tree();
             if cost > SNAPSHOT_FACTOR * tree.copy_cost.unwrap_or_default()
                 && let Some(copy) = tree.copy(&mut instance)
             {
-                let original = std::mem::replace(&mut instance, copy);
-                tree.park(at, original, std::mem::take(&mut cost), true, self.cache.command.memory)?;
+                let mut original = std::mem::replace(&mut instance, copy);
+                let bytes = original.memory();
+                tree.park(at, (original, bytes), std::mem::take(&mut cost), true, self.cache.command.memory)?;
             }
-            let Some(next) = path.pop() else { return Ok((instance, cost)) };
-            let reaction = timed(&mut cost, || instance.take_turn(&tree.edge(next).turn))?;
-            if !reaction.matches(&tree.edge(next).reaction) {
-                return Err(tree.difference(next, &reaction));
-            }
+            drop(tree);
+            let Some((next, turn)) = path.pop() else { return Ok((instance, cost)) };
+            let reaction = timed(&mut cost, || instance.take_turn(&turn))?;
+            self.cache.tree().compare(next, &reaction)?;
             at = next;
         }
     }
@@ -223,12 +227,11 @@ impl Tree {
     fn park(
         &mut self,
         node: NodeId,
-        mut instance: Instance,
+        (instance, bytes): (Instance, usize),
         cost: Duration,
         is_snapshot: bool,
         memory: usize,
     ) -> Result<(), Refusal> {
-        let bytes = instance.memory();
         if bytes > memory {
             let evidence = format!("a client occupies {} MiB, and {} MiB are left for it", bytes >> 20, memory >> 20);
             return Err(Refusal::limit(evidence, "raise `--memory`"));
@@ -245,6 +248,11 @@ impl Tree {
         }
         self.parked.insert(node, new);
         Ok(())
+    }
+
+    /// Fails unless a repeated turn has the known reaction.
+    fn compare(&self, node: NodeId, second: &Reaction) -> Result<(), Refusal> {
+        if second.matches(&self.edge(node).reaction) { Ok(()) } else { Err(self.difference(node, second)) }
     }
 
     /// The transcripts of two runs that agree before this node.

@@ -12,7 +12,7 @@ use std::time::Duration;
 use futures_util::FutureExt;
 use overtake_host::Network;
 use overtake_host::forked::STEP_PORT;
-use overtake_platform::{Refusal, environment, sandbox};
+use overtake_platform::{Refusal, environment, fork, sandbox};
 use overtake_recipes::Environment;
 use overtake_sim::program::Context;
 use overtake_sim::program::machine::{inside, log, outside};
@@ -132,6 +132,8 @@ impl Driver {
 
     /// Takes what the servers have sent.
     fn receive(&mut self) -> Vec<Event> {
+        // A fork elsewhere in this process would keep a closed connection open.
+        let _section = fork::client_section();
         let mut events = self.steps.replies();
         for (id, mut end) in std::mem::take(&mut self.ends) {
             let mut bytes = Vec::new();
@@ -155,6 +157,7 @@ impl Driver {
     }
 
     fn apply(&mut self, reaction: &Reaction) {
+        let _section = fork::client_section();
         for event in &reaction.events {
             match event {
                 _ if self.steps.handle(&self.ctx, event) => {}

@@ -33,6 +33,9 @@ use std::sync::Arc;
 use overtake_sim::program::machine::Ends;
 use overtake_sim::program::{Context, Program};
 
+/// Whether clients can be processes on this platform.
+pub const IS_SUPPORTED: bool = cfg!(supported);
+
 /// How to start a client.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
@@ -65,6 +68,7 @@ pub fn forked(program: &Program) -> Program {
     let Some(code) = program.code() else { return program.clone() };
     // The child relies on what this finds out about tokio. A failure leaves `select!` random, which replays expose.
     let _ = overtake_platform::self_test::for_hosted();
+    overtake_platform::self_test::reorders_tasks();
     Command { closure: Some(Closure(Arc::new(code))), ..Command::new([program.name()]) }.into_program()
 }
 

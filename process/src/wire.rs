@@ -7,6 +7,9 @@ const WORDS: usize = 6;
 /// A deadline that never comes.
 pub const NEVER: u64 = u64::MAX;
 
+/// The number of a system call that only the library has. It returns whether the newest thread runs first.
+pub const IS_NEWEST_FIRST: usize = 0x4F57;
+
 /// The kind of a frame. Its words are listed in order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Tag {

@@ -54,6 +54,7 @@ impl<'a> Deepening<'a> {
     }
 
     pub fn run(mut self) -> (Seen, Conclusion, Option<Coverage>) {
+        self.world.automaton().verify_on(self.options.limits.threads);
         let result = self.deepen();
         self.world.automaton().unpark();
         result

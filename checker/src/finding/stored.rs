@@ -187,11 +187,12 @@ fn replay_in_stream(scenario: &Scenario, translated: &Translated) -> Result<Repl
     }
 }
 
-/// The run up to a stale step, in a world of processes.
+/// The run up to a stale step of production code.
 ///
-/// Only verification shows that a process reads the wall clock or draws numbers, and the step may depend on that.
+/// Only verification shows that a client reads the wall clock, draws numbers or needs fresh statics, and the step may
+/// depend on that.
 fn steps_before(world: &World, trace: &Trace, stale: &Stale) -> Option<Matched> {
-    if !world.automaton().any_runner(|profile| profile.is_process) {
+    if !world.has_clock() {
         return None;
     }
     let steps = trace.all_steps().into_iter().take(stale.number - 1).collect();

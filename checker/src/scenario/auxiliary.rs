@@ -23,10 +23,7 @@ impl Auxiliary {
 
 impl Scenario {
     pub(super) fn auxiliary_program(&self, auxiliary: &Auxiliary) -> Program {
-        match self.host_runtime {
-            Some(runtime) if !auxiliary.has_own_runner => auxiliary.program.clone().on(runtime),
-            _ => auxiliary.program.clone(),
-        }
+        if auxiliary.has_own_runner { auxiliary.program.clone() } else { self.with_runner(&auxiliary.program) }
     }
 
     /// A setup whose only client is the program. Each run brings its own data.

@@ -20,7 +20,7 @@ pub(super) struct FinalDataSettings {
 
 impl Scenario {
     /// Adds the property "the check passes": whenever all clients have ended, `check` runs alone against a copy of the
-    /// data, and must return without an error or a panic. A counterexample shows what it has logged.
+    /// data, and must return without an error or a panic. A counterexample shows its `tracing` events.
     ///
     /// The check is production code like the clients, and reaches the servers in the same way. It sees no ephemeral
     /// nodes and no open transactions. It also runs after clients have failed or crashed, and its writes are discarded.

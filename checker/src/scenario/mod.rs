@@ -78,21 +78,11 @@ struct Group {
     setup: ClientSetup,
     /// The program keeps its runner, whichever servers the scenario has.
     has_own_runner: bool,
-    /// The closure as a process. All checks of the scenario share its cache.
-    #[cfg(feature = "host")]
-    forked: std::sync::Arc<std::sync::OnceLock<Program>>,
 }
 
 impl Group {
     fn new(count: usize, program: Program, setup: ClientSetup) -> Self {
-        Self {
-            count,
-            program,
-            setup,
-            has_own_runner: false,
-            #[cfg(feature = "host")]
-            forked: Default::default(),
-        }
+        Self { count, program, setup, has_own_runner: false }
     }
 }
 
@@ -124,7 +114,8 @@ pub struct Scenario {
     final_data: FinalDataSettings,
     /// Runs the closures of a scenario for production code.
     host_runtime: Option<Machine>,
-    #[cfg(feature = "host")]
+    /// Runs them in processes instead. A runtime of the user's has no such counterpart.
+    fork: Option<fn(&Program) -> Program>,
     is_in_processes: bool,
     may_grow: bool,
     properties: Vec<Property>,

@@ -1,5 +1,7 @@
 //! Chooses the runner of each group of clients.
 
+use std::sync::LazyLock;
+
 use overtake_sim::program::Program;
 use overtake_sim::program::machine::Machine;
 use overtake_sim::runner::Profile;
@@ -9,27 +11,40 @@ use super::{Group, Scenario};
 
 impl Scenario {
     /// Runs the clients' closures as production code on this host runtime.
-    pub fn on_machines(mut self, machine: Machine) -> Self {
-        self.host_runtime = Some(machine);
-        self
+    pub fn on_machines(self, machine: Machine) -> Self {
+        Self { host_runtime: Some(machine), fork: None, ..self }
     }
 
-    /// Runs each client's closure in a process of its own, forked from this one. The client then has its own statics,
-    /// and may start threads, call `spawn_blocking`, resolve `localhost` and use blocking connections.
+    /// Runs the clients' closures on Overtake's own host runtime, or in processes if they need that.
+    #[cfg(feature = "host")]
+    pub(super) fn hosted(self) -> Self {
+        Self {
+            fork: overtake_process::IS_SUPPORTED.then_some(overtake_process::forked),
+            ..self.on_machines(overtake_host::machine)
+        }
+    }
+
+    /// Runs each client's closure in a process of its own from the start, forked from this one.
     ///
-    /// Runs are more expensive, and explore orders of threads instead of orders of tasks and `select!` branches.
-    /// Setting `OVERTAKE_PROCESSES=1` does the same for every scenario. This needs Linux 5.11 or later on x86-64.
+    /// A closure gets one anyway as soon as it starts a thread, blocks on a connection, or behaves differently with
+    /// fresh statics. Use this for one that starts a child process or writes files, or if the executable is stripped.
+    /// Runs are about ten times as expensive. Setting `OVERTAKE_PROCESSES=1` does the same for every scenario. This
+    /// needs Linux 5.11 or later on x86-64.
     #[cfg(feature = "host")]
-    pub fn in_processes(mut self) -> Self {
-        self.is_in_processes = true;
-        self
+    pub fn in_processes(self) -> Self {
+        Self { is_in_processes: true, ..self }
     }
 
-    #[cfg(feature = "host")]
-    fn forks_clients(&self) -> bool {
-        static EVERYWHERE: std::sync::LazyLock<bool> =
-            std::sync::LazyLock::new(|| std::env::var_os("OVERTAKE_PROCESSES").is_some_and(|value| value == "1"));
-        self.is_in_processes || *EVERYWHERE
+    /// The closure with the runner that the scenario's servers call for.
+    pub(super) fn with_runner(&self, program: &Program) -> Program {
+        static EVERYWHERE: LazyLock<bool> =
+            LazyLock::new(|| std::env::var_os("OVERTAKE_PROCESSES").is_some_and(|value| value == "1"));
+        let Some(runtime) = self.host_runtime else { return program.clone() };
+        let (hosted, fork) = (program.clone().on(runtime), self.fork);
+        // Where there are no processes, a check that asks for them says so.
+        #[cfg(feature = "host")]
+        let fork = if self.is_in_processes { Some(overtake_process::forked as _) } else { fork };
+        fork.into_iter().fold(hosted, |hosted, fork| hosted.or_forked(fork, self.is_in_processes || *EVERYWHERE))
     }
 
     /// Adds a group of clients whose program brings its own runner.
@@ -46,15 +61,7 @@ impl Scenario {
     }
 
     pub(super) fn program_of(&self, group: &Group) -> Program {
-        match self.host_runtime {
-            #[cfg(feature = "host")]
-            Some(_) if !group.has_own_runner && self.forks_clients() => {
-                let forked = group.forked.get_or_init(|| overtake_process::forked(&group.program));
-                group.program.clone().with_runner_of(forked)
-            }
-            Some(runtime) if !group.has_own_runner => group.program.clone().on(runtime),
-            _ => group.program.clone(),
-        }
+        if group.has_own_runner { group.program.clone() } else { self.with_runner(&group.program) }
     }
 
     /// A process is assumed to ignore the wall clock until a replay with a later one differs. That does not show

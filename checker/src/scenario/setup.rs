@@ -31,7 +31,7 @@ impl Scenario {
     ///
     /// It is production code like the clients, and starts from the data that the scenario declares. Its result is
     /// computed when it is first needed, and shared by the scenario's clones. If it fails, panics or does not end, the
-    /// check ends with an error that shows what it has logged. A later call replaces the program.
+    /// check ends with an error that shows its `tracing` events. A later call replaces the program.
     ///
     /// The clients' clock starts when that of the setup did, even if the setup sleeps.
     ///

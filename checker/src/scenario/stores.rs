@@ -106,7 +106,7 @@ impl Scenario {
     pub fn redis(mut self) -> Self {
         self.stores.redis = true;
         self.stores.redis_servers = None;
-        self.on_machines(overtake_host::machine)
+        self.hosted()
     }
 
     /// Adds memcached nodes for production code that uses its own client library. Clients get a simulated runtime and
@@ -122,7 +122,7 @@ impl Scenario {
     #[cfg(feature = "host")]
     pub fn memcached(mut self, nodes: u8) -> Self {
         self.stores.memcached_nodes = Some(nodes);
-        self.on_machines(overtake_host::machine)
+        self.hosted()
     }
 
     /// Adds a document store for production code that uses the `mongodb` crate. Clients get a simulated runtime and
@@ -138,7 +138,7 @@ impl Scenario {
     #[cfg(feature = "mongodb")]
     pub fn mongodb(mut self) -> Self {
         self.stores.mongodb = true;
-        self.on_machines(overtake_host::machine)
+        self.hosted()
     }
 
     /// Adds ZooKeeper for production code that uses its own client library. Clients get a simulated runtime and
@@ -152,7 +152,7 @@ impl Scenario {
     /// ```
     #[cfg(feature = "host")]
     pub fn zookeeper(self) -> Self {
-        self.with_zookeeper().on_machines(overtake_host::machine)
+        self.with_zookeeper().hosted()
     }
 
     /// Adds several independent Redis servers, as Redlock requires. [`with_redis`](Self::with_redis) gives the initial
@@ -160,7 +160,7 @@ impl Scenario {
     #[cfg(feature = "host")]
     pub fn redis_servers(mut self, servers: usize) -> Self {
         self.stores.redis_servers = Some(servers);
-        self.on_machines(overtake_host::machine)
+        self.hosted()
     }
 
     /// Adds Redis servers with initial contents.

@@ -2,6 +2,7 @@
 
 use std::io::Write;
 use std::net::TcpListener;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use overtake_checker::property::no_program_panics;
@@ -68,15 +69,34 @@ fn a_client_connects_to_a_real_port() {
         .proved_by("`host.redis_url()`", sets_a_key());
 }
 
+/// A client on a runtime of the user's cannot be moved into a process.
+fn on_own_runtime(scenario: Scenario) -> Scenario {
+    scenario.redis().on_machines(overtake_host::machine)
+}
+
+#[test]
+fn a_client_initialises_a_static() {
+    async fn warms_up(host: Context, is_warm: &AtomicBool) {
+        if !is_warm.swap(true, Ordering::Relaxed) {
+            host.work("warm up").await;
+        }
+        host.work("work").await;
+    }
+    static IS_WARM: AtomicBool = AtomicBool::new(false);
+    let own = one(async |host| warms_up(host, &AtomicBool::new(false)).await);
+    provoke("client depends on a static", on_own_runtime(one(|host| warms_up(host, &IS_WARM))))
+        .proved_by("into the client's closure", on_own_runtime(own));
+}
+
 #[test]
 fn a_client_blocks() {
     let blocks = one(async |host| drop(redis::Client::open(host.redis_url()).unwrap().get_connection()));
-    provoke("blocking call", blocks.redis().pauses(0)).proved_by("asynchronous client", sets_a_key());
+    provoke("blocking call", on_own_runtime(blocks).pauses(0)).proved_by("asynchronous client", sets_a_key());
 }
 
 #[test]
 fn a_client_leaves_the_sandbox() {
-    provoke("client starts a thread", one(async |_| _ = tokio::task::spawn_blocking(|| ()).await).redis())
+    provoke("client starts a thread", on_own_runtime(one(async |_| _ = tokio::task::spawn_blocking(|| ()).await)))
         .proved_by("`tokio::spawn`", one(async |_| _ = tokio::spawn(async {}).await).redis());
     provoke("client starts a process", one(async |_| _ = std::process::Command::new("true").status()).redis())
         .proved_by("`host.work(", one(works).redis());

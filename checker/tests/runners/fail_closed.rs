@@ -183,8 +183,6 @@ fn a_lease_is_proved() {
 #[test]
 fn prove_prints_its_assumptions() {
     let printed = run_test(&std::env::current_exe().unwrap(), "true", "a_lease_is_proved");
-    for assumption in [Assumption::NoEarlyExpiries, Assumption::SharedStatics] {
-        assert!(printed.contains(&format!("assumes: {assumption}")), "{printed}");
-    }
+    assert!(printed.contains(&format!("assumes: {}", Assumption::NoEarlyExpiries)), "{printed}");
     assert!(printed.contains("within: 0 pauses") && printed.contains("within: work() of up to 5 s"), "{printed}");
 }

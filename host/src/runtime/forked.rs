@@ -4,14 +4,21 @@
 //! as `work()` is a connection to [`STEP_PORT`], which sends one line and receives one byte when the step is over.
 
 use std::any::Any;
+use std::future::poll_fn;
 use std::hash::{BuildHasher, RandomState};
 use std::io::ErrorKind;
+use std::task::Poll;
 
 use overtake_platform::seeds::tokio_select::{self, Branch};
+use overtake_platform::seeds::tokio_tasks::{self, Pick, Reordering};
 use overtake_sim::program::machine::{Code, LocalStep, RealServers, Remote};
 use tokio::net::TcpStream;
 use tokio::runtime::Builder;
 use tokio::task::{JoinHandle, LocalSet, spawn_local};
+use tracing_core::Dispatch;
+
+use super::logs::{self, Events};
+use super::tasks::MAX_OVERTAKES;
 
 /// No server has this port.
 pub const STEP_PORT: u16 = 1;
@@ -25,6 +32,10 @@ pub const LINE_BREAK: char = '\x1e';
 pub struct System {
     /// Writes to standard output without a lock, which another thread may have held at the fork.
     pub print: fn(&[u8]),
+    /// Writes a line of the log likewise.
+    pub log: fn(String),
+    /// Whether the present turn is one in which the newest thread runs first. Tasks and branches then do so too.
+    pub is_reordered: fn() -> bool,
     /// Ends the process without the parent's exit handlers.
     pub exit: fn() -> !,
 }
@@ -104,13 +115,29 @@ pub fn run(code: Code, servers: RealServers, system: System) -> ! {
     }));
     // The seeds of both would depend on counters that the parent's other threads advance.
     fastrand::seed(random());
-    let pin_select = || tokio_select::pin(Branch::First);
-    let runtime = Builder::new_current_thread().enable_all().on_thread_unpark(pin_select).build();
+    logs::take_logger(system.log);
+    let _logs = tracing_core::dispatcher::set_default(&Dispatch::new(Events(system.log)));
+    let pin_select = move || tokio_select::pin(if (system.is_reordered)() { Branch::Last } else { Branch::First });
+    // Polling for I/O after each task is the moment to pick the next one.
+    let runtime = Builder::new_current_thread().enable_all().event_interval(1).on_thread_unpark(pin_select).build();
     let (runtime, tasks) = (runtime.expect("tokio's runtime starts"), LocalSet::new());
-    let main = async {
+    let _reordering = Reordering::begin(&runtime, Pick::Newest).map(|it| it.only_while(system.is_reordered));
+    let mut client = std::pin::pin!(async {
         pin_select();
         code(servers.remote_host(Relay(system))).await
-    };
+    });
+    let mut overtakes = 0;
+    let main = poll_fn(|cx| {
+        if tokio_tasks::reorder() > 0 && overtakes < MAX_OVERTAKES {
+            overtakes += 1;
+            cx.waker().wake_by_ref();
+            return Poll::Pending;
+        }
+        overtakes = 0;
+        let poll = client.as_mut().poll(cx);
+        tokio_tasks::reorder();
+        poll
+    });
     if let Err(error) = tasks.block_on(&runtime, main) {
         system.direct(&["error", &error]);
     }

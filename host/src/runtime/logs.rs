@@ -1,30 +1,32 @@
 //! Captures a client's `log` and `tracing` output, which a counterexample shows between its steps.
 
 use std::fmt::{Debug, Write};
+use std::sync::OnceLock;
 
-use overtake_sim::program::machine::{is_on_machine, log as keep};
 use tracing_core::field::{Field, Visit};
 use tracing_core::span::{Attributes, Id, Record};
 use tracing_core::{Event, Level, Metadata, Subscriber};
 
-/// Takes what is logged by the crate `log` on machines, unless the binary has a logger of its own.
-pub fn take_logs() {
-    static LOGGER: Logger = Logger;
-    if log::set_logger(&LOGGER).is_ok() {
+/// Takes the logger of a forked process, unless the binary has set one.
+pub fn take_logger(keep: fn(String)) {
+    overtake_platform::internal_static! {
+        static LOGGER: OnceLock<Logger> = OnceLock::new();
+    }
+    if log::set_logger(LOGGER.get_or_init(|| Logger(keep))).is_ok() {
         log::set_max_level(log::LevelFilter::Info);
     }
 }
 
-struct Logger;
+struct Logger(fn(String));
 
 impl log::Log for Logger {
     fn enabled(&self, metadata: &log::Metadata<'_>) -> bool {
-        metadata.level() <= log::Level::Info && is_on_machine()
+        metadata.level() <= log::Level::Info
     }
 
     fn log(&self, record: &log::Record<'_>) {
         if self.enabled(record.metadata()) {
-            keep(format!("{} {}: {}", record.level(), record.target(), record.args()));
+            self.0(format!("{} {}: {}", record.level(), record.target(), record.args()));
         }
     }
 
@@ -33,7 +35,7 @@ impl log::Log for Logger {
 
 /// Takes events of the crate `tracing`.
 #[derive(Debug)]
-pub struct Events;
+pub struct Events(pub fn(String));
 
 /// An event in words: its message, then its other fields.
 #[derive(Default)]
@@ -57,7 +59,7 @@ impl Subscriber for Events {
         let mut words = Words::default();
         event.record(&mut words);
         let (level, target) = (event.metadata().level(), event.metadata().target());
-        keep(format!("{level} {target}: {}{}", words.0, words.1));
+        self.0(format!("{level} {target}: {}{}", words.0, words.1));
     }
 
     fn new_span(&self, _: &Attributes<'_>) -> Id {

@@ -4,12 +4,12 @@ use std::future::poll_fn;
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::task::Poll;
 
-use overtake_platform::Refusal;
 use overtake_platform::io::{self, Idle};
 use overtake_platform::seeds::tokio_select::{self, Branch};
 use overtake_platform::seeds::tokio_tasks::{self, Pick, Reordering};
+use overtake_platform::{Refusal, environment};
 use overtake_sim::program::Context;
-use overtake_sim::program::machine::{Code, Ends, take_panic};
+use overtake_sim::program::machine::{Code, Ends, log, take_panic};
 use tokio::runtime::{Builder, Runtime};
 use tracing_core::Dispatch;
 
@@ -17,7 +17,7 @@ use super::logs::{self, Events};
 use super::network::Network;
 
 /// How many ready tasks may go before the main future. A task that yields in a loop must not starve it.
-const MAX_OVERTAKES: usize = 64;
+pub(super) const MAX_OVERTAKES: usize = 64;
 
 /// What goes first where several things are ready.
 #[derive(Clone, Copy)]
@@ -52,7 +52,9 @@ impl Tasks {
     pub fn new(ctx: &Context, code: Code) -> Self {
         let network = Network::new(ctx);
         io::listen(network.ports());
-        logs::take_logs();
+        if environment::captures_logs() {
+            logs::take_logger(log);
+        }
         let mut builder = Builder::new_current_thread();
         // Polling for I/O after each task reveals whether a task has run, and is the moment to pick the next one.
         builder.enable_all().event_interval(1).on_thread_unpark(|| _ = tokio_tasks::reorder());
@@ -64,7 +66,7 @@ impl Tasks {
             let _inside = runtime.enter();
             code(ctx.clone())
         };
-        Self { runtime: Some(runtime), main, logs: Dispatch::new(Events), network }
+        Self { runtime: Some(runtime), main, logs: Dispatch::new(Events(log)), network }
     }
 
     /// Alternates between the tasks and the connections until neither makes progress, or the client returns.

@@ -1,13 +1,17 @@
-//! Closures that run in processes of their own.
+//! Closures that run in processes of their own, on request or because they need one.
 #![cfg(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu"))]
 
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{LazyLock, OnceLock};
 use std::time::Duration;
 
+use overtake_checker::finding::corpus::{Replayed, replay};
+use overtake_checker::story::sentences;
 use overtake_checker::{Options, Scenario, Verdict, check, scenario};
 use overtake_models::properties;
 use overtake_recipes::Environment;
 use overtake_sim::program::Context;
+use redis::aio::MultiplexedConnection;
 use redis::{Commands, Connection, RedisResult};
 
 fn in_processes() -> Scenario {
@@ -44,7 +48,7 @@ fn a_client_may_block_on_another_thread() {
             };
             tokio::task::spawn_blocking(add).await.unwrap()
         };
-        violation(&in_processes().clients(2, client).serializable())
+        violation(&scenario("a thread").redis().clients(2, client).serializable())
     };
     assert!(add(false).unwrap().contains("serial order"));
     assert_eq!(add(true), None);
@@ -62,6 +66,104 @@ fn each_client_initialises_its_own_statics() {
     }
     assert!(violation(&in_processes().clients(2, client).serializable()).unwrap().contains("serial order"));
     assert!(!IS_INITIALISED.load(Ordering::Relaxed));
+}
+
+async fn connect_async(host: &Context) -> RedisResult<MultiplexedConnection> {
+    redis::Client::open(host.redis_url())?.get_multiplexed_async_connection().await
+}
+
+/// Each process creates the counter once, with this command, and then adds one.
+fn initialises(is_initialised: &'static AtomicBool, command: &'static str) -> Scenario {
+    let client = move |host: Context| async move {
+        let mut redis = connect_async(&host).await?;
+        if !is_initialised.swap(true, Ordering::Relaxed) {
+            redis::cmd(command).arg("count").arg(0).exec_async(&mut redis).await?;
+        }
+        let number: u32 = redis::cmd("INCR").arg("count").query_async(&mut redis).await?;
+        let is_new: bool = redis::cmd("SADD").arg("given").arg(number).query_async(&mut redis).await?;
+        assert!(is_new, "a number was given out twice");
+        RedisResult::Ok(())
+    };
+    scenario("numbers").redis().clients(2, client).properties(properties::data())
+}
+
+#[test]
+fn a_static_is_fresh_although_earlier_checks_have_written_it() {
+    static IS_INITIALISED: AtomicBool = AtomicBool::new(false);
+    assert_eq!(violation(&initialises(&IS_INITIALISED, "SETNX")), None);
+    assert!(IS_INITIALISED.load(Ordering::Relaxed));
+    let bug = || initialises(&IS_INITIALISED, "SET");
+    let (checked, scenario) = (bug().check(), bug());
+    let Verdict::Falsified(findings) = &checked.verdict else { panic!("{:?}", checked.verdict) };
+    assert!(findings[0].because.contains("given out twice"));
+    assert!(matches!(replay(&[scenario], &findings[0].trace), Ok(Replayed::Violates(_))));
+}
+
+#[test]
+fn a_static_is_fresh_in_concurrent_checks() {
+    static IS_INITIALISED: AtomicBool = AtomicBool::new(false);
+    std::thread::scope(|scope| {
+        for command in ["SET", "SETNX", "SET", "SETNX"] {
+            let is_violated = move || violation(&initialises(&IS_INITIALISED, command)).is_some();
+            scope.spawn(move || assert_eq!(is_violated(), command == "SET"));
+        }
+    });
+}
+
+#[test]
+fn a_static_that_the_test_has_set_is_kept() {
+    static KEY: OnceLock<&str> = OnceLock::new();
+    static REDIS: OnceLock<MultiplexedConnection> = OnceLock::new();
+    async fn client(host: Context) -> RedisResult<()> {
+        let own = connect_async(&host).await?;
+        let mut redis = REDIS.get_or_init(|| own).clone();
+        redis::cmd("INCR").arg(KEY.get().expect("the test has set it")).exec_async(&mut redis).await
+    }
+    KEY.set("count").unwrap();
+    assert_eq!(violation(&scenario("a pool").redis().clients(2, client).serializable()), None);
+}
+
+#[test]
+fn a_harmless_static_needs_no_process() {
+    static KEY: LazyLock<String> = LazyLock::new(|| "count".into());
+    async fn client(host: Context) -> RedisResult<()> {
+        redis::cmd("INCR").arg(&*KEY).exec_async(&mut connect_async(&host).await?).await
+    }
+    let scenario = scenario("a constant").redis().clients(2, client).serializable();
+    assert_eq!(violation(&scenario), None);
+    assert!(!scenario.has_processes());
+}
+
+#[test]
+fn tasks_and_branches_are_reordered_and_logs_are_kept() {
+    async fn spawns(host: Context) {
+        host.work("start").await;
+        let (sender, receiver) = std::sync::mpsc::channel();
+        let tasks = [1, 2].map(|task| (task, sender.clone()));
+        for task in tasks.map(|(task, sender)| tokio::spawn(async move { sender.send(task).unwrap() })) {
+            task.await.unwrap();
+        }
+        assert_eq!(receiver.recv(), Ok(1), "the second task came first");
+    }
+    async fn selects(host: Context) {
+        host.work("start").await;
+        log::info!("about to select");
+        tokio::select! { () = async {} => {}, () = async {} => panic!("the second branch") }
+    }
+    assert!(
+        violation(&in_processes().clients(1, spawns).properties(properties::data())).unwrap().contains("second task")
+    );
+    let checked = in_processes().clients(1, selects).properties(properties::data()).check();
+    let Verdict::Falsified(findings) = &checked.verdict else { panic!("{:?}", checked.verdict) };
+    let story = sentences(&checked.world, &findings[0].taken, 0).join("\n");
+    assert!(findings[0].because.contains("second branch") && story.contains("about to select"), "{story}");
+}
+
+#[test]
+fn a_client_that_blocks_forever_does_not_end_the_test_binary() {
+    let blocks = |_| async { std::thread::park() };
+    let verdict = scenario("stuck").redis().clients(1, blocks).properties(properties::data()).check().verdict;
+    assert!(verdict.why().is_some_and(|why| why.starts_with("client never yields")), "{verdict:?}");
 }
 
 #[test]

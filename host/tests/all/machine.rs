@@ -206,9 +206,9 @@ fn what_a_machine_does_not_have_is_said() {
         (one(|_| async { _ = std::fs::remove_file("job-7") }), "tried to change job-7"),
         (one(writes_a_file), "orders.lock, and the file system is not simulated"),
         (one(elsewhere), "127.0.0.1:0, which is not a simulated server"),
-        (one(starts_a_thread), "client starts a thread"),
-        (one(needs_a_thread), "client starts a thread"),
-        (one(blocks), "a call that blocks its thread"),
+        (one(starts_a_thread).on_machines(overtake_host::machine), "client starts a thread"),
+        (one(needs_a_thread).on_machines(overtake_host::machine), "client starts a thread"),
+        (one(blocks).on_machines(overtake_host::machine), "a call that blocks its thread"),
     ] {
         match verdict(&program) {
             Verdict::NotCheckable(told) if told.contains(why) => {}
@@ -274,6 +274,7 @@ fn what_is_logged_stands_in_the_counterexample() {
     let told = sentences(&checked.world, &found[0].taken, 0).join("\n");
     assert!(told.contains("“WARN all::machine: about to fail key=\"key\"”"), "{told}");
     assert!(told.contains("“INFO all::machine: the last word”"), "{told}");
+    assert_eq!(log::max_level(), log::LevelFilter::Off, "the logger of this process is not taken");
 }
 
 #[test]

@@ -7,7 +7,7 @@
 use std::alloc::{GlobalAlloc, Layout, System};
 
 use super::arena::{Owner, owned_by};
-use super::is_forked;
+use crate::fork::is_child;
 
 pub(super) struct Foreign<'a, A>(pub &'a A);
 
@@ -33,7 +33,7 @@ fn with_header(layout: Layout) -> Option<Layout> {
 unsafe impl<A: GlobalAlloc> GlobalAlloc for Foreign<'_, A> {
     unsafe fn alloc(&self, layout: Layout) -> *mut u8 {
         let Some(whole) = with_header(layout) else { return std::ptr::null_mut() };
-        let is_from_system = is_forked();
+        let is_from_system = is_child();
         // SAFETY: the size is not zero. The offset is at least 16, so the header fits before the block.
         unsafe {
             let start =
@@ -57,7 +57,7 @@ unsafe impl<A: GlobalAlloc> GlobalAlloc for Foreign<'_, A> {
             let start = block.sub(whole.align());
             if (*header).is_from_system {
                 System.dealloc(start, whole);
-            } else if !is_forked() {
+            } else if !is_child() {
                 owned_by(Owner::Outside, || self.0.dealloc(start, whole));
             }
         }

@@ -6,22 +6,6 @@ pub mod arena;
 mod foreign;
 
 use std::alloc::{GlobalAlloc, Layout};
-use std::cell::Cell;
-
-thread_local! {
-    static IS_FORKED: Cell<bool> = const { Cell::new(false) };
-}
-
-/// Whether this is a forked child, in which the locks of other threads are never released.
-#[inline]
-pub(crate) fn is_forked() -> bool {
-    IS_FORKED.get()
-}
-
-#[cfg(elf)]
-pub(crate) fn set_forked() {
-    IS_FORKED.set(true);
-}
 
 /// The arena on top of another allocator.
 #[derive(Debug)]

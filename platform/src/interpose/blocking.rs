@@ -27,8 +27,8 @@ unsafe extern "C" fn epoll_wait(
         unsafe { libc::syscall(libc::SYS_epoll_pwait, epoll, events, capacity, wait, null::<u8>(), 8) } as c_int;
     if is_hosted() {
         end_spinning();
-        tokio_tasks::reorder();
     }
+    tokio_tasks::reorder();
     if is_hosted() && timeout == 0 {
         NONBLOCKING_POLLS.set(NONBLOCKING_POLLS.get() + 1);
     } else if is_hosted() && ready == 0 {
@@ -79,9 +79,10 @@ unsafe extern "C" fn recv(socket: c_int, buffer: *mut libc::c_void, len: libc::s
     let read = unsafe { libc::syscall(libc::SYS_recvfrom, socket, buffer, len, flags, null::<u8>(), null::<u8>()) };
     // SAFETY: `F_GETFL` takes no pointer.
     if is_hosted() && read < 0 && unsafe { libc::fcntl(socket, libc::F_GETFL) } & libc::O_NONBLOCK == 0 {
-        let evidence = "the client made a call that blocks its thread until a server replies";
-        let help = "add `.in_processes()` to the scenario, or use the library's asynchronous client";
-        Refusal::new(Cause::Unsupported, "blocking call", evidence, help).record();
+        let evidence = "the client made a call that blocks its thread until a server replies, and cannot get a \
+                        process of its own here";
+        let help = "use the library's asynchronous client";
+        Refusal::new(Cause::NeedsProcess, "blocking call", evidence, help).record();
     }
     read as libc::ssize_t
 }

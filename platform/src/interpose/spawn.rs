@@ -10,10 +10,11 @@ use crate::refusal::{Cause, Refusal};
 
 fn thread() -> Refusal {
     Refusal::new(
-        Cause::Unsupported,
+        Cause::NeedsProcess,
         "client starts a thread",
-        "the checker does not schedule threads; `spawn_blocking`, `tokio::fs` and resolving a host name all start one",
-        "add `.in_processes()` to the scenario; or use `tokio::spawn`, and give addresses as numbers",
+        "the client cannot get a process of its own here; `spawn_blocking`, `tokio::fs` and resolving a host name all \
+         start a thread",
+        "use `tokio::spawn`, and give addresses as numbers",
     )
 }
 

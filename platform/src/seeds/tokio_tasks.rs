@@ -42,6 +42,8 @@ struct Layout {
 struct Active {
     queue: *mut Queue,
     pick: Pick,
+    /// Whether the queue is reordered at this moment.
+    applies: fn() -> bool,
     /// The length and the first task that the last reordering left. The queue is reordered once for each change.
     last: (usize, Option<NonNull<()>>),
 }
@@ -71,8 +73,14 @@ impl<'a> Reordering<'a> {
         let is_current_thread = runtime.handle().runtime_flavor() == tokio::runtime::RuntimeFlavor::CurrentThread;
         let core = Some(words_of(runtime)[layout.core]).filter(|core| is_current_thread && *core != 0)?;
         let queue = (core as *mut u64).wrapping_add(layout.queue).cast();
-        ACTIVE.set(Some(Active { queue, pick, last: (0, None) }));
+        ACTIVE.set(Some(Active { queue, pick, applies: || true, last: (0, None) }));
         Some(Self(PhantomData))
+    }
+
+    /// Reorders only while the condition holds.
+    pub fn only_while(self, applies: fn() -> bool) -> Self {
+        ACTIVE.set(ACTIVE.get().map(|active| Active { applies, ..active }));
+        self
     }
 }
 
@@ -86,7 +94,7 @@ impl Drop for Reordering<'_> {
 ///
 /// The runtime may call this from a task, from a callback, or while it waits for I/O.
 pub fn reorder() -> usize {
-    let Some(mut active) = ACTIVE.get() else { return 0 };
+    let Some(mut active) = ACTIVE.get().filter(|active| (active.applies)()) else { return 0 };
     // SAFETY: the core is boxed and lives as long as the runtime, which the `Reordering` borrows. Only this thread
     // drives it, and tokio holds a reference to the queue only while it pushes or pops. The elements are plain
     // pointers, and are only permuted.
@@ -155,7 +163,7 @@ fn find() -> Option<Layout> {
             |at: &usize| (full[at + capacity], empty[at + len], full[at + len]) == (CAPACITY as u64, 0, TASKS as u64);
         let queue = (0..full.len().min(empty.len()).checked_sub(size_of::<Queue>() / 8)?).find(is_queue)?;
         let queue_at = (resting[core] as *mut u64).wrapping_add(queue).cast();
-        ACTIVE.set(Some(Active { queue: queue_at, pick: Pick::Newest, last: (0, None) }));
+        ACTIVE.set(Some(Active { queue: queue_at, pick: Pick::Newest, applies: || true, last: (0, None) }));
         reorder();
         ACTIVE.set(None);
         for task in tasks {

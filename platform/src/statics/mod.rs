@@ -1,39 +1,19 @@
 //! Detects clients that share state through statics.
 //!
 //! Real clients are separate processes, and each starts with fresh statics. Simulated clients share one process, so the
-//! first one to run initialises a `OnceLock` for all. When a search has changed a static, its runs are repeated in a
-//! forked child that resets the statics before each run.
+//! first one to run initialises a `OnceLock` for all. Their runs are therefore repeated in a forked child that resets
+//! the statics before each run: to a [snapshot](Statics) for models, and by the [`ledger`] for hosted clients.
 
+#[cfg(elf)]
+pub mod ledger;
+#[cfg(not(elf))]
+mod portable;
 #[cfg(elf)]
 mod snapshot;
 #[cfg(elf)]
 mod symbols;
 
+#[cfg(not(elf))]
+pub use portable::{Statics, ledger};
 #[cfg(elf)]
 pub use snapshot::Statics;
-
-/// The forked child crashed or hung.
-#[derive(Clone, Copy, Debug)]
-pub struct ChildFailed;
-
-/// Statics cannot be found on this platform.
-#[cfg(not(elf))]
-#[derive(Debug)]
-pub struct Statics;
-
-#[cfg(not(elf))]
-impl Statics {
-    /// Returns an empty snapshot.
-    pub fn snapshot() -> Self {
-        Self
-    }
-
-    /// Finds nothing.
-    pub fn recheck(
-        &self,
-        _: &crate::sandbox::Sandbox,
-        _: impl Fn(&dyn Fn()) -> Option<String>,
-    ) -> Result<Option<String>, ChildFailed> {
-        Ok(None)
-    }
-}

@@ -1,17 +1,12 @@
 //! Copies statics, and restores them in a forked child.
-#![allow(unsafe_code, reason = "statics are read and written by address, and the child is forked")]
+#![allow(unsafe_code, reason = "statics are read and written by address")]
 
-use std::io::{Read, Write};
 use std::ops::Range;
 
-use super::ChildFailed;
 use super::symbols::CLIENT_STATICS;
+use crate::fork::{self, ChildFailed};
 use crate::sandbox::Sandbox;
-use crate::{allocator, memory, panics};
-
-/// The child has only the forking thread, so it hangs on any lock that another thread held at the fork.
-const MAX_SECONDS_PER_RUN: u32 = 20;
-const MAX_ATTEMPTS: usize = 3;
+use crate::{memory, panics};
 
 /// The contents of the clients' statics at one moment.
 #[derive(Debug)]
@@ -22,7 +17,7 @@ impl Statics {
     pub fn snapshot() -> Self {
         // Without symbols the snapshot includes std's pointer to the hook.
         panics::install_hook();
-        Self(CLIENT_STATICS.iter().map(read).collect())
+        Self(CLIENT_STATICS.all.iter().map(read).collect())
     }
 
     /// If a static has changed since the snapshot, runs `check` in a child process and returns its finding.
@@ -36,54 +31,40 @@ impl Statics {
         if Self::snapshot().0 == self.0 {
             return Ok(None);
         }
-        let finding = (0..MAX_ATTEMPTS).find_map(|_| self.run_in_child(sandbox, &check)).ok_or(ChildFailed)?;
-        Ok(Some(finding).filter(|finding| !finding.is_empty()))
-    }
-
-    fn run_in_child(&self, sandbox: &Sandbox, check: &dyn Fn(&dyn Fn()) -> Option<String>) -> Option<String> {
-        let (mut reader, mut writer) = std::io::pipe().ok()?;
-        let locks = sandbox.lock_for_fork();
-        // SAFETY: the parent is unaffected. The child is not limited to async-signal-safe calls, so it may hang or
-        // crash. Both are detected, and neither counts as a pass.
-        let child = unsafe { libc::fork() };
-        drop(locks);
-        if child == 0 {
-            allocator::set_forked();
-            // SAFETY: `alarm` has no preconditions.
-            let set_deadline = || _ = unsafe { libc::alarm(MAX_SECONDS_PER_RUN) };
-            set_deadline();
-            let restore = || {
-                set_deadline();
-                for (range, bytes) in CLIENT_STATICS.iter().zip(&self.0) {
-                    // SAFETY: the range is writable and as long as the copy; the child has no other thread.
-                    unsafe { (range.start as *mut u8).copy_from_nonoverlapping(bytes.as_ptr(), bytes.len()) };
-                }
-            };
-            let finding = panics::catch(|| check(&restore).unwrap_or_default());
-            let is_reported = finding.is_ok_and(|finding| writer.write_all(finding.as_bytes()).is_ok());
-            // SAFETY: `_exit` has no preconditions. It skips the exit handlers, which belong to the parent.
-            unsafe { libc::_exit((!is_reported).into()) };
-        }
-        drop(writer);
-        let mut finding = String::new();
-        let is_read = reader.read_to_string(&mut finding).is_ok();
-        let mut status = 1;
-        if child > 0 {
-            // SAFETY: `status` is valid for writes.
-            unsafe { libc::waitpid(child, &raw mut status, 0) };
-        }
-        (status == 0 && is_read).then_some(finding)
+        let restore = || {
+            fork::extend_deadline();
+            CLIENT_STATICS.all.iter().zip(&self.0).for_each(|(range, bytes)| write_in_child(range, bytes));
+        };
+        let lock = || (sandbox.lock_for_fork(), fork::exclusive());
+        let finding = fork::in_child(lock, || check(&restore).unwrap_or_default().into_bytes())?;
+        Ok((!finding.is_empty()).then(|| String::from_utf8_lossy(&finding).into()))
     }
 }
 
-fn read(range: &Range<usize>) -> Vec<u8> {
-    let start = range.start & !7;
-    let mut words = vec![0u64; (range.end - start).div_ceil(8)];
+/// Appends the words that overlap a static.
+pub(super) fn append_words(range: &Range<usize>, words: &mut Vec<u64>) {
+    let (start, at) = (range.start & !7, words.len());
+    words.resize(at + (range.end - start).div_ceil(8), 0);
     // SAFETY: every word overlaps the range, so it lies in a mapped page of the executable. `copy_words` tolerates
-    // padding and concurrent writes. The bytes of initialised words are initialised.
-    let bytes = unsafe {
-        memory::copy_words(start as *const u64, words.as_mut_ptr(), words.len());
-        std::slice::from_raw_parts(words.as_ptr().cast::<u8>(), 8 * words.len())
-    };
-    bytes[range.start - start..][..range.len()].to_vec()
+    // padding and concurrent writes.
+    unsafe { memory::copy_words(start as *const u64, words[at..].as_mut_ptr(), words.len() - at) };
+}
+
+/// The bytes of a static among the words that overlap it.
+pub(super) fn bytes_in(range: &Range<usize>, words: &[u64]) -> Vec<u8> {
+    words.iter().flat_map(|word| word.to_ne_bytes()).skip(range.start & 7).take(range.len()).collect()
+}
+
+pub(super) fn read(range: &Range<usize>) -> Vec<u8> {
+    let mut words = Vec::new();
+    append_words(range, &mut words);
+    bytes_in(range, &words)
+}
+
+/// Overwrites a static with an earlier copy, in a forked child that has no other thread.
+pub(super) fn write_in_child(range: &Range<usize>, bytes: &[u8]) {
+    assert_eq!(range.len(), bytes.len());
+    // SAFETY: the range is writable and as long as the copy, and no other thread uses it. The copy may point to memory
+    // that was freed since, which can crash the child but not its parent.
+    unsafe { (range.start as *mut u8).copy_from_nonoverlapping(bytes.as_ptr(), bytes.len()) };
 }

@@ -16,7 +16,7 @@ use crate::elf;
 const MAX_SIZE: u64 = 1 << 16;
 
 /// Crates whose statics do not carry a client's state.
-const INTERNAL_CRATES: [&str; 14] = [
+const INTERNAL_CRATES: [&str; 15] = [
     "std",
     "core",
     "alloc",
@@ -28,15 +28,48 @@ const INTERNAL_CRATES: [&str; 14] = [
     "overtake_host",
     "overtake_models",
     "overtake_platform",
+    "overtake_process",
     "overtake_recipes",
     "overtake_sim",
     "overtake_threads",
 ];
 
+/// Crates whose statics are counters, caches and registries of the whole process. Resetting a part of a registry would
+/// corrupt it.
+const INFRASTRUCTURE: [&str; 19] = [
+    "ahash",
+    "cpufeatures",
+    "crossbeam_epoch",
+    "crossbeam_utils",
+    "foldhash",
+    "getrandom",
+    "log",
+    "mio",
+    "mlua",
+    "parking_lot_core",
+    "rustix",
+    "sharded_slab",
+    "signal_hook_registry",
+    "std_detect",
+    "thread_local",
+    "tokio",
+    "tracing",
+    "tracing_core",
+    "tracing_subscriber",
+];
+
+#[derive(Default)]
+pub(super) struct ClientStatics {
+    pub all: Vec<Range<usize>>,
+    /// Those outside [`INFRASTRUCTURE`]. Without symbols there are none.
+    pub of_applications: Vec<Range<usize>>,
+    pub has_symbols: bool,
+}
+
 internal_static! {
-    pub(super) static CLIENT_STATICS: LazyLock<Vec<Range<usize>>> = LazyLock::new(|| {
+    pub(super) static CLIENT_STATICS: LazyLock<ClientStatics> = LazyLock::new(|| {
         let writable = writable_data();
-        from_symbols(&writable).unwrap_or(writable)
+        from_symbols(&writable).unwrap_or(ClientStatics { all: writable, ..ClientStatics::default() })
     });
 }
 
@@ -51,7 +84,7 @@ fn subtract(ranges: Vec<Range<usize>>, hole: Range<usize>) -> Vec<Range<usize>> 
     ranges.into_iter().flat_map(split).filter(|range| !range.is_empty()).collect()
 }
 
-fn from_symbols(writable: &[Range<usize>]) -> Option<Vec<Range<usize>>> {
+fn from_symbols(writable: &[Range<usize>]) -> Option<ClientStatics> {
     let file = ReadCache::new(File::open("/proc/self/exe").ok()?);
     let executable = ElfFile64::<NativeEndian, _>::parse(&file).ok()?;
     let data = || executable.symbols().filter(|symbol| symbol.kind() == SymbolKind::Data);
@@ -61,16 +94,30 @@ fn from_symbols(writable: &[Range<usize>]) -> Option<Vec<Range<usize>>> {
         let start = elf::relocate(symbol.address());
         writable.iter().find(|range| range.contains(&start))?;
         let path = format!("{:#}", rustc_demangle::try_demangle(symbol.name().ok()?).ok()?);
-        is_client_static(&path).then(|| start..start + symbol.size() as usize)
+        is_client_static(&path).then(|| (start..start + symbol.size() as usize, is_application_static(&path)))
     });
-    Some(statics.collect())
+    let statics: Vec<_> = statics.collect();
+    Some(ClientStatics {
+        of_applications: statics.iter().filter(|(_, is_own)| *is_own).map(|(range, _)| range.clone()).collect(),
+        all: statics.into_iter().map(|(range, _)| range).collect(),
+        has_symbols: true,
+    })
 }
 
-/// Whether a demangled path names any other crate, as `<app::Config as core::ops::Deref>::deref::LAZY` does.
-fn is_client_static(path: &str) -> bool {
+/// The crates that a demangled path names. `<app::Config as core::ops::Deref>::deref::LAZY` names two.
+fn crates(path: &str) -> impl Iterator<Item = &str> {
     let paths = path.split(|c: char| !c.is_alphanumeric() && c != '_' && c != ':');
-    let mut crates = paths.filter_map(|path| Some(path.split_once("::")?.0));
-    crates.any(|name| !name.is_empty() && !INTERNAL_CRATES.contains(&name))
+    paths.filter_map(|path| Some(path.split_once("::")?.0)).filter(|name| !name.is_empty())
+}
+
+fn is_client_static(path: &str) -> bool {
+    crates(path).any(|name| !INTERNAL_CRATES.contains(&name))
+}
+
+/// The macros of `tracing` and `cpufeatures` put a part of their crate's state into the caller's.
+fn is_application_static(path: &str) -> bool {
+    let is_from_macro = path.ends_with("CALLSITE") || path.ends_with("cpuid::STORAGE");
+    !is_from_macro && crates(path).any(|name| !INTERNAL_CRATES.contains(&name) && !INFRASTRUCTURE.contains(&name))
 }
 
 #[cfg(test)]
@@ -84,6 +131,13 @@ mod tests {
         assert!(is_client_static("<alloc::string::String as app::Id>::next::{{closure}}::LAST"));
         assert!(!is_client_static("std::panicking::HOOK"));
         assert!(!is_client_static("<overtake_sim::names::Text as core::default::Default>::default::EMPTY"));
+    }
+
+    #[test]
+    fn registries_are_not_the_state_of_an_application() {
+        assert!(is_application_static("mongodb::cmap::conn::wire::util::next_request_id::REQUEST_ID"));
+        assert!(!is_application_static("tokio::runtime::task::id::Id::next::NEXT_ID"));
+        assert!(!is_application_static("app::lock::{{closure}}::__CALLSITE"));
     }
 
     #[test]

@@ -2,11 +2,12 @@
 #![allow(unsafe_code, reason = "the child is forked and loads a library")]
 
 use std::ffi::CString;
-use std::io;
+use std::io::{self, Read};
 use std::os::fd::{AsRawFd, BorrowedFd, OwnedFd, RawFd};
 use std::os::unix::net::UnixStream;
 
 use overtake_host::forked::{self, System};
+use overtake_platform::statics::ledger;
 use overtake_sim::program::machine::{Code, RealServers};
 use rustix::io::fcntl_dupfd_cloexec;
 use rustix::process::Pid;
@@ -14,6 +15,7 @@ use rustix::process::Pid;
 use super::child::Child;
 use super::start::Launch;
 use crate::Closure;
+use crate::wire::IS_NEWEST_FIRST;
 
 /// Unoptimised libraries need a deep stack.
 const STACK_SIZE: usize = 16 << 20;
@@ -26,6 +28,15 @@ fn print(mut bytes: &[u8]) {
     while let Ok(written @ 1..) = rustix::io::write(stdout, bytes) {
         bytes = &bytes[written..];
     }
+}
+
+fn log(line: String) {
+    print(format!("\n{line}\n").as_bytes());
+}
+
+fn is_reordered() -> bool {
+    // SAFETY: the call has no arguments. The library handles it, and the kernel would reject its number.
+    unsafe { libc::syscall(IS_NEWEST_FIRST as libc::c_long) == 1 }
 }
 
 fn exit_with(code: libc::c_int) -> ! {
@@ -48,18 +59,26 @@ fn servers(launch: &Launch) -> RealServers {
 pub fn spawn(closure: &Closure, launch: &Launch, library: &str, streams: [OwnedFd; 3]) -> io::Result<Child> {
     let (library, servers) = (CString::new(library)?, servers(launch));
     let fork = || {
+        let ((mut detached, writer), locks) = (io::pipe()?, ledger::lock_for_fork());
         // SAFETY: the parent is unaffected. The child has only this thread, so it blocks on a lock that another one
         // holds now. The C library resets its own locks, and such a hang differs from the replay that verifies it.
         match unsafe { libc::fork() } {
             0 => {
+                drop(locks);
+                ledger::reset();
                 attach(&library, &streams);
                 let code: Code = Box::new({
                     let closure = closure.0.clone();
                     move |ctx| closure(ctx)
                 });
-                forked::run(code, servers, System { print, exit: || exit_with(0) })
+                forked::run(code, servers, System { print, log, is_reordered, exit: || exit_with(0) })
             }
-            id => Pid::from_raw(id.max(0)).map(Child::adopt).ok_or_else(io::Error::last_os_error),
+            id => {
+                let child = Pid::from_raw(id.max(0)).map(Child::adopt).ok_or_else(io::Error::last_os_error)?;
+                // The child keeps the connections of hosted clients open until it closes this pipe with them.
+                drop(writer);
+                detached.read_to_end(&mut Vec::new()).map(|_| child)
+            }
         }
     };
     // A new thread has fresh thread-locals, and the hooks for clients in this process ignore it.

@@ -66,6 +66,12 @@ impl Automaton {
         self.table.tree.iter().for_each(|tree| tree.max_reorderings.store(most.into(), Ordering::Relaxed));
     }
 
+    /// Lets so many processes be verified at once.
+    #[doc(hidden)]
+    pub fn verify_on(&self, threads: usize) {
+        self.table.tree.iter().for_each(|tree| tree.threads.store(threads, Ordering::Relaxed));
+    }
+
     /// The number of reorderings that were seen to matter.
     #[doc(hidden)]
     pub fn reordering_sites(&self) -> usize {

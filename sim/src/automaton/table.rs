@@ -485,5 +485,5 @@ impl Table {
 }
 
 fn run(request: &RunRequest<'_>) -> Result<RunReport, ProgramError> {
-    request.program.runner.run(request)
+    request.program.runner().run(request)
 }

@@ -49,7 +49,7 @@ impl Learnt {
         self.has_drawn.load(Ordering::Relaxed)
     }
 
-    /// The facts that decide how a run is set up. Runs from before a change are not comparable with later ones.
+    /// The facts that decide how a run is set up.
     pub fn setup(&self) -> Setup {
         (self.draws(), self.reads_wall_clock(), self.shares_statics(), self.constants())
     }

@@ -100,6 +100,16 @@ impl ProgramError {
             _ => Self::Limit { program, what },
         }
     }
+
+    pub(crate) fn statics_not_rechecked(program: &str) -> Self {
+        let refusal = Refusal::new(
+            Cause::Platform,
+            "statics could not be rechecked",
+            "a static changed during the search, and the child process that repeats the runs crashed or hung",
+            "run this test alone, or with `--test-threads=1`",
+        );
+        Self::refused(program, &refusal)
+    }
 }
 
 /// The evidence of two runs that differ.

@@ -59,7 +59,7 @@ impl ExternalRunner {
 
 impl Runner for ExternalRunner {
     fn profile(&self) -> Profile {
-        Profile { is_process: true, controls_select: false, unchecked_statics: false, ..self.0.profile() }
+        Profile { is_process: true, controls_select: false, shares_statics: false, ..self.0.profile() }
     }
 
     fn run(&self, request: &RunRequest<'_>) -> Result<RunReport, ProgramError> {
@@ -68,6 +68,6 @@ impl Runner for ExternalRunner {
     }
 
     fn spawn(&self, request: &RunRequest<'_>) -> Result<Box<dyn Process>, ProgramError> {
-        Ok(Box::new(Parked::spawn(&self.0, request)?))
+        Ok(Box::new(Parked::spawn(&self.0, request, true)?))
     }
 }

@@ -53,7 +53,7 @@ impl Runner for HostedRunner {
             wire_protocols: true,
             coalesces_wakeups: false,
             controls_select: true,
-            unchecked_statics: true,
+            shares_statics: true,
             captures_logs: true,
             is_process: false,
         }
@@ -66,7 +66,7 @@ impl Runner for HostedRunner {
 
     fn spawn(&self, request: &RunRequest<'_>) -> Result<Box<dyn Process>, ProgramError> {
         self_test::for_hosted().map_err(|refusal| request.refuse(&refusal))?;
-        Ok(Box::new(Parked::spawn(self, request)?))
+        Ok(Box::new(Parked::spawn(self, request, false)?))
     }
 }
 

@@ -2,95 +2,156 @@
 //! costs that observation, and not a replay.
 
 use std::sync::Arc;
-use std::sync::mpsc::{Receiver, Sender, channel};
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::mpsc::{Receiver, RecvTimeoutError, Sender, channel};
 
 use overtake_platform::sandbox::{self, HostedThread, Sandbox};
-use overtake_platform::{environment, watchdog};
+use overtake_platform::statics::ledger;
+use overtake_platform::{Refusal, environment, fork, watchdog};
 
-use super::closure::Closure;
 use super::executor::Execution;
 use super::history::History;
 use super::hosted::{HostedRunner, entropy};
-use super::{Input, Process, ProgramError, RunReport, RunRequest};
+use super::{Input, Process, Program, ProgramError, RunReport, RunRequest, RunSpec};
+use crate::stores::HashTable;
 
 type Batch = (Vec<Input>, usize);
 type Reports = (Vec<RunReport>, Option<ProgramError>);
 
+/// What is needed to start the client.
+struct Origin {
+    runner: HostedRunner,
+    program: Program,
+    spec: RunSpec,
+    hash_table: Option<Arc<HashTable>>,
+    /// The thread is the driver of a process. It shares a cache on purpose, and can kill a client that never yields.
+    is_process: bool,
+}
+
+impl Origin {
+    fn with_request<T>(&self, code: impl FnOnce(&RunRequest<'_>) -> T) -> T {
+        code(&RunRequest {
+            program: &self.program,
+            spec: self.spec,
+            history: &History::default(),
+            hash_table: self.hash_table.as_ref(),
+            sandbox: &Sandbox::UNUSED,
+            when_quiescent: &|| (),
+        })
+    }
+}
+
 pub(super) struct Parked {
-    name: Arc<str>,
-    /// `None` for the driver of a process, which shares a cache on purpose.
-    closure: Option<Closure>,
+    origin: Arc<Origin>,
+    /// The inputs of a hosted client so far.
+    received: Vec<Input>,
     /// `None` once the client is told to end.
     inputs: Option<Sender<Batch>>,
     reports: Receiver<Reports>,
+    /// Counts the inputs that the thread has handled.
+    progress: Arc<AtomicU64>,
     thread: Option<HostedThread>,
 }
 
 impl Parked {
-    pub fn spawn(runner: &HostedRunner, request: &RunRequest<'_>) -> Result<Self, ProgramError> {
-        let ((inputs, batches), (results, reports)) = (channel(), channel());
+    pub fn spawn(runner: &HostedRunner, request: &RunRequest<'_>, is_process: bool) -> Result<Self, ProgramError> {
         let (program, spec, hash_table) = (request.program.clone(), request.spec, request.hash_table.cloned());
-        let own_runner = runner.clone();
-        let live = move || {
-            let request = RunRequest {
-                program: &program,
-                spec,
-                history: &History::default(),
-                hash_table: hash_table.as_ref(),
-                sandbox: &Sandbox::UNUSED,
-                when_quiescent: &|| (),
-            };
-            environment::set_wall_offset(spec.wall_offset.unwrap_or_default());
-            serve(&own_runner, &request, &batches, &results);
+        let origin = Origin { runner: runner.clone(), program, spec, hash_table, is_process };
+        Self::start(Arc::new(origin)).map_err(|refusal| request.refuse(&refusal))
+    }
+
+    fn start(origin: Arc<Origin>) -> Result<Self, Refusal> {
+        let ((inputs, batches), (results, reports)) = (channel(), channel());
+        let progress = Arc::new(AtomicU64::new(0));
+        let live = {
+            let (origin, progress) = (origin.clone(), progress.clone());
+            move || {
+                environment::set_wall_offset(origin.spec.wall_offset.unwrap_or_default());
+                origin.with_request(|request| serve(&origin.runner, request, &batches, &results, &progress));
+            }
         };
-        let thread = sandbox::spawn_hosted(spec.perturbation, entropy(request), live);
-        Ok(Self {
-            name: request.program.name.clone(),
-            closure: (!request.program.profile().is_process).then(|| runner.closure.clone()),
-            inputs: Some(inputs),
-            reports,
-            thread: Some(thread.map_err(|refusal| request.refuse(&refusal))?),
-        })
+        let thread = sandbox::spawn_hosted(origin.spec.perturbation, origin.with_request(entropy), live)?;
+        Ok(Self { origin, received: Vec::new(), inputs: Some(inputs), reports, progress, thread: Some(thread) })
+    }
+
+    fn receive(&self) -> Result<Reports, RecvTimeoutError> {
+        match self.origin.is_process {
+            true => self.reports.recv().map_err(|_| RecvTimeoutError::Disconnected),
+            false => watchdog::receive(&self.reports, &self.progress),
+        }
+    }
+
+    fn exchange(&mut self, batch: Batch) -> Reports {
+        self.inputs.iter().zip([batch]).for_each(|(inputs, batch)| _ = inputs.send(batch));
+        match self.receive() {
+            Ok(reports) => reports,
+            Err(RecvTimeoutError::Timeout) => {
+                // Nothing can stop the thread, so it is left behind.
+                self.thread = None;
+                let program = self.origin.program.name();
+                let what = watchdog::never_yields(program).to_string();
+                (Vec::new(), Some(ProgramError::Limit { program: program.into(), what }))
+            }
+            // Only a panic of the simulator ends the thread early.
+            Err(RecvTimeoutError::Disconnected) => {
+                let ended = self.thread.take().and_then(|thread| thread.join().ok());
+                ended.and_then(Result::err).expect("the thread has unwound").resume()
+            }
+        }
+    }
+
+    /// Gives another client all the inputs so far, and leaves it as it then is.
+    fn repeat(&self) {
+        if let Ok(mut twin) = Self::start(self.origin.clone()) {
+            twin.exchange((self.received.clone(), 0));
+            std::mem::forget(twin);
+        }
     }
 }
 
 impl Process for Parked {
     fn feed(&mut self, inputs: Vec<Input>, reports: usize) -> Reports {
-        let exchange = || {
-            self.inputs.as_ref()?.send((inputs, reports)).ok()?;
-            self.reports.recv().ok()
-        };
-        let (result, has_changed) = match &self.closure {
-            Some(closure) => closure.watching_captures(exchange),
-            None => (exchange(), false),
-        };
-        let Some((reports, error)) = result else {
-            // Only a panic of the simulator ends the thread early.
-            let ended = self.thread.take().and_then(|thread| thread.join().ok());
-            ended.and_then(Result::err).expect("the thread has unwound").resume()
-        };
-        (reports, error.or_else(|| has_changed.then(|| ProgramError::ChangesCaptured { program: (*self.name).into() })))
+        let origin = self.origin.clone();
+        if origin.is_process {
+            return self.exchange((inputs, reports));
+        }
+        self.received.extend_from_slice(&inputs);
+        let exchange = || origin.runner.closure.watching_captures(|| self.exchange((inputs, reports)));
+        let (((reports, error), has_changed), suspects) = ledger::watching(exchange);
+        let program = origin.program.name();
+        let settled = suspects.filter(|_| self.thread.is_some()).map_or(Ok(()), |it| it.settle(|| self.repeat()));
+        let error = error.or_else(|| has_changed.then(|| ProgramError::ChangesCaptured { program: program.into() }));
+        (reports, error.or_else(|| settled.err().map(|_| ProgramError::statics_not_rechecked(program))))
     }
 }
 
 /// Waits for the client's destructors, so that they never run beside another client.
 impl Drop for Parked {
     fn drop(&mut self) {
+        let Some(thread) = self.thread.take() else { return };
+        let _section = (!self.origin.is_process).then(fork::client_section);
         self.inputs = None;
-        watchdog::watched(&self.name, || self.thread.take().map(HostedThread::join));
+        if !matches!(self.receive(), Err(RecvTimeoutError::Timeout)) {
+            let _ = thread.join();
+        }
     }
 }
 
 /// The client's thread.
-fn serve(runner: &HostedRunner, request: &RunRequest<'_>, batches: &Receiver<Batch>, results: &Sender<Reports>) {
+fn serve(
+    runner: &HostedRunner,
+    request: &RunRequest<'_>,
+    batches: &Receiver<Batch>,
+    results: &Sender<Reports>,
+    progress: &AtomicU64,
+) {
     let (mut execution, running) = runner.execution(request);
-    let (learnt, is_process) = (&request.program.learnt, request.program.profile().is_process);
+    let learnt = &request.program.learnt;
     while let Ok((inputs, wanted)) = sandbox::outside(|| batches.recv()) {
         let mut reports = Vec::new();
         let error = inputs.iter().enumerate().find_map(|(at, input)| {
-            let mut handle = || handle(runner, &mut execution, input);
-            // A process that never yields can be killed.
-            let handled = if is_process { handle() } else { watchdog::watched(&request.program.name, handle) };
+            let handled = handle(runner, &mut execution, input);
+            progress.fetch_add(1, Ordering::Relaxed);
             if handled.is_ok() && at + wanted >= inputs.len() {
                 reports.push(RunReport { usage: environment::usage(), ..execution.report() });
             }

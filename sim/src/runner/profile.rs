@@ -38,8 +38,8 @@ pub struct Profile {
     pub coalesces_wakeups: bool,
     /// The search can choose the branch with which a `select!` starts.
     pub controls_select: bool,
-    /// All clients and runs share their statics, and a dependence on that may go undetected.
-    pub unchecked_statics: bool,
+    /// The client is hosted in this process, whose statics all clients and runs share.
+    pub shares_statics: bool,
     /// Reports contain what the client logs.
     pub captures_logs: bool,
     /// The client is an operating-system process. Its runtime always reads the clock and draws random numbers, so only
@@ -58,7 +58,7 @@ impl Profile {
         wire_protocols: false,
         coalesces_wakeups: false,
         controls_select: false,
-        unchecked_statics: false,
+        shares_statics: false,
         captures_logs: false,
         is_process: false,
     };

@@ -2,15 +2,18 @@
 
 use std::fmt;
 use std::future::Future;
-use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, OnceLock};
+
+use overtake_platform::sandbox;
 
 use super::closure::Closure;
 use super::external::ExternalRunner;
 use super::hosted::{Ends, HIGH_STREAM, HostedRunner, LOW_STREAM, Machine};
 use super::model::ModelRunner;
-use super::{Profile, Runner};
+use super::{Profile, ProgramError, Runner};
 use crate::client::context::Context;
-use crate::client::learnt::Learnt;
+use crate::client::learnt::{Learnt, Setup};
 use crate::stores::Stores;
 use crate::stores::deployment::{Deployment, ServerKind};
 
@@ -35,11 +38,23 @@ impl<E: fmt::Display> ProgramResult for Result<(), E> {
     }
 }
 
+/// The closure as a process. All copies of the program share it, and with it the cache of its runs.
+#[derive(Default)]
+struct Forked {
+    runner: OnceLock<Arc<dyn Runner>>,
+    /// Whether a run has shown that the closure needs a process.
+    is_needed: AtomicBool,
+}
+
 /// The code of one client, ready to be run from its start as often as needed.
 #[derive(Clone)]
 pub struct Program {
     pub(crate) name: Arc<str>,
-    pub(crate) runner: Arc<dyn Runner>,
+    runner: Arc<dyn Runner>,
+    /// Creates the program that runs the closure in processes.
+    fork: Option<fn(&Self) -> Self>,
+    is_in_processes: bool,
+    forked: Arc<Forked>,
     /// The code, if it is a closure, so that [`on`](Self::on) can give it to another runner.
     closure: Option<Closure>,
     connected: bool,
@@ -72,10 +87,29 @@ impl Program {
         self.closure.clone().map(|closure| move |ctx| closure.call(ctx))
     }
 
-    /// The same program, whose clients the runner of another one runs.
+    /// Lets the closure run in the processes that `fork` provides: at once, or when it turns out to need them.
     #[doc(hidden)]
-    pub fn with_runner_of(self, other: &Self) -> Self {
-        Self { runner: other.runner.clone(), ..self }
+    pub fn or_forked(self, fork: fn(&Self) -> Self, is_at_once: bool) -> Self {
+        Self { fork: self.closure.is_some().then_some(fork), is_in_processes: is_at_once, ..self }
+    }
+
+    /// Runs the closure in processes from now on, if it can, and returns the error that restarts the search.
+    pub(crate) fn move_to_processes(&self) -> Option<ProgramError> {
+        self.fork?;
+        self.forked.is_needed.store(true, Ordering::Relaxed);
+        Some(ProgramError::LearntMore { program: self.name().into() })
+    }
+
+    pub(crate) fn runner(&self) -> &dyn Runner {
+        match self.fork.filter(|_| self.is_in_processes || self.forked.is_needed.load(Ordering::Relaxed)) {
+            Some(fork) => &**self.forked.runner.get_or_init(|| sandbox::outside(|| fork(self).runner)),
+            None => &*self.runner,
+        }
+    }
+
+    /// The facts that decide how a run is set up. Runs from before a change are not comparable with later ones.
+    pub(crate) fn setup(&self) -> (Setup, bool) {
+        (self.learnt.setup(), self.profile().is_process)
     }
 
     /// A program whose clients the given runner runs.
@@ -84,6 +118,9 @@ impl Program {
         Self {
             name: name.into(),
             runner,
+            fork: None,
+            is_in_processes: false,
+            forked: Arc::default(),
             closure: None,
             connected: true,
             deployment: Deployment::default(),
@@ -150,7 +187,7 @@ impl Program {
     /// Switches the program to this stream of random numbers.
     #[doc(hidden)]
     pub fn select_stream(&self, stream: u64) {
-        self.learnt.stream.store(stream, std::sync::atomic::Ordering::Relaxed);
+        self.learnt.stream.store(stream, Ordering::Relaxed);
     }
 
     /// Whether the program has drawn random numbers other than ids.
@@ -173,7 +210,7 @@ impl Program {
 
     /// Switches the program to another stream of random numbers.
     pub fn draw_others(&self) {
-        self.learnt.stream.fetch_add(1, std::sync::atomic::Ordering::Relaxed);
+        self.learnt.stream.fetch_add(1, Ordering::Relaxed);
     }
 
     /// An independent copy that draws from this stream of random numbers; `None` if the program has drawn none.
@@ -184,13 +221,13 @@ impl Program {
         }
         let copy = Self { learnt: Arc::default(), ..self.clone() };
         copy.learnt.learn_draws();
-        copy.learnt.stream.store(stream, std::sync::atomic::Ordering::Relaxed);
+        copy.learnt.stream.store(stream, Ordering::Relaxed);
         Some(copy)
     }
 
     /// Whether a background task was seen to write after the program had returned.
     pub fn writes_after_its_end(&self) -> bool {
-        self.learnt.writes_late.load(std::sync::atomic::Ordering::Relaxed)
+        self.learnt.writes_late.load(Ordering::Relaxed)
     }
 
     /// Whether the program starts with an open session.
@@ -206,7 +243,7 @@ impl Program {
     /// The capabilities of its runner.
     #[doc(hidden)]
     pub fn profile(&self) -> Profile {
-        self.runner.profile()
+        self.runner().profile()
     }
 }
 

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use overtake_platform::Refusal;
 use overtake_platform::environment::Perturbation;
+use overtake_platform::refusal::Cause;
 use overtake_platform::sandbox::Sandbox;
 
 use super::history::{History, Naming};
@@ -49,8 +50,10 @@ impl RunRequest<'_> {
         &self.history.observations
     }
 
-    /// The error that ends the check because of this client.
+    /// The error that ends the check because of this client, or that restarts it with the client in processes.
     pub fn refuse(&self, refusal: &Refusal) -> ProgramError {
-        ProgramError::refused(self.program.name(), refusal)
+        let may_move = refusal.cause == Cause::NeedsProcess && self.spec.wall_offset.is_some();
+        let moved = may_move.then(|| self.program.move_to_processes()).flatten();
+        moved.unwrap_or_else(|| ProgramError::refused(self.program.name(), refusal))
     }
 }

@@ -296,7 +296,7 @@ fn the_check_runs_after_the_clients_timestamps() {
 
 #[test]
 fn a_check_that_cannot_be_run_is_not_a_pass() {
-    let message = refusal(two("INCR n").final_check(async |_| drop(std::thread::Builder::new().spawn(|| ()))));
+    let message = refusal(two("INCR n").final_check(async |_| drop(std::process::Command::new("true").status())));
     assert_contains(&message, "while checking \"the check\"");
     let message = refusal(two("INCR n").final_check(async |host: Context| drop(host.mongodb_url())));
     assert_contains(&message, "missing server");

@@ -6,7 +6,6 @@ use std::sync::mpsc::channel;
 use std::sync::{Mutex, PoisonError};
 
 use overtake_platform::panics;
-use overtake_platform::refusal::{Cause, Refusal};
 use overtake_platform::sandbox::Sandbox;
 
 use super::{Known, Node, Replay, Table, run};
@@ -127,13 +126,7 @@ impl Table {
             })
         });
         let Ok(found) = found else {
-            let refusal = Refusal::new(
-                Cause::Platform,
-                "statics could not be rechecked",
-                "a static changed during the search, and the child process that repeats the runs crashed or hung",
-                "run this test alone, or with `--test-threads=1`",
-            );
-            return self.fail(ProgramError::refused(self.programs[0].name(), &refusal));
+            return self.fail(ProgramError::statics_not_rechecked(self.programs[0].name()));
         };
         let Some((at, second)) = found.as_deref().and_then(|found| found.split_once(' ')) else { return };
         let place = at.parse().expect("as it was written");

@@ -3,6 +3,8 @@
 //! Two histories are never the same state, so nothing about a client is guessed. A client is parked where its history
 //! ends: the first child of a node costs one observation, and every further child costs a replay.
 
+mod fresh;
+mod screen;
 mod verify;
 
 use std::hash::BuildHasher;
@@ -123,15 +125,18 @@ pub(in crate::automaton) struct Tree {
     /// Clients run one at a time, because they share the statics of the process.
     growth: Mutex<Growth>,
     sites: Mutex<FxHashSet<Site>>,
-    setups: Vec<Setup>,
+    setups: Vec<(Setup, bool)>,
     max_parked: usize,
     /// How many reorderings a run may have.
     pub max_reorderings: AtomicUsize,
+    /// How many processes may be verified at once.
+    pub threads: AtomicUsize,
 }
 
 impl Tree {
     pub(super) fn new(programs: &[Program]) -> Self {
-        let shares_statics = programs.iter().any(|program| program.learnt.shares_statics());
+        let shares_statics =
+            programs.iter().any(|program| program.learnt.shares_statics() && !program.profile().is_process);
         Self {
             growth: Mutex::new(Growth {
                 extra_replays: verify::EXTRA_REPLAYS,
@@ -140,7 +145,8 @@ impl Tree {
             }),
             sites: Mutex::default(),
             max_reorderings: AtomicUsize::new(1),
-            setups: programs.iter().map(|program| program.learnt.setup()).collect(),
+            threads: AtomicUsize::new(1),
+            setups: programs.iter().map(|program| program.setup()).collect(),
             max_parked: if shares_statics { 0 } else { (io::max_descriptors() / 2 / DESCRIPTORS).min(MAX_PARKED) },
         }
     }
@@ -176,11 +182,15 @@ impl Vertex {
 
 impl Growth {
     /// The vertices from the root to this one.
+    fn lineage(&self, last: VertexId) -> Vec<VertexId> {
+        let parent = |at: &VertexId| self.vertices[*at as usize].parent.as_ref().map(|(parent, _)| *parent);
+        let mut lineage: Vec<_> = std::iter::successors(Some(last), parent).collect();
+        lineage.reverse();
+        lineage
+    }
+
     fn path(&self, last: VertexId) -> Vec<&Vertex> {
-        let parent = |vertex: &&Vertex| vertex.parent.as_ref().map(|(parent, _)| &self.vertices[*parent as usize]);
-        let mut path: Vec<_> = std::iter::successors(Some(&self.vertices[last as usize]), parent).collect();
-        path.reverse();
-        path
+        self.lineage(last).into_iter().map(|at| &self.vertices[at as usize]).collect()
     }
 
     /// Ends the oldest parked clients until there is room for one more. A search always gets one.
@@ -272,7 +282,11 @@ impl Table {
                 (self.spawn(launch, &history, Replay::Exact)?, inputs)
             }
         };
-        let report = self.last_report(launch, &mut *process, inputs)?;
+        let report = self.last_report(launch, &mut *process, inputs);
+        if matches!(report, Err(ProgramError::NotDeterministic { .. })) {
+            self.blame_sharing(&growth.path(place.vertex))?;
+        }
+        let report = report?;
         self.stats.nanos.fetch_add(begun.elapsed().as_nanos() as u64, Ordering::Relaxed);
         // The cost is that of the tree, and not of this process's luck with parking, so that every check repeats.
         let parent = &mut growth.vertices[place.vertex as usize];
@@ -305,7 +319,7 @@ impl Table {
     fn spawn(&self, launch: Launch, history: &History, again: Replay) -> Result<Box<dyn Process>, ProgramError> {
         let empty = History::default();
         let request = self.request(self.launch_spec(launch, history, again), &empty);
-        request.program.runner.spawn(&request)
+        request.program.runner().spawn(&request)
     }
 
     fn last_report(
@@ -316,23 +330,24 @@ impl Table {
     ) -> Result<RunReport, ProgramError> {
         let (mut reports, error) = process.feed(inputs, 1);
         self.ensure_same_setup(launch.program)?;
-        if matches!(error, Some(ProgramError::NotDeterministic { .. })) {
-            self.blame_parking(launch.program)?;
-        }
         error.map_or_else(|| Ok(reports.pop().expect("each input has a report")), Err)
     }
 
     /// Restarts the search if a run has revealed something that changes how the program is run.
     fn ensure_same_setup(&self, program: u16) -> Result<(), ProgramError> {
         let at = usize::from(program);
-        match self.programs[at].learnt.setup() == self.tree().setups[at] {
+        match self.programs[at].setup() == self.tree().setups[at] {
             true => Ok(()),
             false => Err(ProgramError::LearntMore { program: self.program_name(program).into() }),
         }
     }
 
-    /// A parked client may hold something in a static, such as a pool. The search restarts with one client at a time.
-    fn blame_parking(&self, program: u16) -> Result<(), ProgramError> {
+    /// Restarts the search if a history may have failed to repeat because hosted clients share this process.
+    ///
+    /// Where they cannot be separated, they run one at a time: a parked client may hold something, such as a pool.
+    fn blame_sharing(&self, path: &[&Vertex]) -> Result<(), ProgramError> {
+        self.blame_statics(path)?;
+        let program = path[0].launch.program;
         let blamed = &self.programs[usize::from(program)];
         if !blamed.profile().is_process {
             blamed.learnt.learn_shared_statics();

@@ -7,6 +7,7 @@
 use std::collections::BTreeSet;
 use std::sync::atomic::Ordering;
 
+use super::screen::Job;
 use super::{Growth, Launch, Vertex, VertexId, fingerprint, inputs};
 use crate::automaton::canonical::landing_with_all;
 use crate::automaton::table::{NodeId, Replay, Table};
@@ -70,7 +71,7 @@ impl Table {
             // In depth-first order, the snapshots of a process along one leaf's path serve the next leaf.
             leaves.sort_by_cached_key(|leaf| growth.path(*leaf).iter().map(|vertex| vertex.node).collect::<Vec<_>>());
         }
-        self.verify_all(&mut growth, leaves);
+        self.verify_all(&mut growth, &leaves);
         drop(growth);
         if self.tree().max_parked == 0 {
             self.verify_beside_a_parked_client();
@@ -85,16 +86,24 @@ impl Table {
             let parent = |at: &VertexId| growth.vertices[*at as usize].parent.as_ref().map(|(parent, _)| *parent);
             std::iter::successors(parent(&end), parent).for_each(|ancestor| _ = ends.remove(&ancestor));
         }
-        self.verify_all(&mut growth, ends.into_iter().collect());
+        let ends: Vec<_> = ends.into_iter().collect();
+        self.verify_all(&mut growth, &ends);
+        if self.error().is_none() {
+            self.collect_logs(&mut growth, &ends);
+        }
     }
 
-    fn verify_all(&self, growth: &mut Growth, vertices: Vec<VertexId>) {
+    fn verify_all(&self, growth: &mut Growth, vertices: &[VertexId]) {
         growth.parked.clear();
-        for vertex in vertices {
-            if let Err(error) = self.ensure_running().and_then(|()| self.verify_vertex(growth, vertex)) {
-                return self.fail(error);
-            }
-            growth.vertices[vertex as usize].is_verified = true;
+        let variants: Vec<_> = vertices.iter().map(|vertex| self.leaf_variants(growth, *vertex)).collect();
+        let jobs = vertices.iter().zip(variants).map(|(vertex, variants)| Job { path: growth.path(*vertex), variants });
+        let verified = self.screen(jobs.collect()).and_then(|jobs| {
+            jobs.iter().try_for_each(|job| self.verify_history(job))?;
+            self.verify_statics(jobs.into_iter().map(|job| job.path).collect())
+        });
+        match verified {
+            Ok(()) => vertices.iter().for_each(|vertex| growth.vertices[*vertex as usize].is_verified = true),
+            Err(error) => self.fail(error),
         }
     }
 
@@ -128,27 +137,36 @@ impl Table {
         variants
     }
 
-    fn verify_vertex(&self, growth: &mut Growth, vertex: VertexId) -> Result<(), ProgramError> {
-        let variants = self.leaf_variants(growth, vertex);
-        let program = &self.programs[usize::from(growth.vertices[vertex as usize].launch.program)];
-        let learnt = &program.learnt;
-        let wall_shift = if program.profile().is_process && !learnt.reads_wall_clock() { WALL_SHIFT } else { 0 };
-        let path = growth.path(vertex);
-        let reorderings = path.iter().filter(|vertex| vertex.reordering.is_some()).count();
-        let may_reorder = reorderings < self.tree().max_reorderings.load(Ordering::Relaxed);
-        for variant in variants {
-            let variation = || Variation {
-                reordering: self.variation(variant).reordering.filter(|_| may_reorder),
-                // Once the order of hash maps is known to matter, the streams sample it.
-                environment: if learnt.has_turned() { Replay::Masked } else { Replay::Perturbed(variant) },
-                wall_shift,
-                ..self.variation(variant)
-            };
-            while let Some(divergence) = self.diverges(&path, variation())? {
+    /// Whether no variant of a history differs. `prepare` is called before each.
+    pub(super) fn passes(&self, Job { path, variants }: &Job<'_>, prepare: fn()) -> bool {
+        variants.iter().all(|variant| {
+            prepare();
+            matches!(self.diverges(path, self.variation_of(path, *variant)), Ok(None))
+        })
+    }
+
+    fn verify_history(&self, Job { path, variants }: &Job<'_>) -> Result<(), ProgramError> {
+        for &variant in variants {
+            let variation = || self.variation_of(path, variant);
+            while let Some(divergence) = self.diverges(path, variation())? {
                 self.explain(&path[..=divergence.at], variant, variation(), divergence)?;
             }
         }
         Ok(())
+    }
+
+    fn variation_of(&self, path: &[&Vertex], variant: u16) -> Variation {
+        let program = &self.programs[usize::from(path[0].launch.program)];
+        let learnt = &program.learnt;
+        let reorderings = path.iter().filter(|vertex| vertex.reordering.is_some()).count();
+        let may_reorder = reorderings < self.tree().max_reorderings.load(Ordering::Relaxed);
+        Variation {
+            reordering: self.variation(variant).reordering.filter(|_| may_reorder),
+            // Once the order of hash maps is known to matter, the streams sample it.
+            environment: if learnt.has_turned() { Replay::Masked } else { Replay::Perturbed(variant) },
+            wall_shift: if program.profile().is_process && !learnt.reads_wall_clock() { WALL_SHIFT } else { 0 },
+            ..self.variation(variant)
+        }
     }
 
     fn variation(&self, variant: u16) -> Variation {
@@ -185,7 +203,7 @@ impl Table {
         for _ in 0..if is_process { 1 } else { 3 } {
             let repeated = Variation { environment: Replay::Repeated, ..EXACT };
             if let Some(Divergence { behaviour: second, at, .. }) = self.diverges(path, repeated)? {
-                self.blame_parking(program)?;
+                self.blame_sharing(path)?;
                 let (observation, first) = (self.history_of(&path[..=at]).describe_last(), self.behaviour(path[at]));
                 return Err(ProgramError::NotDeterministic { program: name, observation, first, second });
             }
@@ -257,6 +275,11 @@ impl Table {
 
     fn behaviour(&self, vertex: &Vertex) -> String {
         self.nodes[vertex.node as usize].key.describe()
+    }
+
+    /// Whether an exact replay of a path has the recorded reports.
+    pub(super) fn repeats(&self, path: &[&Vertex]) -> Result<bool, ProgramError> {
+        Ok(self.diverges(path, EXACT)?.is_none())
     }
 
     /// Replays a path, and compares each report with the recorded one.
@@ -343,6 +366,7 @@ impl Table {
             process.feed(inputs(parked, &history), 0);
             leaves.iter().try_for_each(|path| {
                 let Some(Divergence { at, behaviour: second, .. }) = self.diverges(path, EXACT)? else { return Ok(()) };
+                self.blame_statics(path)?;
                 let program = self.program_name(path[0].launch.program).into();
                 let (observation, first) = (self.history_of(&path[..=at]).describe_last(), self.behaviour(path[at]));
                 Err(ProgramError::NotDeterministic { program, observation, first, second })

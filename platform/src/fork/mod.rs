@@ -1,0 +1,77 @@
+//! Forks the process at a moment when no hosted client runs in it.
+//!
+//! A child inherits the locks that other threads hold, and it keeps their connections open until it has closed its
+//! copies. Hosted clients therefore run inside a [`client_section`], and a fork is made in an [`exclusive`] one.
+
+#[cfg(elf)]
+mod child;
+
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
+use std::sync::{PoisonError, RwLock};
+
+#[cfg(elf)]
+pub(crate) use child::extend_deadline;
+#[cfg(elf)]
+pub use child::in_child;
+
+internal_static! {
+    static CLIENTS: RwLock<()> = RwLock::new(());
+    static IS_CHILD: AtomicBool = AtomicBool::new(false);
+    static UNSETTLED: AtomicUsize = AtomicUsize::new(0);
+}
+
+/// The forked child crashed or hung.
+#[derive(Clone, Copy, Debug)]
+pub struct ChildFailed;
+
+/// Whether this is the child of [`in_child`], in which the locks of other threads are never released.
+#[inline]
+pub fn is_child() -> bool {
+    IS_CHILD.load(Ordering::Relaxed)
+}
+
+/// No fork happens until the result is dropped.
+pub fn client_section() -> impl Sized {
+    (!is_child()).then(|| CLIENTS.read().unwrap_or_else(PoisonError::into_inner))
+}
+
+/// No hosted client runs until the result is dropped.
+pub fn exclusive() -> impl Sized {
+    CLIENTS.write().unwrap_or_else(PoisonError::into_inner)
+}
+
+/// Like [`exclusive`], and it is also known which statics the clients have written so far.
+pub fn settled() -> impl Sized {
+    loop {
+        let section = exclusive();
+        if UNSETTLED.load(Ordering::SeqCst) == 0 {
+            return section;
+        }
+        drop(section);
+        std::thread::sleep(std::time::Duration::from_millis(1));
+    }
+}
+
+/// Delays [`settled`] until it is dropped.
+#[derive(Debug)]
+pub(crate) struct Unsettled(());
+
+impl Unsettled {
+    #[cfg_attr(not(elf), expect(dead_code, reason = "statics cannot be found"))]
+    pub fn new() -> Self {
+        UNSETTLED.fetch_add(1, Ordering::SeqCst);
+        Self(())
+    }
+}
+
+impl Drop for Unsettled {
+    fn drop(&mut self) {
+        UNSETTLED.fetch_sub(1, Ordering::SeqCst);
+    }
+}
+
+/// Fails, because this platform does not fork.
+#[cfg(not(elf))]
+pub fn in_child<G>(_: impl Fn() -> G, _: impl Fn() -> Vec<u8>) -> Result<Vec<u8>, ChildFailed> {
+    Err(ChildFailed)
+}
