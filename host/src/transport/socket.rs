@@ -50,12 +50,15 @@ impl<S: Write> Socket<S> {
 }
 
 impl<S: Read + Write> Socket<S> {
-    /// Takes in what has come; answers whether there was anything.
+    /// Reads what has arrived, and returns whether there was anything.
+    ///
+    /// The end of the stream is left for the next call if bytes precede it, because a server still executes those.
     pub fn receive(&mut self) -> bool {
         let before = (self.input.len(), self.is_closed);
         let mut buffer = [0; 4096];
         while !self.is_closed {
             match self.stream.read(&mut buffer) {
+                Ok(0) if self.input.len() > before.0 => break,
                 Ok(0) => self.is_closed = true,
                 Ok(read) => self.input.extend(&buffer[..read]),
                 Err(error) if error.kind() == ErrorKind::Interrupted => {}

@@ -1,6 +1,6 @@
 //! Refuses new threads and processes, which would run outside the sandbox.
 //!
-//! A model may start a thread that it joins before its next await.
+//! A model may start one that it waits for before its next await.
 
 use libc::{EAGAIN, ENOSYS, c_int, c_void};
 
@@ -29,13 +29,13 @@ fn process() -> Refusal {
 
 /// Defines hooks that forward to the C library's own function. `$error` turns an error number into the return value.
 macro_rules! hooks {
-    ($($name:ident($($arg:ident),*) if $applies:ident => $refusal:ident, $error:path;)*) => {
+    ($($name:ident($($arg:ident),*) => $refusal:ident, $error:path;)*) => {
         pub const HOOKS: &[*const ()] = &[$($name as _),*];
         $(
             #[unsafe(no_mangle)]
             unsafe extern "C" fn $name($($arg: *mut c_void),*) -> c_int {
                 type Original = unsafe extern "C" fn($($arg: *mut c_void),*) -> c_int;
-                if arena::$applies() {
+                if arena::is_hosted() {
                     $refusal().record();
                     return $error(EAGAIN);
                 }
@@ -54,8 +54,8 @@ macro_rules! hooks {
 }
 
 hooks! {
-    pthread_create(handle, attributes, start, argument) if is_hosted => thread, std::convert::identity;
-    posix_spawn(pid, path, actions, attributes, argv, envp) if is_client => process, std::convert::identity;
-    posix_spawnp(pid, file, actions, attributes, argv, envp) if is_client => process, std::convert::identity;
-    fork() if is_client => process, fail;
+    pthread_create(handle, attributes, start, argument) => thread, std::convert::identity;
+    posix_spawn(pid, path, actions, attributes, argv, envp) => process, std::convert::identity;
+    posix_spawnp(pid, file, actions, attributes, argv, envp) => process, std::convert::identity;
+    fork() => process, fail;
 }

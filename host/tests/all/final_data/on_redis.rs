@@ -431,3 +431,12 @@ fn a_setup_that_does_not_succeed_is_an_error() {
     };
     assert_contains(&refusal(base.setup(endless)), "has not ended within");
 }
+
+#[test]
+fn a_request_is_executed_although_its_connection_closes_at_once() {
+    let fires_and_forgets = async |host: Context| {
+        let mut redis = std::net::TcpStream::connect(host.redis_url().trim_start_matches("redis://")).unwrap();
+        std::io::Write::write_all(&mut redis, b"*2\r\n$4\r\nINCR\r\n$1\r\nn\r\n").unwrap();
+    };
+    passes(scenario("no reply").redis().clients(2, fires_and_forgets).final_check(counter_is(2)));
+}
