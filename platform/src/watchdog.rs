@@ -1,6 +1,6 @@
 //! Notices a client that blocks its thread or loops without yielding. Such a thread cannot be recovered.
 //!
-//! A hosted client's thread is abandoned. A model runs on the thread of the search, so it ends the process.
+//! The thread of a parked client is abandoned. Any other run holds up the search's own thread, and ends the process.
 
 use std::io::Write;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -59,19 +59,14 @@ fn watch() {
             break program;
         }
     };
-    let diagnostic = never_yields(&program);
-    // `eprintln!` would be captured by the test harness and lost.
-    let _ = writeln!(std::io::stderr(), "error: {diagnostic}");
-    std::process::exit(EXIT_CODE);
-}
-
-/// The error for a program that is stuck.
-pub fn never_yields(program: &str) -> Diagnostic {
-    Diagnostic::new(
+    let diagnostic = Diagnostic::new(
         "client never yields",
         format!("{program:?} has blocked its thread, or looped without waiting, for {MAX_SECONDS} s"),
         "await instead: use the channels and locks of tokio or futures, and `ctx.sleep`",
-    )
+    );
+    // `eprintln!` would be captured by the test harness and lost.
+    let _ = writeln!(std::io::stderr(), "error: {diagnostic}");
+    std::process::exit(EXIT_CODE);
 }
 
 /// Waits for a message from a client's thread, for as long as that keeps raising `progress`.

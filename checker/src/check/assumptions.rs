@@ -21,7 +21,8 @@ pub enum Assumption {
     NoEarlyExpiries,
     /// A client reads the wall clock, and was run on one date only.
     StartDate,
-    /// Clients share their statics, unlike real processes, and do not depend on that. Only symbols allow checking it.
+    /// Clients share their statics, unlike real processes, and do not depend on that. It is listed where that cannot be
+    /// checked, as in an executable without symbols.
     SharedStatics,
     /// Faults never hit the named client.
     Spared(String),
@@ -43,7 +44,7 @@ impl fmt::Display for Assumption {
             Self::StartDate => f.write_str("the date does not matter: every run starts at 2027-12-31 23:59:59.999 UTC"),
             Self::NoKeyExpiries => f.write_str("0 key expiries: no key expires while its client is alive"),
             Self::SharedStatics => {
-                f.write_str("no static holds per-process state: all clients share one copy, which no symbols locate")
+                f.write_str("no static holds per-process state: the statics of this executable could not all be reset")
             }
             Self::Spared(client) => write!(f, "no fault hits {client}"),
             Self::HitWhile(client, mark) => write!(f, "faults hit {client} only while it has the mark {mark:?}"),
@@ -66,7 +67,7 @@ pub(super) fn of_proof(searched: &World) -> Vec<Assumption> {
         (equivalent > 0).then_some(Assumption::EquivalentStates(equivalent)),
         (setup.budget.key_expiries == 0 && searched.ever_had_keys_that_expire()).then_some(no_expiries),
         setup.programs.iter().any(Program::reads_wall_clock).then_some(Assumption::StartDate),
-        (automaton.any_runner(|profile| profile.shares_statics) && !ledger::can_find())
+        (setup.programs.iter().any(Program::is_production_closure) && ledger::has_gaps())
             .then_some(Assumption::SharedStatics),
         (!undetectable.is_empty()).then_some(Assumption::Undetectable(undetectable)),
         Some(Judges::left_out(searched)).filter(|data| !data.is_empty()).map(Assumption::NotCompared),

@@ -16,7 +16,9 @@ use tiny_http::{Header, Request, Response, Server};
 
 use crate::check::named_faults;
 use crate::finding::replay::{Stale, Taken, enabled, judge, replay};
+use crate::finding::stored::replay_stored;
 use crate::finding::trace::Trace;
+use crate::hunt::reveals_nondeterminism;
 use crate::property::{Kind, Property};
 use crate::scenario::Scenario;
 use crate::story::{headline, linked_page};
@@ -46,6 +48,12 @@ pub fn explore(
     port: u16,
     ready: impl FnOnce(&str),
 ) -> Result<Infallible, ExploreError> {
+    // Only runs reveal how production code must be run, for example in processes.
+    match trace {
+        _ if !scenario.has_clock() => {}
+        Some(trace) => drop(replay_stored(std::slice::from_ref(scenario), trace)),
+        None => while reveals_nondeterminism(scenario).map_err(ExploreError::Scenario)? {},
+    }
     // A trace from a release without the shared clock may replay only without it.
     let clockless = scenario.without_clock();
     let replays = |scenario: &Scenario, trace: &Trace| {

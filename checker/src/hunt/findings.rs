@@ -92,14 +92,14 @@ fn command(hunt: &Hunt<'_>, run: u64) -> String {
 }
 
 impl Finding {
-    /// Writes the trace of a run that violates the property.
+    /// Writes the trace of a run that violates the property; `None` if the run must be repeated in processes.
     pub(super) fn write(
         hunt: &Hunt<'_>,
         world: &World,
         property: &Property,
         number: u64,
         run: &Run,
-    ) -> Result<Self, Trouble> {
+    ) -> Result<Option<Self>, Trouble> {
         // These texts, unlike those of `Run::describe`, tell apart two enabled steps with the same name.
         let taken = take(&mut Engine::new(world, Reductions::NONE), world.initial(), run.steps.iter().copied());
         let steps =
@@ -109,6 +109,9 @@ impl Finding {
         let taken = replay(&fresh, &steps).unwrap_or_default();
         if fresh.has_clock() {
             fresh.verify_run(std::iter::once(fresh.initial()).chain(taken.iter().map(|taken| &taken.state[..])));
+        }
+        if world.automaton().has_moved() {
+            return Ok(None);
         }
         // The violation may be an artefact of a client that cannot be checked.
         if let Some(error) = fresh.error().filter(|error| !matches!(error, ProgramError::LearntMore { .. })) {
@@ -123,7 +126,7 @@ impl Finding {
         let found =
             Trace { found_by: command(hunt, number), ..finding(hunt.scenario, property, because, taken, 0).trace };
         let file = store(&hunt.folder.join(AS_FOUND), &found)?;
-        Ok(Self { run: number, found, shrunk: None, doubts: Vec::new(), file })
+        Ok(Some(Self { run: number, found, shrunk: None, doubts: Vec::new(), file }))
     }
 
     /// Shrinks the finding, as far as the hunt wants it.

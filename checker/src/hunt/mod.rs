@@ -22,6 +22,7 @@ use overtake_sim::program::ProgramError;
 use overtake_sim::time::Rng;
 use overtake_sim::world::{Engine, Reductions};
 
+pub(crate) use self::progress::reveals_nondeterminism;
 use crate::property::Property;
 use crate::scenario::Scenario;
 use crate::search::{Limits, Progress as Watched};
@@ -232,6 +233,15 @@ impl Shared<'_> {
                     // The same run again, in a world that knows it.
                     break;
                 }
+                if let Some(id) = run.violated.filter(|_| run.ended != Ended::Error) {
+                    let property = &scenario.all_properties()[id];
+                    let findings = &mut self.done.lock().expect("done").findings;
+                    if findings.get(property.name).is_none_or(|known| number < known.run) {
+                        let Some(finding) = Finding::write(self.hunt, &world, property, number, &run)? else { break };
+                        findings.insert(property.name.into(), finding);
+                    }
+                    tally.violate(property.name, Violated { runs: 1, first: number });
+                }
                 tally.runs += 1;
                 tally.steps += run.steps.len() as u64;
                 lengths.longest = lengths.longest.max(run.steps.len() as u64);
@@ -244,15 +254,6 @@ impl Shared<'_> {
                         return Err(Trouble::Broken(error.map_or_else(String::new, ToString::to_string)));
                     }
                     _ => {}
-                }
-                if let Some(id) = run.violated {
-                    let property = &scenario.all_properties()[id];
-                    tally.violate(property.name, Violated { runs: 1, first: number });
-                    let findings = &mut self.done.lock().expect("done").findings;
-                    if findings.get(property.name).is_none_or(|known| number < known.run) {
-                        findings
-                            .insert(property.name.into(), Finding::write(self.hunt, &world, property, number, &run)?);
-                    }
                 }
                 number += 1;
                 // A program that needed more than a world can name has left it in no usable state.

@@ -307,7 +307,7 @@ pub(super) fn write_whole(path: &Path, text: &str) -> Result<(), Trouble> {
 
 /// Verifies a few random runs of production code. Returns `true` if a client must be run differently from now on, for
 /// example because it draws random numbers.
-fn reveals_nondeterminism(scenario: &Scenario) -> Result<bool, String> {
+pub(crate) fn reveals_nondeterminism(scenario: &Scenario) -> Result<bool, String> {
     let world = scenario.world()?;
     let mut engine = Engine::new(&world, Reductions::NONE);
     let mut monitor = Monitor::new(&mut engine, scenario.all_properties());

@@ -2,7 +2,7 @@
 #![cfg(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu"))]
 
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{LazyLock, OnceLock};
+use std::sync::{Arc, LazyLock, Mutex, OnceLock};
 use std::time::Duration;
 
 use overtake_checker::finding::corpus::{Replayed, replay};
@@ -121,6 +121,69 @@ fn a_static_that_the_test_has_set_is_kept() {
     }
     KEY.set("count").unwrap();
     assert_eq!(violation(&scenario("a pool").redis().clients(2, client).serializable()), None);
+}
+
+#[test]
+fn a_test_may_change_a_static_that_a_client_has_initialised() {
+    static COMMAND: LazyLock<Mutex<&str>> = LazyLock::new(|| Mutex::new("SETNX"));
+    async fn client(host: Context) -> RedisResult<()> {
+        let mut redis = connect_async(&host).await?;
+        let command = *COMMAND.lock().unwrap();
+        redis::cmd(command).arg("count").arg(0).exec_async(&mut redis).await?;
+        redis::cmd("INCR").arg("count").exec_async(&mut redis).await
+    }
+    let counter = || scenario("a setting").redis().clients(2, client).serializable();
+    assert_eq!(violation(&counter()), None);
+    *COMMAND.lock().unwrap() = "SET";
+    assert!(violation(&counter()).unwrap().contains("serial order"));
+}
+
+#[test]
+fn a_static_behind_another_one_is_reset_too() {
+    static IS_WARM: AtomicBool = AtomicBool::new(false);
+    static IS_INITIALISED: AtomicBool = AtomicBool::new(false);
+    async fn client(host: Context) -> RedisResult<()> {
+        if !IS_WARM.swap(true, Ordering::Relaxed) {
+            host.work("warm up").await;
+        }
+        let mut redis = connect_async(&host).await?;
+        redis::cmd("GET").arg("count").exec_async(&mut redis).await?;
+        if !IS_INITIALISED.swap(true, Ordering::Relaxed) {
+            redis::cmd("SET").arg("count").arg(0).exec_async(&mut redis).await?;
+        }
+        redis::cmd("INCR").arg("count").exec_async(&mut redis).await
+    }
+    assert!(violation(&scenario("two flags").redis().clients(2, client).serializable()).is_some());
+}
+
+#[test]
+fn a_setup_has_fresh_statics() {
+    static IS_SEEDED: AtomicBool = AtomicBool::new(false);
+    async fn seeds(host: Context) -> RedisResult<()> {
+        if IS_SEEDED.swap(true, Ordering::Relaxed) {
+            return Ok(());
+        }
+        redis::cmd("SET").arg("stock").arg(5).exec_async(&mut connect_async(&host).await?).await
+    }
+    async fn reads(host: Context) -> RedisResult<()> {
+        assert_eq!(redis::cmd("GET").arg("stock").query_async(&mut connect_async(&host).await?).await, Ok(Some(5)));
+        Ok(())
+    }
+    assert_eq!(
+        violation(&scenario("seeded").redis().setup(seeds).clients(1, reads).properties(properties::data())),
+        None
+    );
+}
+
+#[test]
+fn a_move_does_not_hide_a_change_to_a_captured_value() {
+    let flag = Arc::new(AtomicBool::new(false));
+    let client = move |_| {
+        flag.store(true, Ordering::Relaxed);
+        async { tokio::task::spawn_blocking(|| ()).await.unwrap() }
+    };
+    let verdict = scenario("shared").redis().clients(1, client).properties(properties::data()).check().verdict;
+    assert!(verdict.why().is_some_and(|why| why.starts_with("client changes a captured value")), "{verdict:?}");
 }
 
 #[test]

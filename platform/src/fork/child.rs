@@ -4,7 +4,7 @@
 use std::io::{PipeReader, PipeWriter, Read, Write};
 use std::os::fd::{AsRawFd, RawFd};
 use std::os::unix::net::UnixStream;
-use std::sync::atomic::Ordering;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use super::{ChildFailed, IS_CHILD};
 use crate::allocator::arena;
@@ -17,7 +17,19 @@ const TICK_MILLIS: libc::c_int = 50;
 /// A child whose threads all sleep for so many ticks is deadlocked.
 const MAX_IDLE_TICKS: u32 = 4;
 /// The CPU time for one run of a client.
-const MAX_SECONDS_PER_RUN: libc::time_t = 20;
+const MAX_SECONDS_PER_RUN: u8 = 20;
+
+internal_static! {
+    static HAS_DEADLINE: AtomicBool = AtomicBool::new(false);
+}
+
+/// Notes that this is a forked child, which may reset statics and must avoid the user's allocator.
+///
+/// # Safety
+/// The process was just forked, and never returns to its parent's code.
+pub unsafe fn become_child() {
+    IS_CHILD.store(true, Ordering::Relaxed);
+}
 
 /// Runs `work` in a child process, and returns its result.
 ///
@@ -31,7 +43,8 @@ pub fn in_child<G>(lock: impl Fn() -> G, work: impl Fn() -> Vec<u8>) -> Result<V
         let child = unsafe { libc::fork() };
         drop(allocator);
         if child == 0 {
-            IS_CHILD.store(true, Ordering::Relaxed);
+            // SAFETY: this is the child.
+            unsafe { become_child() };
             drop(locks);
             let is_reported = panics::catch(|| serve(writer, &work)).is_ok_and(|result| result.is_ok());
             // SAFETY: `_exit` has no preconditions. It skips the exit handlers, which belong to the parent.
@@ -51,6 +64,7 @@ pub fn in_child<G>(lock: impl Fn() -> G, work: impl Fn() -> Vec<u8>) -> Result<V
 }
 
 fn serve(mut writer: PipeWriter, work: &dyn Fn() -> Vec<u8>) -> std::io::Result<()> {
+    HAS_DEADLINE.store(true, Ordering::Relaxed);
     extend_deadline();
     // SAFETY: the call takes no pointer.
     unsafe { libc::prctl(libc::PR_SET_PDEATHSIG, libc::SIGKILL) };
@@ -61,9 +75,12 @@ fn serve(mut writer: PipeWriter, work: &dyn Fn() -> Vec<u8>) -> std::io::Result<
     writer.write_all(&result)
 }
 
-/// Gives the child the CPU time for another run. `SIGPROF` ends it after that.
+/// Gives the child of [`in_child`] the CPU time for another run. `SIGPROF` ends it after that.
 pub(crate) fn extend_deadline() {
-    let time = |tv_sec| libc::timeval { tv_sec, tv_usec: 0 };
+    if !HAS_DEADLINE.load(Ordering::Relaxed) {
+        return;
+    }
+    let time = |seconds: u8| libc::timeval { tv_sec: seconds.into(), tv_usec: 0 };
     let timer = libc::itimerval { it_interval: time(0), it_value: time(MAX_SECONDS_PER_RUN) };
     // SAFETY: the timer is initialised, and the previous one is not asked for.
     unsafe { libc::syscall(libc::SYS_setitimer, libc::ITIMER_PROF, &raw const timer, 0usize) };

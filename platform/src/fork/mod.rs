@@ -12,7 +12,7 @@ use std::sync::{PoisonError, RwLock};
 #[cfg(elf)]
 pub(crate) use child::extend_deadline;
 #[cfg(elf)]
-pub use child::in_child;
+pub use child::{become_child, in_child};
 
 internal_static! {
     static CLIENTS: RwLock<()> = RwLock::new(());
@@ -24,7 +24,7 @@ internal_static! {
 #[derive(Clone, Copy, Debug)]
 pub struct ChildFailed;
 
-/// Whether this is the child of [`in_child`], in which the locks of other threads are never released.
+/// Whether this is a forked child, in which the locks of other threads are never released.
 #[inline]
 pub fn is_child() -> bool {
     IS_CHILD.load(Ordering::Relaxed)

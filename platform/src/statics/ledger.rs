@@ -3,14 +3,16 @@
 //! Other tests write statics at the same time, so a change during a client's run is only a suspicion. The run is
 //! repeated in a forked child, where nothing else runs, and the statics that it writes there are *claimed*. A process
 //! with the claimed statics [reset] is one in which no client has run, but which keeps what the test itself has set.
+//!
+//! Only the statics themselves are restored, and not the memory that they point to.
 
 use std::collections::BTreeMap;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use super::snapshot::{append_words, bytes_in, read, write_in_child};
 use super::symbols::CLIENT_STATICS;
-use crate::fork::{self, ChildFailed, Unsettled};
+use crate::fork::{self, Unsettled};
 
 /// A static that was suspected this often in vain is one that other threads keep changing.
 const MAX_ACQUITTALS: u8 = 8;
@@ -18,25 +20,38 @@ const MAX_ACQUITTALS: u8 = 8;
 /// An index into the statics of applications.
 type Index = usize;
 
-/// The contents of a static before a run, and the number of that run.
-#[derive(Clone, Debug)]
-struct Original {
-    bytes: Vec<u8>,
+/// A static that is claimed or suspected.
+struct Entry {
+    /// Its contents before the earliest run that may have changed it, and the number of that run.
+    original: Vec<u8>,
     run: u64,
+    /// Its contents after the latest run.
+    left: Vec<u8>,
+    is_claimed: bool,
+    /// The runs that suspect it, and are not settled yet.
+    suspicions: usize,
 }
 
 struct Ledger {
-    claimed: BTreeMap<Index, Original>,
+    entries: BTreeMap<Index, Entry>,
     acquittals: BTreeMap<Index, u8>,
+    /// The clients that run at this moment.
+    running: usize,
 }
 
 internal_static! {
-    static LEDGER: Mutex<Ledger> = Mutex::new(Ledger { claimed: BTreeMap::new(), acquittals: BTreeMap::new() });
+    static LEDGER: Mutex<Ledger> =
+        Mutex::new(Ledger { entries: BTreeMap::new(), acquittals: BTreeMap::new(), running: 0 });
     static RUNS: AtomicU64 = AtomicU64::new(0);
+    static HAS_GAPS: AtomicBool = AtomicBool::new(false);
 }
 
 fn ledger() -> MutexGuard<'static, Ledger> {
     LEDGER.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+fn contents(index: Index) -> Vec<u8> {
+    read(&CLIENT_STATICS.of_applications[index])
 }
 
 fn words() -> Vec<u64> {
@@ -45,104 +60,148 @@ fn words() -> Vec<u64> {
     words
 }
 
-/// Whether the executable's symbols tell where the statics are.
-pub fn can_find() -> bool {
-    CLIENT_STATICS.has_symbols
+impl Ledger {
+    /// A static that has changed while no client ran was set by a test, and clients start with that value from now on.
+    fn adopt_changes_of_tests(&mut self) {
+        for (index, entry) in self.entries.iter_mut().filter(|_| self.running == 0) {
+            let now = contents(*index);
+            if now != entry.left {
+                (entry.original, entry.left) = (now.clone(), now);
+            }
+        }
+    }
+
+    /// Enters the statics that have changed during a run, and returns those that are not claimed yet.
+    fn suspect(&mut self, run: u64, before: &[u64], after: &[u64]) -> Vec<Index> {
+        let (mut suspects, mut at) = (Vec::new(), 0);
+        for (index, range) in CLIENT_STATICS.of_applications.iter().enumerate() {
+            let overlap = at..at + (range.end - (range.start & !7)).div_ceil(8);
+            at = overlap.end;
+            let (before, after) = (&before[overlap.clone()], &after[overlap]);
+            if before == after || self.acquittals.get(&index).is_some_and(|count| *count >= MAX_ACQUITTALS) {
+                continue;
+            }
+            let original = bytes_in(range, before);
+            if original == bytes_in(range, after) {
+                continue;
+            }
+            let new = || Entry { original: original.clone(), run, left: Vec::new(), is_claimed: false, suspicions: 0 };
+            let entry = self.entries.entry(index).or_insert_with(new);
+            if run < entry.run {
+                (entry.original, entry.run) = (original, run);
+            }
+            if !entry.is_claimed {
+                entry.suspicions += 1;
+                suspects.push(index);
+            }
+        }
+        suspects
+    }
+
+    fn restore(&self, is_wanted: impl Fn(Index, &Entry) -> bool) {
+        for (index, entry) in self.entries.iter().filter(|(index, entry)| is_wanted(**index, entry)) {
+            write_in_child(&CLIENT_STATICS.of_applications[*index], &entry.original);
+        }
+    }
+}
+
+/// Whether a hosted client in this process may have written a static that is not claimed.
+pub fn has_gaps() -> bool {
+    HAS_GAPS.load(Ordering::Relaxed)
 }
 
 /// Whether any hosted client in this process has written a static.
 pub fn any_claimed() -> bool {
     let _section = fork::settled();
-    !ledger().claimed.is_empty()
+    !ledger().entries.is_empty()
 }
 
-/// Statics that have changed while a client ran.
+/// Statics that have changed while a client ran. Dropping them unsettled leaves a [gap](has_gaps).
 #[derive(Debug)]
 pub struct Suspects {
-    originals: BTreeMap<Index, Original>,
+    indices: Vec<Index>,
+    /// Whether the client has written each of them.
+    verdicts: Option<Vec<u8>>,
     _unsettled: Unsettled,
 }
 
 /// Lets a hosted client run, and also returns the unclaimed statics that have changed meanwhile.
 pub fn watching<T>(run: impl FnOnce() -> T) -> (T, Option<Suspects>) {
+    struct Running;
+    impl Drop for Running {
+        fn drop(&mut self) {
+            let mut ledger = ledger();
+            ledger.entries.iter_mut().for_each(|(index, entry)| entry.left = contents(*index));
+            ledger.running -= 1;
+        }
+    }
     if fork::is_child() {
         return (run(), None);
     }
+    HAS_GAPS.fetch_or(!CLIENT_STATICS.has_symbols, Ordering::Relaxed);
     let _section = fork::client_section();
-    let (number, before) = (RUNS.fetch_add(1, Ordering::SeqCst), words());
+    let _running = {
+        let mut ledger = ledger();
+        ledger.adopt_changes_of_tests();
+        ledger.running += 1;
+        Running
+    };
+    // A run that sees another one's write in its copy must get the higher number.
+    let (before, number) = (words(), RUNS.fetch_add(1, Ordering::SeqCst));
     let (result, after) = (run(), words());
-    if before == after {
-        return (result, None);
-    }
-    let (ledger, mut originals, mut at) = (ledger(), BTreeMap::new(), 0);
-    for (index, range) in CLIENT_STATICS.of_applications.iter().enumerate() {
-        let overlap = at..at + (range.end - (range.start & !7)).div_ceil(8);
-        at = overlap.end;
-        let (before, after) = (&before[overlap.clone()], &after[overlap]);
-        let is_open = || {
-            ledger.claimed.get(&index).is_none_or(|original| original.run > number)
-                && ledger.acquittals.get(&index).is_none_or(|count| *count < MAX_ACQUITTALS)
-        };
-        if before != after && is_open() && bytes_in(range, before) != bytes_in(range, after) {
-            originals.insert(index, Original { bytes: bytes_in(range, before), run: number });
-        }
-    }
-    (result, (!originals.is_empty()).then(|| Suspects { originals, _unsettled: Unsettled::new() }))
+    let indices = if before == after { Vec::new() } else { ledger().suspect(number, &before, &after) };
+    (result, (!indices.is_empty()).then(|| Suspects { indices, verdicts: None, _unsettled: Unsettled::new() }))
 }
 
 impl Suspects {
     /// Repeats the client's run in a child, and claims the statics that it writes there.
     ///
-    /// # Errors
-    /// If the child crashes or hangs. Nothing is claimed then.
-    pub fn settle(self, repeat: impl Fn()) -> Result<(), ChildFailed> {
-        let written = fork::in_child(lock_after(fork::exclusive), || {
-            reset();
-            restore(&self.originals);
-            repeat();
-            self.originals.iter().map(|(index, original)| has_changed(*index, original).into()).collect()
-        })?;
-        let mut ledger = ledger();
-        for ((index, original), is_written) in self.originals.iter().zip(written) {
-            if is_written == 0 {
-                *ledger.acquittals.entry(*index).or_default() += 1;
-            } else if ledger.claimed.get(index).is_none_or(|known| known.run > original.run) {
-                ledger.claimed.insert(*index, original.clone());
-            }
-        }
-        Ok(())
+    /// `repeat` returns whether the client has behaved as before. If not, it depends on statics, and gets all of these.
+    pub fn settle(mut self, repeat: impl Fn() -> bool) {
+        let verdicts = || {
+            ledger().restore(|index, entry| entry.is_claimed || self.indices.contains(&index));
+            let (has_repeated, ledger) = (repeat(), ledger());
+            let is_written = |index: &Index| !has_repeated || contents(*index) != ledger.entries[index].original;
+            self.indices.iter().map(|index| is_written(index).into()).collect()
+        };
+        self.verdicts = fork::in_child(|| (fork::exclusive(), ledger()), verdicts).ok();
     }
 }
 
-/// The child must be able to read the ledger.
-fn lock_after<G>(section: fn() -> G) -> impl Fn() -> (G, MutexGuard<'static, Ledger>) {
-    move || (section(), ledger())
+impl Drop for Suspects {
+    fn drop(&mut self) {
+        HAS_GAPS.fetch_or(self.verdicts.is_none(), Ordering::Relaxed);
+        let Ledger { entries, acquittals, .. } = &mut *ledger();
+        for (at, index) in self.indices.iter().enumerate() {
+            let entry = entries.get_mut(index).expect("a suspect keeps its entry");
+            entry.is_claimed |= self.verdicts.as_ref().is_some_and(|verdicts| verdicts[at] != 0);
+            entry.suspicions -= 1;
+            if !entry.is_claimed && entry.suspicions == 0 {
+                entries.remove(index);
+                let count = acquittals.entry(*index).or_default();
+                *count = count.saturating_add(1);
+            }
+        }
+    }
 }
 
 /// Holds what a fork needs whose child calls [`reset`]. Both processes drop it.
 pub fn lock_for_fork() -> impl Sized {
-    lock_after(fork::settled)()
+    let (section, mut ledger) = (fork::settled(), ledger());
+    ledger.adopt_changes_of_tests();
+    (section, ledger)
 }
 
-fn has_changed(index: Index, original: &Original) -> bool {
-    read(&CLIENT_STATICS.of_applications[index]) != original.bytes
-}
-
-fn restore(originals: &BTreeMap<Index, Original>) {
-    for (index, original) in originals {
-        write_in_child(&CLIENT_STATICS.of_applications[*index], &original.bytes);
-    }
-}
-
-/// Undoes what clients have written. Only a forked child may call this, while it has no other thread.
+/// Undoes what clients have written, in a forked child in which no client runs.
+///
+/// # Panics
+/// In any other process.
 pub fn reset() {
-    if fork::is_child() {
-        fork::extend_deadline();
-    }
-    restore(&ledger().claimed);
+    fork::extend_deadline();
+    ledger().restore(|_, entry| entry.is_claimed);
 }
 
 /// Whether a claimed static has changed since [`reset`].
 pub fn any_written() -> bool {
-    ledger().claimed.iter().any(|(index, original)| has_changed(*index, original))
+    ledger().entries.iter().any(|(index, entry)| contents(*index) != entry.original)
 }

@@ -18,13 +18,11 @@ impl Statics {
 }
 
 pub mod ledger {
-    use super::ChildFailed;
-
     #[derive(Debug)]
     pub enum Suspects {}
 
     impl Suspects {
-        pub fn settle(self, _: impl Fn()) -> Result<(), ChildFailed> {
+        pub fn settle(self, _: impl Fn() -> bool) {
             match self {}
         }
     }
@@ -33,8 +31,8 @@ pub mod ledger {
         (run(), None)
     }
 
-    pub fn can_find() -> bool {
-        false
+    pub fn has_gaps() -> bool {
+        true
     }
 
     pub fn any_claimed() -> bool {

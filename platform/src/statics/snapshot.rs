@@ -63,8 +63,8 @@ pub(super) fn read(range: &Range<usize>) -> Vec<u8> {
 
 /// Overwrites a static with an earlier copy, in a forked child that has no other thread.
 pub(super) fn write_in_child(range: &Range<usize>, bytes: &[u8]) {
-    assert_eq!(range.len(), bytes.len());
-    // SAFETY: the range is writable and as long as the copy, and no other thread uses it. The copy may point to memory
-    // that was freed since, which can crash the child but not its parent.
+    assert!(fork::is_child() && range.len() == bytes.len());
+    // SAFETY: the range is writable and as long as the copy, and no other thread uses it. If a test has put a pointer
+    // into the static and a client has freed that memory since, the child misbehaves, but its parent does not.
     unsafe { (range.start as *mut u8).copy_from_nonoverlapping(bytes.as_ptr(), bytes.len()) };
 }

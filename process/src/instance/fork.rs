@@ -7,6 +7,7 @@ use std::os::fd::{AsRawFd, BorrowedFd, OwnedFd, RawFd};
 use std::os::unix::net::UnixStream;
 
 use overtake_host::forked::{self, System};
+use overtake_platform::fork::become_child;
 use overtake_platform::statics::ledger;
 use overtake_sim::program::machine::{Code, RealServers};
 use rustix::io::fcntl_dupfd_cloexec;
@@ -64,6 +65,8 @@ pub fn spawn(closure: &Closure, launch: &Launch, library: &str, streams: [OwnedF
         // holds now. The C library resets its own locks, and such a hang differs from the replay that verifies it.
         match unsafe { libc::fork() } {
             0 => {
+                // SAFETY: this is the child, and it exits when the closure ends.
+                unsafe { become_child() };
                 drop(locks);
                 ledger::reset();
                 attach(&library, &streams);

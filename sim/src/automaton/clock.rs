@@ -66,6 +66,17 @@ impl Automaton {
         self.table.tree.iter().for_each(|tree| tree.max_reorderings.store(most.into(), Ordering::Relaxed));
     }
 
+    /// Whether a closure has moved into processes, so that what this automaton knows of it no longer holds.
+    #[doc(hidden)]
+    pub fn has_moved(&self) -> bool {
+        self.table.has_moved()
+    }
+
+    /// Replays the histories with fresh statics.
+    pub(crate) fn verify_statics(&self) {
+        self.table.verify_only_statics();
+    }
+
     /// Lets so many processes be verified at once.
     #[doc(hidden)]
     pub fn verify_on(&self, threads: usize) {

@@ -3,6 +3,7 @@
 //! No verdict rests on this mode. It replays the traces of releases that had no clock, and serves `odds`, which brings
 //! its own.
 
+use overtake_platform::statics::ledger;
 use overtake_platform::{sandbox, watchdog};
 
 use super::executor::Execution;
@@ -36,7 +37,10 @@ fn attempt(runner: &HostedRunner, request: &RunRequest<'_>) -> Result<RunReport,
         Ok(report)
     };
     let run = || sandbox::run_hosted(request.spec.perturbation, entropy(request), execute);
-    let (report, usage) = watchdog::watched(&request.program.name, run).map_err(|why| request.refuse(&why))?;
+    let (result, suspects) = ledger::watching(|| watchdog::watched(&request.program.name, run));
+    let key = |result: &Result<(Result<RunReport, _>, _), _>| Some(result.as_ref().ok()?.0.as_ref().ok()?.key.clone());
+    suspects.into_iter().for_each(|suspects| suspects.settle(|| key(&run()) == key(&result)));
+    let (report, usage) = result.map_err(|why| request.refuse(&why))?;
     Ok(RunReport { usage, ..report? })
 }
 

@@ -1,13 +1,14 @@
 //! Production code on a thread of its own, which is parked between inputs. Extending a history by one observation then
 //! costs that observation, and not a replay.
 
+use std::mem::ManuallyDrop;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::mpsc::{Receiver, RecvTimeoutError, Sender, channel};
 
 use overtake_platform::sandbox::{self, HostedThread, Sandbox};
 use overtake_platform::statics::ledger;
-use overtake_platform::{Refusal, environment, fork, watchdog};
+use overtake_platform::{Refusal, environment, watchdog};
 
 use super::executor::Execution;
 use super::history::History;
@@ -88,9 +89,9 @@ impl Parked {
             Err(RecvTimeoutError::Timeout) => {
                 // Nothing can stop the thread, so it is left behind.
                 self.thread = None;
-                let program = self.origin.program.name();
-                let what = watchdog::never_yields(program).to_string();
-                (Vec::new(), Some(ProgramError::Limit { program: program.into(), what }))
+                let last = self.received.last().and_then(|input| input.obs.as_ref());
+                let observation = last.map_or_else(|| "its start".into(), ToString::to_string);
+                (Vec::new(), Some(ProgramError::NeverRests { program: self.origin.program.name().into(), observation }))
             }
             // Only a panic of the simulator ends the thread early.
             Err(RecvTimeoutError::Disconnected) => {
@@ -100,12 +101,26 @@ impl Parked {
         }
     }
 
-    /// Gives another client all the inputs so far, and leaves it as it then is.
-    fn repeat(&self) {
-        if let Ok(mut twin) = Self::start(self.origin.clone()) {
-            twin.exchange((self.received.clone(), 0));
-            std::mem::forget(twin);
-        }
+    /// Another client that has got all the inputs so far, with its last report.
+    fn twin(&self) -> Option<(Self, Reports)> {
+        let mut twin = Self::start(self.origin.clone()).ok()?;
+        let reports = twin.exchange((self.received.clone(), 1));
+        Some((twin, reports))
+    }
+
+    /// Runs the client's destructors. Returns whether they have finished.
+    fn end(&mut self) -> bool {
+        let Some(thread) = self.thread.take() else { return false };
+        self.inputs = None;
+        !matches!(self.receive(), Err(RecvTimeoutError::Timeout)) && thread.join().is_ok()
+    }
+}
+
+/// Whether two runs have stopped in the same way.
+fn are_alike((first, first_error): &Reports, (second, second_error): &Reports) -> bool {
+    match (first_error, first.last().zip(second.last())) {
+        (None, Some((first, second))) => first.key == second.key,
+        _ => first_error == second_error,
     }
 }
 
@@ -117,22 +132,23 @@ impl Process for Parked {
         }
         self.received.extend_from_slice(&inputs);
         let exchange = || origin.runner.closure.watching_captures(|| self.exchange((inputs, reports)));
-        let (((reports, error), has_changed), suspects) = ledger::watching(exchange);
-        let program = origin.program.name();
-        let settled = suspects.filter(|_| self.thread.is_some()).map_or(Ok(()), |it| it.settle(|| self.repeat()));
-        let error = error.or_else(|| has_changed.then(|| ProgramError::ChangesCaptured { program: program.into() }));
-        (reports, error.or_else(|| settled.err().map(|_| ProgramError::statics_not_rechecked(program))))
+        let ((result, has_changed), suspects) = ledger::watching(exchange);
+        if let Some(suspects) = suspects.filter(|_| self.thread.is_some()) {
+            // The twin's destructors could undo what it has written.
+            suspects.settle(|| self.twin().map(ManuallyDrop::new).is_some_and(|twin| are_alike(&result, &twin.1)));
+        }
+        let changed = has_changed.then(|| ProgramError::ChangesCaptured { program: origin.program.name().into() });
+        (result.0, changed.or(result.1))
     }
 }
 
 /// Waits for the client's destructors, so that they never run beside another client.
 impl Drop for Parked {
     fn drop(&mut self) {
-        let Some(thread) = self.thread.take() else { return };
-        let _section = (!self.origin.is_process).then(fork::client_section);
-        self.inputs = None;
-        if !matches!(self.receive(), Err(RecvTimeoutError::Timeout)) {
-            let _ = thread.join();
+        if self.origin.is_process {
+            self.end();
+        } else if let (true, Some(suspects)) = ledger::watching(|| self.end()) {
+            suspects.settle(|| self.twin().is_some_and(|(mut twin, (_, error))| twin.end() && error.is_none()));
         }
     }
 }

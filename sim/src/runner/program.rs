@@ -93,6 +93,12 @@ impl Program {
         Self { fork: self.closure.is_some().then_some(fork), is_in_processes: is_at_once, ..self }
     }
 
+    /// Whether it is production code in this executable, on a thread or in a forked process.
+    #[doc(hidden)]
+    pub fn is_production_closure(&self) -> bool {
+        self.closure.is_some() && self.profile().shared_clock
+    }
+
     /// Runs the closure in processes from now on, if it can, and returns the error that restarts the search.
     pub(crate) fn move_to_processes(&self) -> Option<ProgramError> {
         self.fork?;

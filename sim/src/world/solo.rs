@@ -80,6 +80,8 @@ impl Solo {
             let run = run_to_end(&world, data.now);
             if self.verifies {
                 world.automaton.run_again();
+            } else if !self.is_shared {
+                world.automaton.verify_statics();
             }
             if !self.is_shared {
                 world.automaton.unpark();

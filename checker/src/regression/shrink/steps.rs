@@ -1,6 +1,7 @@
 //! Removes steps by delta debugging with repair: a replay skips the steps that are no longer possible (Zeller and
 //! Hildebrandt 2002, "Simplifying and isolating failure-inducing input").
 
+use overtake_sim::program::ProgramError;
 use overtake_sim::world::{Engine, Reductions, Step};
 
 use super::Shrunk;
@@ -60,8 +61,10 @@ pub(super) fn retake(scenario: &Scenario, steps: &[Step], property: &Property) -
     loop {
         let mut enabled = Vec::new();
         let at_rest = engine.enabled(&state, &mut enabled) == 0;
-        if let Some(error) = world.error() {
-            return Err(error.to_string());
+        match world.error() {
+            Some(ProgramError::LearntMore { .. }) => return retake(scenario, steps, property),
+            Some(error) => return Err(error.to_string()),
+            None => {}
         }
         if property.violation(&world.view(&state), at_rest, notified).is_some() {
             break;

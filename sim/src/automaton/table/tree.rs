@@ -317,6 +317,7 @@ impl Table {
     }
 
     fn spawn(&self, launch: Launch, history: &History, again: Replay) -> Result<Box<dyn Process>, ProgramError> {
+        self.ensure_same_setup(launch.program)?;
         let empty = History::default();
         let request = self.request(self.launch_spec(launch, history, again), &empty);
         request.program.runner().spawn(&request)
@@ -329,8 +330,16 @@ impl Table {
         inputs: Vec<Input>,
     ) -> Result<RunReport, ProgramError> {
         let (mut reports, error) = process.feed(inputs, 1);
-        self.ensure_same_setup(launch.program)?;
+        self.ensure_comparable(launch.program, error.as_ref())?;
         error.map_or_else(|| Ok(reports.pop().expect("each input has a report")), Err)
+    }
+
+    /// Like [`ensure_same_setup`](Self::ensure_same_setup), but no restart undoes a change to a captured value.
+    fn ensure_comparable(&self, program: u16, error: Option<&ProgramError>) -> Result<(), ProgramError> {
+        match error {
+            Some(error @ ProgramError::ChangesCaptured { .. }) => Err(error.clone()),
+            _ => self.ensure_same_setup(program),
+        }
     }
 
     /// Restarts the search if a run has revealed something that changes how the program is run.

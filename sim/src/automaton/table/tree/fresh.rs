@@ -20,6 +20,20 @@ impl Table {
         self.profile(vertex.launch.program).shares_statics
     }
 
+    /// Whether a closure has moved into processes since this table was created.
+    pub fn has_moved(&self) -> bool {
+        let setups = self.tree.iter().flat_map(|tree| &tree.setups);
+        self.programs.iter().zip(setups).any(|(program, (_, was_process))| program.profile().is_process != *was_process)
+    }
+
+    /// Replays all leaves with fresh statics, and varies nothing else.
+    pub fn verify_only_statics(&self) {
+        let mut growth = self.tree().growth();
+        growth.parked.clear();
+        let leaves = (0..).zip(&growth.vertices).filter(|(_, vertex)| !vertex.has_child);
+        self.verify_statics(leaves.map(|(at, _)| growth.path(at)).collect()).unwrap_or_else(|error| self.fail(error));
+    }
+
     /// Replays the histories with fresh statics, if any client has written one.
     pub(super) fn verify_statics(&self, mut paths: Vec<Vec<&Vertex>>) -> Result<(), ProgramError> {
         paths.retain(|path| self.shares_statics(path[0]));

@@ -1,4 +1,4 @@
-//! Finds the leaves that differ from their replays, on all cores for processes and with fresh statics for hosted clients.
+//! Finds the leaves that differ from their replays: processes on all cores, and hosted clients with fresh statics.
 //!
 //! Few do. `verify` then traces their differences one by one, so that what it learns does not depend on timing.
 
@@ -26,7 +26,7 @@ impl Table {
     pub(super) fn screen<'a>(&self, jobs: Vec<Job<'a>>) -> Result<Vec<Job<'a>>, ProgramError> {
         let is_process = |job: &Job<'_>| self.profile(job.path[0].launch.program).is_process;
         let (processes, hosted): (Vec<_>, Vec<_>) = jobs.into_iter().partition(is_process);
-        Ok([self.screen_in_child(hosted)?, self.screen_on_threads(processes)].concat())
+        Ok([self.screen_in_child(hosted)?, self.screen_on_threads(processes)?].concat())
     }
 
     fn screen_in_child<'a>(&self, jobs: Vec<Job<'a>>) -> Result<Vec<Job<'a>>, ProgramError> {
@@ -38,7 +38,7 @@ impl Table {
             let passes = |job: &Job<'_>| {
                 // What the child learns is lost, so the parent must repeat that run.
                 let has_drawn = program(job).has_drawn();
-                self.passes(job, ledger::reset) && program(job).has_drawn() == has_drawn
+                self.passes(job, ledger::reset) == Ok(true) && program(job).has_drawn() == has_drawn
             };
             jobs.iter().map(|job| passes(job).into()).collect()
         });
@@ -46,20 +46,22 @@ impl Table {
         Ok(jobs.into_iter().zip(passed).filter(|(_, has_passed)| *has_passed == 0).map(|(job, _)| job).collect())
     }
 
-    fn screen_on_threads<'a>(&self, jobs: Vec<Job<'a>>) -> Vec<Job<'a>> {
+    fn screen_on_threads<'a>(&self, jobs: Vec<Job<'a>>) -> Result<Vec<Job<'a>>, ProgramError> {
         let threads = self.tree().threads.load(Ordering::Relaxed).min(jobs.len() / MIN_LEAVES_PER_THREAD);
         // The first replay starts the runtime for all, and shows whether the search must restart anyway.
-        if threads < 2 || !self.passes(&jobs[0], || ()) {
-            return jobs;
+        if threads < 2 || !self.passes(&jobs[0], || ())? {
+            return Ok(jobs);
         }
-        let failing = |share: &[Job<'a>]| -> Vec<Job<'a>> {
-            share.iter().filter(|job| !self.passes(job, || ())).cloned().collect()
+        let failing = |share: &[Job<'a>]| -> Result<Vec<Job<'a>>, ProgramError> {
+            let if_failing = |job: &Job<'a>| self.passes(job, || ()).map(|passes| (!passes).then(|| job.clone()));
+            share.iter().filter_map(|job| if_failing(job).transpose()).collect()
         };
-        std::thread::scope(|scope| {
+        let shares: Result<Vec<_>, _> = std::thread::scope(|scope| {
             let shares = jobs[1..].chunks(jobs.len().div_ceil(threads));
             let workers: Vec<_> = shares.map(|share| scope.spawn(move || panics::catch(|| failing(share)))).collect();
             let results = workers.into_iter().map(|worker| worker.join().expect("panics are caught"));
-            results.flat_map(|result| result.unwrap_or_else(|unwind| unwind.resume())).collect()
-        })
+            results.map(|result| result.unwrap_or_else(|unwind| unwind.resume())).collect()
+        });
+        Ok(shares?.concat())
     }
 }

@@ -138,11 +138,14 @@ impl Table {
     }
 
     /// Whether no variant of a history differs. `prepare` is called before each.
-    pub(super) fn passes(&self, Job { path, variants }: &Job<'_>, prepare: fn()) -> bool {
-        variants.iter().all(|variant| {
+    pub(super) fn passes(&self, Job { path, variants }: &Job<'_>, prepare: fn()) -> Result<bool, ProgramError> {
+        for variant in variants {
             prepare();
-            matches!(self.diverges(path, self.variation_of(path, *variant)), Ok(None))
-        })
+            if self.diverges(path, self.variation_of(path, *variant))?.is_some() {
+                return Ok(false);
+            }
+        }
+        Ok(true)
     }
 
     fn verify_history(&self, Job { path, variants }: &Job<'_>) -> Result<(), ProgramError> {
@@ -299,7 +302,7 @@ impl Table {
             input.reordering = input.reordering.or(rest);
         }
         let (reports, error) = self.spawn(launch, &history, variation.environment)?.feed(inputs, path.len());
-        self.ensure_same_setup(launch.program)?;
+        self.ensure_comparable(launch.program, error.as_ref())?;
         let (replayed, mut known) = (reports.len(), History::default());
         let has_drawn = reports.last().is_some_and(|report| report.usage.entropy);
         for (at, report) in reports.into_iter().enumerate() {
