@@ -1,7 +1,7 @@
-//! Recipes on ZooKeeper and on stores for data, as ordinary `async` Rust.
+//! Recipes for ZooKeeper and data stores, as ordinary `async` Rust.
 //!
-//! The code here knows nothing of the checker: it sees the world through the traits of [`client`] only, and runs in
-//! production with an implementation of them.
+//! This crate does not depend on the checker. Recipes use only the traits of [`client`], so they can run in production
+//! with an implementation of those.
 #![allow(
     async_fn_in_trait,
     reason = "a recipe runs in the task that polls it, as `Environment::spawn` has it: nobody asks for Send"

@@ -1,9 +1,9 @@
-//! Why a blocking call failed, in the words of Curator's exceptions.
+//! The errors of blocking calls, which mirror Curator's exceptions.
 
 use overtake_recipes::{LockError, ZkError};
 
 /// Why a blocking call failed. It displays the message of Curator's exception. (Curator's "Lock count has gone
-/// negative" cannot happen: an entry goes with its last count.)
+/// negative" cannot occur, because an entry is removed when its count reaches zero.)
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Error {
     /// `IllegalMonitorStateException`: the calling thread does not own the lock of that path.

@@ -1,4 +1,4 @@
-//! Running futures on the calling thread, which sleeps while there is nothing to do.
+//! Runs futures on the calling thread, and parks it while they are pending.
 
 use std::cell::{Cell, RefCell};
 use std::future::poll_fn;
@@ -11,19 +11,19 @@ use crate::error::Error;
 use crate::sync::Threads;
 use crate::wake::{INTERRUPT, WakeCell};
 
-/// Java's threads have a flag that Rust's have not: it makes a thread that waits, or will wait, give up. It stays set.
+/// The equivalent of Java's interrupt flag. It ends a thread's current or next wait, and stays set.
 pub struct Interrupt<S: Threads>(S::Mutex<Flag<S>>);
 
 /// Whether it is set, and the thread that waits.
 type Flag<S> = (bool, Option<Arc<WakeCell<S>>>);
 
 impl<S: Threads> Interrupt<S> {
-    /// Not set.
+    /// Creates a flag that is not set.
     pub fn new() -> Self {
         Self(S::mutex("interrupt", (false, None)))
     }
 
-    /// Interrupts.
+    /// Sets the flag, and wakes the waiting thread.
     pub fn interrupt(&self) {
         let mut state = S::lock(&self.0);
         state.0 = true;
@@ -39,7 +39,7 @@ impl<S: Threads> Interrupt<S> {
         S::lock(&self.0).0
     }
 
-    /// A thread waits by the cell, unless it is interrupted already.
+    /// Registers the cell on which a thread waits, unless the flag is already set.
     fn waits(&self, cell: Option<Arc<WakeCell<S>>>) -> Result<(), Error> {
         let mut state = S::lock(&self.0);
         state.1 = cell;
@@ -57,7 +57,7 @@ impl<S: Threads> Default for Interrupt<S> {
 type Timer = Cell<bool>;
 type Task = Pin<Box<dyn Future<Output = ()>>>;
 
-/// What a thread runs beside a future: tasks and timers.
+/// The tasks and timers that a thread runs alongside a future.
 #[derive(Clone, Default)]
 pub struct Tasks {
     tasks: Rc<RefCell<Vec<Task>>>,
@@ -70,14 +70,14 @@ impl Tasks {
         self.tasks.borrow_mut().push(Box::pin(task));
     }
 
-    /// Completes at any moment: a search has no clock.
+    /// Completes at any moment, because the search has no clock.
     pub async fn sleep(&self) {
         let timer = Rc::new(Timer::new(false));
         self.timers.borrow_mut().push(Rc::downgrade(&timer));
         poll_fn(|_| if timer.get() { Poll::Ready(()) } else { Poll::Pending }).await;
     }
 
-    /// Polls each task. `true`: all are over.
+    /// Polls each task, and returns whether all have finished.
     pub fn poll(&self, context: &mut Context<'_>) -> bool {
         let mut waiting = Vec::new();
         loop {
@@ -112,8 +112,7 @@ impl Tasks {
     }
 }
 
-/// Runs the future, and the tasks beside it, on the calling thread until all are over; or until it is interrupted: then
-/// the future is dropped, and the tasks with it.
+/// Runs the future and its tasks to completion on the calling thread. An interrupt drops the future and the tasks.
 pub fn block_on<S: Threads, F: Future>(
     tasks: &Tasks,
     interrupt: Option<&Interrupt<S>>,

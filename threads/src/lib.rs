@@ -1,10 +1,11 @@
-//! The recipes for threads: the blocking face that Curator's users know, over the same async code.
+//! Blocking recipes with Curator's interface, and a checker for thread schedules.
 //!
-//! There is one implementation of each protocol, in `overtake-recipes`. Here the calling thread runs its future and sleeps
-//! on a wake-up cell until the client's event thread has something for it. Everything that locks or waits goes
-//! through the trait [`Threads`], so that shuttle or loom decides which thread goes on.
+//! Each protocol is implemented once, as async code in `overtake-recipes`. Here, the calling thread polls that future
+//! and parks until the client's event thread wakes it. All synchronisation goes through the trait [`Threads`], so
+//! shuttle or loom controls the schedule.
 //!
-//! The [`Server`](client::Server) is simulated: these mutexes are for checking code that uses Curator's, not for production.
+//! The [`Server`](client::Server) is simulated: these mutexes are for checking code that uses Curator's, not for
+//! production.
 //!
 //! ```
 //! use overtake_threads::checker::{NO_HANG, program, thread};

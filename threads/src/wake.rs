@@ -1,4 +1,4 @@
-//! The wake-up cell: how the thread that delivers hands over to the thread that waits.
+//! The wake-up cell, through which the event thread signals a waiting thread.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -11,11 +11,12 @@ pub const EVENT: usize = 1;
 /// The waiting thread was interrupted.
 pub const INTERRUPT: usize = 2;
 
-/// A cell of one waiting thread, for one call. Others post notes, any number of them and at any time; a note stays.
+/// A wake-up cell for one call of one waiting thread. Other threads can post notes at any time, and notes are never
+/// cleared.
 ///
-/// The notes are written first and the flag after them, so a thread that finds the flag set finds the notes: `Release` on the
-/// one side and `Acquire` on the other, both on the flag. Nothing is lost between a look at the flag and going to sleep,
-/// since an unpark that comes first lets the park end at once.
+/// A poster writes the notes and then sets the flag with `Release`. The waiter reads the flag with `Acquire`, so it
+/// also sees the notes. No wake-up is lost between reading the flag and parking, because an earlier unpark makes the
+/// park return immediately.
 pub struct WakeCell<S: Threads> {
     pub(crate) woken: S::Word,
     pub(crate) notes: S::Word,
@@ -23,12 +24,12 @@ pub struct WakeCell<S: Threads> {
 }
 
 impl<S: Threads> WakeCell<S> {
-    /// The cell of the calling thread, which alone may [`wait`](Self::wait).
+    /// Creates a cell for the calling thread, which is the only one that may [`wait`](Self::wait).
     pub fn new() -> Self {
         Self { woken: S::word("wake-up flag", 0), notes: S::word("notes", 0), thread: S::current() }
     }
 
-    /// Leaves notes and wakes the thread.
+    /// Posts notes and wakes the thread.
     pub fn post(&self, notes: usize) {
         S::fetch_or(&self.notes, notes, Ordering::Relaxed);
         if S::swap(&self.woken, 1, Ordering::Release) == 0 {
@@ -46,7 +47,7 @@ impl<S: Threads> WakeCell<S> {
         }
     }
 
-    /// As [`wait`](Self::wait), with a time-out that may strike at any moment.
+    /// Like [`wait`](Self::wait), with a timeout that can elapse at any moment.
     pub fn wait_timeout(&self) -> Option<usize> {
         S::park_timeout();
         self.take()

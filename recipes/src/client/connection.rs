@@ -1,16 +1,16 @@
-//! Waiting until the connection is made.
+//! Connecting, and waiting for the connection.
 
 use crate::client::lock_error::LockError;
 use crate::client::retry::retry;
 use crate::{Environment, SessionState, Watch, WatchedEvent, ZooKeeper};
 
-/// Opens a session, in the background, and waits until the client says that it is connected.
+/// Opens a session in the background, and waits until the client reports that it is connected.
 ///
-/// For a client without a session (not yet, or not any more): one that is connected already has nothing to say. If no server is ever
-/// reached no event comes at all, so put a time limit on it.
+/// Call this only on a client without a session, because a connected client reports nothing. No event arrives while the
+/// servers are unreachable, so add a timeout.
 ///
 /// # Errors
-/// [`LockError::SessionLost`] when the session is over as soon as it was there.
+/// [`LockError::SessionLost`] if the new session expires immediately.
 pub async fn connect<E: Environment>(env: &E) -> Result<(), LockError> {
     // Before connecting, so that no event is missed.
     let mut events = env.zookeeper().session_events();
@@ -24,7 +24,7 @@ pub async fn connect<E: Environment>(env: &E) -> Result<(), LockError> {
     }
 }
 
-/// Connects in the background, again and again until the server answers, as the real libraries do.
+/// Connects in the background and retries until the server replies, as real libraries do.
 pub fn connect_in_background<E: Environment>(env: &E) {
     let (zk, env) = (env.zookeeper(), env.clone());
     env.clone().spawn(async move {

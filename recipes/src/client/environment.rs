@@ -1,4 +1,4 @@
-//! What a recipe needs of its surroundings beside the client: time, ids, background work.
+//! The runtime services that a recipe needs: time, ids and background tasks.
 
 use std::future::Future;
 use std::pin::pin;
@@ -8,35 +8,35 @@ use futures_util::future::{Either, select};
 
 use crate::client::zookeeper::ZooKeeper;
 
-/// The surroundings of a recipe. In production a thin layer over the async runtime; in the simulator
-/// the program's context, so that nothing else can make a difference.
+/// The environment of a recipe. In production, it is a thin layer over the async runtime. In the simulator, it is the
+/// client's context, and the only source of nondeterminism.
 pub trait Environment: Clone + 'static {
-    /// The client.
+    /// The ZooKeeper client.
     type ZooKeeper: ZooKeeper + 'static;
 
-    /// The client, with its one session.
+    /// Returns the ZooKeeper client, which has one session.
     fn zookeeper(&self) -> Self::ZooKeeper;
     /// Completes after the duration. The untimed search lets it complete at any moment.
     fn sleep(&self, duration: Duration) -> impl Future<Output = ()>;
-    /// What comes of the future, if it does within that time. `None`: the time was up, and the future is dropped.
+    /// Runs the future with a timeout. Drops it and returns `None` if the timeout elapses first.
     async fn within<T>(&self, time: Duration, future: impl Future<Output = T>) -> Option<T> {
         match select(pin!(future), pin!(self.sleep(time))).await {
             Either::Left((done, _)) => Some(done),
             Either::Right(_) => None,
         }
     }
-    /// An id that nobody else has: 36 characters in the form of a UUID.
+    /// Returns a unique id: 36 characters in the form of a UUID.
     fn unique_id(&self) -> String;
-    /// A random number below `below`, for the pauses of retries. The default, and the untimed search, always give 0: there
-    /// a timer fires at any moment, whatever its length.
+    /// Returns a random number below `below`, for retry delays. The default implementation returns 0. So does the
+    /// untimed search, in which a timer can fire at any moment.
     fn jitter(&self, below: u32) -> u32 {
         let _ = below;
         0
     }
-    /// Runs a future beside the caller, until it is done.
+    /// Runs a future to completion, concurrently with the caller.
     fn spawn(&self, task: impl Future<Output = ()> + 'static);
-    /// As [`spawn`](Self::spawn), for a task that outlives the caller's thread: only what the maker holds crosses over, the
-    /// task itself is made and run wherever the surroundings do their background work.
+    /// Like [`spawn`](Self::spawn), for a task that outlives the caller's thread. Only the closure is sent to the
+    /// background thread, which then creates and runs the task.
     fn hand_over<F: Future<Output = ()> + 'static>(&self, make: impl FnOnce(Self) -> F + Send + 'static) {
         self.spawn(make(self.clone()));
     }

@@ -1,13 +1,13 @@
-//! Waiting for the event of a watch, and for a node.
+//! Waiting for a watch event or a node.
 
 use crate::client::lock_error::LockError;
 use crate::client::retry::retry;
 use crate::{Environment, EventKind, SessionState, Watch, WatchedEvent, ZooKeeper};
 
-/// Waits until something happens to the watched node.
+/// Waits for an event on the watched node.
 ///
 /// # Errors
-/// [`LockError::SessionLost`] when the session is over first, since no event comes any more.
+/// [`LockError::SessionLost`] if the session expires first.
 pub async fn node_event(watch: &mut impl Watch) -> Result<EventKind, LockError> {
     loop {
         match watch.next().await {
@@ -20,10 +20,10 @@ pub async fn node_event(watch: &mut impl Watch) -> Result<EventKind, LockError> 
     }
 }
 
-/// Waits until the node exists. A watch is set only while it does not.
+/// Waits until the node exists. Sets a watch only while the node is missing.
 ///
 /// # Errors
-/// [`LockError::SessionLost`] when the session is over first.
+/// [`LockError::SessionLost`] if the session expires first.
 pub async fn appears<E: Environment>(env: &E, path: &str) -> Result<(), LockError> {
     let zk = env.zookeeper();
     if retry(env, || zk.exists(path)).await?.is_none() {

@@ -1,4 +1,4 @@
-//! What a recipe sees of the world: the clients of ZooKeeper and of the stores, time, ids, background work.
+//! The interfaces that recipes use: clients for ZooKeeper and the stores, time, ids and background tasks.
 pub mod connection;
 pub mod environment;
 pub mod events;

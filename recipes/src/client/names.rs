@@ -1,10 +1,10 @@
-//! Names of nodes: the number that the server appended, and the order it gives.
+//! The names of sequential nodes, and their order.
 
-/// The number behind a sequential node: the last ten digits. What stands before it does not count.
+/// Parses the sequence number in the last ten digits of a node's name. The prefix is ignored.
 ///
-/// The counter has 32 bits and is printed with `%010d`, so a counter that wrapped gives
-/// `lock--2147483648` (eleven characters) up to `lock--000000001`. Such numbers are negative and sort
-/// **before** all others, as in every client that looks at the number at all.
+/// The counter has 32 bits and is printed with `%010d`, so after an overflow the names run from `lock--2147483648`
+/// (eleven characters) to `lock--000000001`. These numbers are negative and sort **before** all others, as in every
+/// client that parses them.
 pub fn suffix(name: &str) -> Option<i64> {
     let at = name.len().checked_sub(10)?;
     let (before, number) = (name.get(..at)?, name.get(at..)?);
@@ -19,26 +19,25 @@ pub fn suffix(name: &str) -> Option<i64> {
     Some(if wrapped { -number } else { number })
 }
 
-/// The contenders among a node's children, lowest number first. Names without a number are not
-/// contenders.
+/// Returns the contenders among a node's children, lowest number first. Names without a number are skipped.
 pub fn contenders(mut children: Vec<String>) -> Vec<String> {
     children.retain(|name| suffix(name).is_some());
     children.sort_by_cached_key(|name| suffix(name));
     children
 }
 
-/// Where a contender stands.
+/// A contender's position in the queue.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Place {
     /// Its number is the lowest.
     First,
     /// Immediately behind the node of that name.
     Behind(String),
-    /// Its node is gone.
+    /// Its node no longer exists.
     Gone,
 }
 
-/// The place of the node `own` among the children.
+/// Returns the position of the node `own` among the children.
 pub fn place(children: Vec<String>, own: &str) -> Place {
     let mut names = contenders(children);
     match names.iter().position(|name| name == own) {

@@ -1,21 +1,21 @@
-//! Requests that are sent again after a connection was lost.
+//! Retrying requests after a connection loss.
 
 use std::future::Future;
 use std::time::Duration;
 
 use crate::{Environment, ZkError};
 
-/// How long to wait before a request is sent again.
+/// The delay before a retry.
 pub const PAUSE: Duration = Duration::from_millis(100);
 
-/// Whether the error leaves open what became of the request, while the session may live on.
+/// Whether the request's outcome is unknown while the session may still be alive.
 pub fn is_loss(error: ZkError) -> bool {
     matches!(error, ZkError::ConnectionLoss | ZkError::SessionMoved)
 }
 
-/// An answer, among which one refusal may be as good as any.
+/// A result in which one error may be acceptable.
 pub trait Unless<T> {
-    /// `None` where the call was refused for that reason: what was wanted is so already, or there is nothing to do it to.
+    /// Maps this error to `None`, for a call whose effect is already in place or whose target is missing.
     fn unless(self, reason: ZkError) -> Result<Option<T>, ZkError>;
 }
 
@@ -28,8 +28,7 @@ impl<T> Unless<T> for Result<T, ZkError> {
     }
 }
 
-/// Sends a request again until an answer comes. Only for requests that do no harm when they are
-/// applied twice.
+/// Retries a request until it gets a reply. The request must be idempotent.
 pub async fn retry<E: Environment, T, F: Future<Output = Result<T, ZkError>>>(
     env: &E,
     mut request: impl FnMut() -> F,

@@ -15,11 +15,11 @@ pub enum CreateMode {
     Persistent,
     /// Persistent; the server appends the parent's ten-digit counter to the name.
     PersistentSequential,
-    /// Dies with the session that made it.
+    /// Deleted when the session that created it ends.
     Ephemeral,
     /// Ephemeral; the server appends the parent's ten-digit counter to the name.
     EphemeralSequential,
-    /// Persistent; swept by the server some time after its last child is gone.
+    /// Persistent; the server deletes it some time after its last child is deleted.
     Container,
 }
 
@@ -46,11 +46,11 @@ impl fmt::Display for CreateMode {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Error)]
 #[error("{self:?}")]
 pub enum ZkError {
-    /// The connection broke: the call may or may not have taken effect. Made by the client.
+    /// The connection broke, so the call may or may not have taken effect. The client library raises this error.
     ConnectionLoss,
-    /// The session is over, and with it every ephemeral node and watch of it.
+    /// The session has expired, and its ephemeral nodes and watches are gone.
     SessionExpired,
-    /// The session is served by another connection now.
+    /// The session has moved to another connection.
     SessionMoved,
     /// The node (or, for a create, its parent) does not exist.
     NoNode,
@@ -70,23 +70,23 @@ pub enum ZkError {
     NoAuth,
     /// There is no watch to remove.
     NoWatcher,
-    /// A member of a multi behind the one that failed.
+    /// An earlier operation of the same multi failed.
     RuntimeInconsistency,
-    /// The operation is not offered.
+    /// The operation is not supported.
     Unimplemented,
 }
 
-/// What a node knows about itself (`Stat`). `cversion` counts creates and deletes of children; it is
-/// *not* the counter behind sequential names.
+/// A node's metadata (`Stat`). `cversion` counts creates and deletes of children, and is *not* the counter behind
+/// sequential names.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub struct Stat {
-    /// Transaction that created the node: grows forever, also across incarnations.
+    /// The transaction that created the node. It is higher each time the node is recreated.
     pub czxid: i64,
     /// Transaction that last changed the data.
     pub mzxid: i64,
     /// Transaction that last created or deleted a direct child.
     pub pzxid: i64,
-    /// Number of data changes in this incarnation; 32 bits, wraps.
+    /// Number of data changes since the node was created; 32 bits, wraps.
     pub version: i32,
     /// Number of creates plus deletes of direct children.
     pub cversion: i32,
@@ -103,61 +103,60 @@ pub struct Stat {
 /// What happened to a watched node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub enum EventKind {
-    /// It came into being.
+    /// The node was created.
     Created,
-    /// It is gone.
+    /// The node was deleted.
     Deleted,
     /// Its data was set, perhaps to equal bytes.
     DataChanged,
-    /// A direct child came or went.
+    /// A direct child was created or deleted.
     ChildrenChanged,
 }
 
-/// What the client library knows of the connection.
+/// The state of the connection, as the client library sees it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub enum SessionState {
     /// Connected, for the first time or again.
     Connected,
-    /// Disconnected: nothing is known about the session any more.
+    /// Disconnected: the state of the session is unknown.
     Disconnected,
-    /// Expired: session, ephemeral nodes and watches are gone; the handle is dead.
+    /// Expired: the session, its ephemeral nodes and its watches are gone, and the handle is unusable.
     Expired,
 }
 
-/// What a [`Watch`] reports. Session changes go to every watch and do not use it up.
+/// An event of a [`Watch`]. Every watch receives session changes, which do not consume it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum WatchedEvent {
     /// Something happened to the watched node.
     Node {
-        /// What happened.
+        /// The kind of event.
         kind: EventKind,
-        /// The full path of the node that it happened to.
+        /// The full path of the node.
         path: String,
     },
     /// The state of the connection changed.
     Session(SessionState),
 }
 
-/// A registered watch. Dropping it stops the notifications from being seen; it does not unregister
-/// the watch at the server.
+/// A registered watch. Dropping it discards its notifications, but does not unregister it on the server.
 pub trait Watch {
     /// Waits for the next event. A one-shot watch never yields a second node event.
     fn next(&mut self) -> impl Future<Output = WatchedEvent>;
 }
 
-/// How far a watch set by [`ZooKeeper::add_watch`] reaches (`AddWatchMode`).
+/// The scope of a watch set by [`ZooKeeper::add_watch`] (`AddWatchMode`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub enum AddWatchMode {
-    /// The node's data and its list of children, again and again.
+    /// The node's data and its list of children.
     Persistent,
     /// The node and everything below it, without `ChildrenChanged`.
     PersistentRecursive,
 }
 
-/// A member of a [`ZooKeeper::multi`].
+/// An operation of a [`ZooKeeper::multi`].
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Op {
-    /// Create a node.
+    /// Creates a node.
     Create {
         /// Full path, without the counter.
         path: String,
@@ -166,14 +165,14 @@ pub enum Op {
         /// Mode.
         mode: CreateMode,
     },
-    /// Delete a node; `None` takes any version.
+    /// Deletes a node; `None` matches any version.
     Delete {
         /// Full path.
         path: String,
         /// Expected data version.
         version: Option<i32>,
     },
-    /// Set a node's data; `None` takes any version.
+    /// Sets a node's data; `None` matches any version.
     SetData {
         /// Full path.
         path: String,
@@ -182,7 +181,7 @@ pub enum Op {
         /// Expected data version.
         version: Option<i32>,
     },
-    /// Check that a node exists and has the version; `None` takes any version.
+    /// Checks that a node exists and has the version; `None` matches any version.
     Check {
         /// Full path.
         path: String,
@@ -191,7 +190,7 @@ pub enum Op {
     },
 }
 
-/// What a member of a successful [`ZooKeeper::multi`] gave.
+/// The result of one operation of a successful [`ZooKeeper::multi`].
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum OpResult {
     /// The path of the created node, with its counter.
@@ -205,40 +204,40 @@ pub enum OpResult {
 /// A connection to ZooKeeper with one session. Requests of one session take effect in the order in
 /// which they are *made* (the call, not the first poll of its future, sends the request).
 pub trait ZooKeeper: Clone {
-    /// The kind of watch that this client hands out.
+    /// The type of this client's watches.
     type Watch: Watch;
 
-    /// Creates a node and answers its path, which carries the counter for sequential modes.
+    /// Creates a node and returns its path, which includes the counter for sequential modes.
     fn create(&self, path: &str, data: &[u8], mode: CreateMode) -> impl Future<Output = Result<String, ZkError>>;
-    /// Deletes a node; `None` takes any version.
+    /// Deletes a node; `None` matches any version.
     fn delete(&self, path: &str, version: Option<i32>) -> impl Future<Output = Result<(), ZkError>>;
-    /// Sets a node's data; `None` takes any version.
+    /// Sets a node's data; `None` matches any version.
     fn set_data(&self, path: &str, data: &[u8], version: Option<i32>) -> impl Future<Output = Result<Stat, ZkError>>;
     /// Reads a node.
     fn get_data(&self, path: &str) -> impl Future<Output = Result<(Vec<u8>, Stat), ZkError>>;
     /// Reads a node and watches its data and its deletion. Sets no watch when the node is missing.
     fn watch_data(&self, path: &str) -> impl Future<Output = Result<(Vec<u8>, Stat, Self::Watch), ZkError>>;
-    /// Looks whether a node exists.
+    /// Checks whether a node exists.
     fn exists(&self, path: &str) -> impl Future<Output = Result<Option<Stat>, ZkError>>;
-    /// Looks whether a node exists and watches it, **also when it is missing**.
+    /// Checks whether a node exists and watches it, **even if it is missing**.
     fn watch_exists(&self, path: &str) -> impl Future<Output = Result<(Option<Stat>, Self::Watch), ZkError>>;
-    /// The names (not paths) of the direct children, in no particular order.
+    /// Returns the names (not paths) of the direct children, in no particular order.
     fn children(&self, path: &str) -> impl Future<Output = Result<Vec<String>, ZkError>>;
-    /// As [`children`](Self::children), and watches the list.
+    /// Like [`children`](Self::children), and watches the list.
     fn watch_children(&self, path: &str) -> impl Future<Output = Result<(Vec<String>, Self::Watch), ZkError>>;
-    /// Runs all members or none. The error is that of the first member that fails.
+    /// Runs the operations atomically. The error is that of the first operation that fails.
     fn multi(&self, ops: Vec<Op>) -> impl Future<Output = Result<Vec<OpResult>, ZkError>>;
     /// Waits until the server has applied all that the leader had proposed.
     fn sync(&self, path: &str) -> impl Future<Output = Result<(), ZkError>>;
-    /// Sets a watch that is not used up by its events.
+    /// Sets a persistent watch, which its events do not consume.
     fn add_watch(&self, path: &str, mode: AddWatchMode) -> impl Future<Output = Result<Self::Watch, ZkError>>;
-    /// Removes every watch of this session on the path. `NoWatcher` when there is none.
+    /// Removes every watch of this session on the path. Fails with `NoWatcher` if there is none.
     fn remove_watches(&self, path: &str) -> impl Future<Output = Result<(), ZkError>>;
-    /// The id of the current session, 0 when there is none.
+    /// Returns the id of the current session, or 0 without one.
     fn session_id(&self) -> i64;
-    /// The session changes from now on (what Java's default watcher is told).
+    /// Subscribes to future session changes, like Java's default watcher.
     fn session_events(&self) -> Self::Watch;
-    /// Closes the session: its ephemeral nodes go. The handle is dead until [`connect`](Self::connect).
+    /// Closes the session, which deletes its ephemeral nodes. The handle is unusable until [`connect`](Self::connect).
     fn close(&self) -> impl Future<Output = Result<(), ZkError>>;
     /// Opens a new session after the last one was closed or expired.
     fn connect(&self) -> impl Future<Output = Result<(), ZkError>>;

@@ -1,13 +1,12 @@
-//! Groups: a key whose value is a list of other keys, so that these can be read without a query.
+//! Groups: a key whose value lists other keys, so that they can be read without a query.
 //!
-//! The table knows nothing of groups. It stores one value under one key, and compares one version. Everything else is a convention that
-//! all writers keep:
+//! The table stores one value per key and compares one version. Groups are a convention that all writers must follow:
 //!
-//! - an item is stored before its key is in a group, and is deleted after its key has left it, so that a crash leaves an item that nobody
-//!   finds, never a key that leads nowhere;
-//! - a group is changed by UPDATE with the version that was read, and *keys* are written back, never what was found under them;
-//! - a group that is absent is made with PUT, which fails when somebody else makes it at the same time;
-//! - a key is added only if it is not there, so that whoever got no answer may try again.
+//! - Store an item before adding its key to a group, and delete it after removing its key. A crash can then orphan an
+//!   item, but never leaves a dangling key.
+//! - Change a group by UPDATE with the version that was read. Write back the *keys*, never the items found under them.
+//! - Create a missing group with PUT, which fails if another client creates it concurrently.
+//! - Add a key only if it is absent, so that a retry after a lost reply is harmless.
 
 use std::collections::BTreeMap;
 
@@ -21,21 +20,21 @@ use crate::client::stores::{DataEnvironment, Expiration, HashTableClient, Node, 
 /// Why a group was not changed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
 pub enum GroupError {
-    /// The last round ended so. After [`StoreError::Unknown`] the change may have been made, or may be made later.
+    /// The error of the last round. After [`StoreError::Unknown`], the change may have taken effect or may do so later.
     #[error("the group was not changed: {0}")]
     Store(#[from] StoreError),
-    /// Others were faster in every round.
+    /// Every round conflicted with another writer.
     #[error("the group was not changed: others were faster in every round")]
     TooManyRounds,
 }
 
-/// The keys of a group, and the version to change it by. `None` when there is no group.
+/// Returns the keys of a group and its version, or `None` if the group does not exist.
 pub async fn keys<D: HashTableClient>(dht: &D, group: &str) -> Result<Option<(Vec<String>, Version)>, StoreError> {
     Ok(dht.get(group).await?.map(|item| (item.data.strings(), item.version)))
 }
 
-/// GetGroup: the items of a group, in its order. Takes one call for the group and then one for each *node* that owns a key of it, all at
-/// once. Keys under which nothing is found are left out, be it that the item is gone or that its node does not answer.
+/// GetGroup: returns the items of a group in order. It makes one call for the group, and then one concurrent call to
+/// each *node* that owns one of its keys. It skips a key whose item is missing or whose node does not reply.
 pub async fn items<D: HashTableClient>(dht: &D, group: &str) -> Result<Vec<Value>, StoreError> {
     let keys = keys(dht, group).await?.map_or(Vec::new(), |(keys, _)| keys);
     let mut by_node: BTreeMap<Node, (Vec<usize>, Vec<String>)> = BTreeMap::new();
@@ -53,7 +52,7 @@ pub async fn items<D: HashTableClient>(dht: &D, group: &str) -> Result<Vec<Value
     Ok(found.into_iter().filter_map(|(_, item)| Some(item?.data)).collect())
 }
 
-/// Adds a key to a group, which is made if it is absent, in so many rounds at most.
+/// Adds a key to a group within a limited number of rounds. Creates the group if it is missing.
 pub async fn add<E: DataEnvironment>(env: &E, group: &str, key: &str, rounds: u32) -> Result<(), GroupError> {
     let with = |keys: &mut Vec<String>| {
         let absent = !keys.iter().any(|k| k == key);
@@ -65,7 +64,7 @@ pub async fn add<E: DataEnvironment>(env: &E, group: &str, key: &str, rounds: u3
     change(env, group, rounds, with).await
 }
 
-/// Takes a key out of a group, in so many rounds at most.
+/// Removes a key from a group within a limited number of rounds.
 pub async fn remove<E: DataEnvironment>(env: &E, group: &str, key: &str, rounds: u32) -> Result<(), GroupError> {
     let without = |keys: &mut Vec<String>| {
         let before = keys.len();
@@ -75,7 +74,7 @@ pub async fn remove<E: DataEnvironment>(env: &E, group: &str, key: &str, rounds:
     change(env, group, rounds, without).await
 }
 
-/// Reads, changes, and writes back if nobody else has written since. `change` says whether there is anything to write.
+/// A compare-and-set loop. `change` returns whether there is anything to write.
 async fn change<E: DataEnvironment>(
     env: &E,
     group: &str,
@@ -114,15 +113,15 @@ pub async fn publish<E: DataEnvironment>(
     add(env, group, key, rounds).await
 }
 
-/// Takes the key out of the group, then deletes the item.
+/// Removes the key from the group, then deletes the item.
 pub async fn retract<E: DataEnvironment>(env: &E, group: &str, key: &str, rounds: u32) -> Result<(), GroupError> {
     remove(env, group, key, rounds).await?;
     env.hash_table().del(key).await?;
     Ok(())
 }
 
-/// Changes an item that is stored under its key and copied into denormalised groups: first the item, then the copies, one after the other.
-/// The copies are stale until then; forever if the writer dies on the way, or if a group is not named.
+/// Updates an item, and then each of its copies in denormalised groups. The copies are stale in between. They stay
+/// stale if the writer crashes, or if the caller omits a group.
 pub async fn change_copies<E: DataEnvironment>(
     env: &E,
     key: &str,

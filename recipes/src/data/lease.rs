@@ -1,12 +1,13 @@
-//! A lease: a lock by PUT with an expiration, an owner's token, and a fencing number.
+//! A lease: a lock built from PUT with an expiration, an owner's token and a fencing number.
 //!
-//! PUT stores only if nothing is there, so one of several clients gets the lease; the expiration gives it back when its holder has died. The
-//! holder is not told when that happens while it lives. So a release must delete the holder's *own* lease only, and whatever the lease
-//! protects must refuse what comes from a former holder.
+//! PUT stores only if the key is absent, so exactly one contender gets the lease. The expiration frees the lease if its
+//! holder crashes. A live holder is not notified of an expiry. A release must therefore delete only the holder's *own*
+//! lease, and the protected resource must reject writes from a former holder.
 //!
-//! The **fencing number** is the version of the lease itself: the node gave it at the moment of the grant, and gives a higher one to every
-//! later grant. A number that is drawn from a counter after the grant does not do: a former holder may draw the higher one. Versions start
-//! again when the node starts again, and mean nothing at another node: no lease is safe then.
+//! The **fencing number** is the version of the lease itself. The node assigns it atomically with the grant, and
+//! assigns a higher one to every later grant. A number drawn from a counter after the grant is unsafe, because a former
+//! holder may draw the higher one. Versions reset when the node restarts and are meaningless on another node, so no
+//! lease is safe in those cases.
 
 use std::time::Duration;
 
@@ -14,26 +15,26 @@ use super::{PAUSE, compare_and_set, until_done};
 use crate::StoreError;
 use crate::client::stores::{DataEnvironment, Expiration, HashTableClient, Value, Version, doc};
 
-/// A usual life.
+/// A typical time to live.
 pub const LIFE: Expiration = Expiration::After(Duration::from_secs(10));
 
-/// A lease that was granted. It may be over at any moment.
+/// A granted lease. It may expire at any moment.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Held {
     /// The key of the lease.
     pub key: String,
-    /// The version of the lease: what it is released by, and its fencing number.
+    /// The version of the lease, which is used to release it and as its fencing number.
     pub version: Version,
 }
 
 impl Held {
-    /// The fencing number: higher for every later grant of the same life of the node.
+    /// Returns the fencing number, which increases with every grant until the node restarts.
     pub fn number(&self) -> i64 {
         self.version.0.cast_signed()
     }
 }
 
-/// Waits until the lease is granted. Nobody else uses the token; `life` is how long the lease lives when it is not given back.
+/// Waits until the lease is granted. The token must be unique, and `life` is the lease's time to live.
 pub async fn acquire<E: DataEnvironment>(
     env: &E,
     key: &str,
@@ -59,7 +60,7 @@ pub async fn acquire<E: DataEnvironment>(
     }
 }
 
-/// Gives the lease back, if it is still this one. When no answer comes the expiration does it.
+/// Releases the lease if the caller still holds it. If the call gets no reply, the lease expires by itself.
 pub async fn release<E: DataEnvironment>(env: &E, held: &Held) -> Result<(), StoreError> {
     match env.hash_table().del_if(&held.key, held.version).await {
         Ok(_) | Err(StoreError::Unknown | StoreError::Unavailable) => Ok(()),
@@ -67,8 +68,8 @@ pub async fn release<E: DataEnvironment>(env: &E, held: &Held) -> Result<(), Sto
     }
 }
 
-/// Writes what the lease protects, unless a later holder has written already: `false` then. The record carries the number of the holder
-/// who wrote it, and is written only if it has not changed since it was read.
+/// Writes the protected record, or returns `false` if a later holder has written it. The record carries its writer's
+/// fencing number, and is updated by compare-and-set.
 pub async fn write_fenced<E: DataEnvironment>(
     env: &E,
     record: &str,

@@ -1,7 +1,7 @@
 //! Recipes on hash tables, documents and queues as ordinary `async` Rust.
 //!
-//! Like all recipes they see the world only through the traits of [`crate::client`], so they run in production with an implementation
-//! of them. An `Err` is what a store has answered; a store that does not answer, or cannot be reached, is asked again.
+//! Like all recipes, they use only the traits of [`crate::client`], so they can run in production with an
+//! implementation of those. An `Err` is a store's reply. Calls that time out or cannot reach the store are retried.
 
 pub mod group;
 pub mod lease;
@@ -15,10 +15,10 @@ use std::time::Duration;
 use crate::StoreError;
 use crate::client::stores::{DataEnvironment, Expiration, HashTableClient, Updated, Value, Version};
 
-/// How long to wait before a call is made again.
+/// The delay before a retry.
 pub const PAUSE: Duration = Duration::from_millis(50);
 
-/// Runs `round` until it has an answer. A round that a store has not answered is followed by another after a pause.
+/// Runs `round` until the store replies, with a delay between attempts.
 pub async fn until_done<E: DataEnvironment, T>(
     env: &E,
     round: impl AsyncFn() -> Result<Option<T>, StoreError>,
@@ -33,8 +33,8 @@ pub async fn until_done<E: DataEnvironment, T>(
     }
 }
 
-/// Stores a value if the item still has the version that was read, or is still absent: only then `life` counts, for UPDATE keeps the
-/// expiration. Answers whether it was stored.
+/// Stores a value if the item still has the version that was read, or is still absent. Returns whether it was stored.
+/// `life` applies only to a new item, because UPDATE keeps the expiration.
 pub async fn compare_and_set<D: HashTableClient>(
     dht: &D,
     key: &str,

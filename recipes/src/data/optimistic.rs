@@ -1,6 +1,7 @@
-//! Optimistic locking: read a document with its version, change it, replace it if the version is still the same; otherwise try again.
+//! Optimistic locking: read a document, change it, and replace it if its version is unchanged. Otherwise, retry.
 //!
-//! All clients must use this scheme. A write that does not raise the version is overwritten by whoever has read the document before.
+//! All writers must follow this scheme. A write that does not increment the version can be overwritten by an earlier
+//! reader.
 
 use thiserror::Error;
 
@@ -9,13 +10,13 @@ use crate::client::stores::documents::{Filter, Op, Response, and, eq};
 use crate::client::stores::{DocumentsClient, Value};
 use crate::{DataEnvironment, StoreError};
 
-/// Why an update did not come about.
+/// Why an update failed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
 pub enum OptimisticError {
     /// Nothing matches the filter.
     #[error("nothing matches")]
     NotFound,
-    /// The attempts that the policy allows are used up.
+    /// The retries are exhausted.
     #[error("the attempts are used up")]
     GaveUp,
     /// The store's error.
@@ -23,7 +24,7 @@ pub enum OptimisticError {
     Store(#[from] StoreError),
 }
 
-/// Pauses before the next attempt; `false` when there is none.
+/// Waits before the next attempt. Returns `false` if the retries are exhausted.
 pub async fn again<E: DataEnvironment>(env: &E, policy: &RetryPolicy, retries: &mut u32) -> bool {
     let Some(pause) = policy.pause(*retries, |below| env.jitter(below)) else { return false };
     *retries += 1;
@@ -47,14 +48,14 @@ pub fn unchanged(read: &Value) -> Filter {
     and([eq("_id", read.at("_id").cloned().unwrap_or_default()), eq("version", read.int("version"))])
 }
 
-/// Changes the first document that matches by `change`, which is called once an attempt and must have no side effects. Answers the
-/// document as it was written.
+/// Applies `change` to the first matching document, and returns the document as written. `change` is called once per
+/// attempt and must have no side effects.
 ///
-/// The replace repeats the filter, so that what no longer matches is not replaced, even where the writer that changed it has left the
-/// version alone.
+/// The replace repeats the filter, so it skips a document that no longer matches, even if the other writer left the
+/// version unchanged.
 ///
-/// The replace carries a number by which the store knows it again, so that it can be sent again when no answer came: a lost answer is
-/// neither a success nor a conflict. Numbers from `operation` on are used, one an attempt.
+/// The replace is a retryable write, because a lost reply is neither a success nor a conflict. Each attempt uses one
+/// id, starting at `operation`.
 pub async fn update<E: DataEnvironment>(
     env: &E,
     collection: &'static str,

@@ -1,15 +1,16 @@
-//! Messages about orders, of several priorities, handled by several consumers at the same time.
+//! Messages about orders, with several priorities and concurrent consumers.
 //!
-//! A message of a higher priority overtakes one of a lower priority that was sent before it, and while one consumer is at work on one
-//! message about an order another may be at work on the next. So the queue's order means nothing for one order: the sender numbers
-//! the messages of each order from 1, and the order's document knows how far it is.
+//! A message can overtake an earlier one of lower priority, and two consumers can handle messages about the same order
+//! at once. The queue therefore does not preserve their sequence. The sender numbers each order's messages from 1, and
+//! the order's document records the last one applied.
 //!
-//! Two cures, both with the one atomic step that a document store has. Where a later message makes the earlier ones superfluous, those
-//! are ignored ([`superseding`]). Where each must take effect, one that comes too early is kept in the document until its turn
-//! ([`in_turn`]). A lock for each order is none: it keeps two from being handled at once, and lets the later one go first.
+//! There are two fixes, and both use an atomic update of one document. If a later message supersedes earlier ones,
+//! those are ignored ([`superseding`]). If every message must take effect, an early one is buffered in the document
+//! ([`in_turn`]). A lock per order is not a fix: it prevents concurrent handling, but the later message can still go
+//! first.
 //!
-//! Where the queue has sessions, one for each order keeps its messages in order ([`consume_sessions`]), until a receiver is slower than
-//! its lock on the session. So the cures are needed there, too.
+//! A queue session per order preserves the sequence ([`consume_sessions`]), but only until a slow receiver's session
+//! lock expires. The fixes are therefore needed with sessions too.
 
 use crate::StoreError;
 use crate::client::stores::documents::{add_to_set, and, eq, lt, pull, push, set};
@@ -18,17 +19,17 @@ use crate::client::stores::{Change, DataEnvironment, DocumentsClient, Filter, Qu
 /// The queue of the messages: `{order, number, what}`.
 pub const QUEUE: &str = "picking";
 
-/// The collection of the orders: `{_id, number, early, done}`: the number of the last message that took effect, messages that came too
-/// early, and what was done.
+/// The collection of orders. `{_id, number, early, done}` holds the number of the last applied message, the buffered
+/// messages and the applied actions.
 pub const ORDERS: &str = "orders";
 
-/// An order to which nothing has happened.
+/// Returns a new order.
 pub fn order(id: &str) -> Value {
     let none = || Value::List(Vec::new());
     doc([("_id", id.into()), ("number", 0.into()), ("early", none()), ("done", none())])
 }
 
-/// The message of that number about an order.
+/// Returns an order's message with this number.
 pub fn message(order: &str, number: i64, what: &str) -> Value {
     doc([("order", order.into()), ("number", number.into()), ("what", what.into())])
 }
@@ -45,7 +46,7 @@ pub async fn consume<E: DataEnvironment>(
     }
 }
 
-/// The same where messages come in sessions: one session after the other. Whoever loses a session leaves it to the one who has it now.
+/// Handles messages forever, one session at a time. A consumer that loses a session leaves it to the new owner.
 pub async fn consume_sessions<E: DataEnvironment>(
     env: &E,
     mut handle: impl AsyncFnMut(&Value) -> Result<(), StoreError>,
@@ -78,14 +79,14 @@ fn done(message: &Value) -> Vec<Change> {
     vec![set("number", message.int("number")), push("done", message.text("what"))]
 }
 
-/// The message takes effect unless a later one has.
+/// Applies the message, unless a later one has been applied.
 pub async fn superseding<E: DataEnvironment>(env: &E, message: &Value) -> Result<(), StoreError> {
     let older = and([of(message), lt("number", message.int("number"))]);
     env.documents().update_one(ORDERS, older, done(message)).await.map(drop)
 }
 
-/// The message takes effect after those before it. One that comes too early waits in the order's document; whoever handles the one
-/// before it handles it as well.
+/// Applies the message after its predecessors. An early message is buffered in the order's document, and applied by the
+/// consumer of its predecessor.
 pub async fn in_turn<E: DataEnvironment>(env: &E, message: &Value) -> Result<(), StoreError> {
     let orders = env.documents();
     let too_early = and([of(message), lt("number", message.int("number") - 1)]);

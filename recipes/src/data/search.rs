@@ -1,8 +1,9 @@
-//! A search while somebody types: each input starts a look-up, answers come in any order, and what is shown must be what was asked last.
+//! Search as you type: each input starts a query, replies arrive in any order, and the display must match the latest
+//! input.
 //!
-//! The answer to a look-up comes back to the client, and some turns of the event loop later the code that waits for it goes on. A cancel
-//! stops what has not come back; it comes too late for an answer that waits for its turn. So a cancel saves work, and is no protection by
-//! itself. What protects is a number for each input, looked at in the moment of showing.
+//! A reply reaches the client some turns of the event loop before the code that awaits it resumes. Cancellation stops a
+//! pending query, but is too late for a reply that is already queued. It therefore saves work without preventing the
+//! race. The fix is to number the inputs, and to check the number when the results are shown.
 
 use std::cell::Cell;
 use std::rc::Rc;
@@ -12,22 +13,22 @@ use futures_util::future::{AbortHandle, abortable};
 
 use crate::client::stores::{DataEnvironment, SearchClient};
 
-/// What the person sees.
+/// The user interface.
 pub trait Screen: Clone + 'static {
-    /// The field reads so now.
+    /// Reports the new text of the input field.
     fn typed(&self, text: &str);
 
-    /// These results are shown now, in place of those before.
+    /// Replaces the displayed results.
     fn show(&self, results: &str);
 }
 
 /// The time between two inputs.
 pub const BETWEEN_INPUTS: Duration = Duration::from_millis(200);
 
-/// Until the event loop comes to what waits for its turn.
+/// The delay until the event loop runs a queued continuation.
 const A_TURN: Duration = Duration::ZERO;
 
-/// Looks up a text beside the caller. The results are shown if `may_show` allows it in that moment.
+/// Runs a query in the background, and shows its results if `may_show` then returns `true`.
 pub fn look_up<E: DataEnvironment>(
     env: &E,
     screen: &impl Screen,
@@ -46,7 +47,8 @@ pub fn look_up<E: DataEnvironment>(
     cancel
 }
 
-/// Shows results if they are those of the last input. With `cancels`, an input also cancels the look-up of the one before, which saves work.
+/// Shows only the results of the latest input. With `cancels`, an input also cancels the previous query, which saves
+/// work.
 pub async fn last_only<E: DataEnvironment>(
     env: &E,
     screen: &impl Screen,
@@ -67,7 +69,8 @@ pub async fn last_only<E: DataEnvironment>(
     }
 }
 
-/// Shows results unless some of a later input are shown already: so there is something to see while the last answer is still on its way.
+/// Shows results unless those of a later input are already shown, so the user sees results while the last reply is in
+/// flight.
 pub async fn newest<E: DataEnvironment>(env: &E, screen: &impl Screen, inputs: &'static [&'static str]) {
     let shown = Rc::new(Cell::new(None));
     for (number, text) in inputs.iter().enumerate() {

@@ -1,34 +1,35 @@
 //! Two groups that must change together: a key is in both, in the same order, or in neither.
 //!
-//! The table compares the version of one key. Two keys may be on two nodes, and nothing changes both at once: with compare-and-set on each,
-//! two clients leave the groups in different orders, and a client that dies between the two leaves them apart forever.
+//! The table compares the version of one key, and cannot change two keys atomically. With a compare-and-set on each,
+//! two clients can leave the groups in different orders, and a crash between the writes leaves them inconsistent
+//! forever.
 //!
-//! Four cures, and what an add costs in calls when nobody is in the way:
+//! There are four fixes. The table gives the calls for an uncontended add:
 //!
-//! | cure | calls | idea |
+//! | fix | calls | idea |
 //! |---|---:|---|
 //! | [`one_record`] | 2 | both groups are one value |
-//! | [`redo`] | 4 | the first group is the record by which anybody brings the second up to date |
-//! | [`intent`] | 8 | what is to be done is written down in a record of its own, and whoever finds it does it |
+//! | [`redo`] | 4 | the first group is a redo log for the second |
+//! | [`intent`] | 8 | a separate record logs the change, and any client can apply it |
 //! | [`locked`] | 10 | a lease for each group, in the order of their names, and versions as fencing numbers |
 //!
-//! None of them gives up half-way: they go on until the add is done. A caller with less patience drops the future, as a crash would.
+//! All four retry until the add is complete. A caller can drop the future, which has the effect of a crash.
 //!
-//! Only one record that expires takes both groups with it. [`redo`] and [`locked`] bring the groups together again when the next client comes by;
-//! [`intent`] may never, for the record is all that knows of the change.
+//! Only with a single record do both groups expire together. After an expiry, [`redo`] and [`locked`] reconcile the
+//! groups on the next access. [`intent`] may never do so, because only the intent record knows of the change.
 
 use super::{compare_and_set, until_done};
 use crate::StoreError;
 use crate::client::stores::{DataEnvironment, Expiration, HashTableClient, Value, Version, doc};
 
-/// Two groups, by their keys. Everybody names them in the same order.
+/// The keys of two groups. All clients must name them in the same order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Pair<'a> {
-    /// The one that is changed first.
+    /// The group that is changed first.
     pub first: &'a str,
-    /// The other.
+    /// The other group.
     pub second: &'a str,
-    /// How long a group lives after it was made.
+    /// A new group's time to live.
     pub life: Expiration,
 }
 
@@ -40,14 +41,14 @@ pub type Lists = (Vec<String>, Vec<String>);
 pub struct Group {
     /// Its keys.
     pub keys: Vec<String>,
-    /// How many changes it has had.
+    /// The number of changes.
     pub changes: i64,
-    /// Its version; `None` when there is none.
+    /// The version, or `None` if the group does not exist.
     pub version: Option<Version>,
 }
 
 impl Group {
-    /// As the table has it.
+    /// Reads a group from the table.
     pub async fn read<D: HashTableClient>(dht: &D, key: &str) -> Result<Self, StoreError> {
         let item = dht.get(key).await?;
         let data = item.as_ref().map(|item| &item.data);
@@ -58,13 +59,13 @@ impl Group {
         })
     }
 
-    /// Both groups, the second first.
+    /// Reads both groups, the second one first.
     pub async fn read_both<D: HashTableClient>(dht: &D, pair: Pair<'_>) -> Result<(Self, Self), StoreError> {
         let second = Self::read(dht, pair.second).await?;
         Ok((Self::read(dht, pair.first).await?, second))
     }
 
-    /// What is stored for a group.
+    /// Encodes the group for the table.
     pub fn record(keys: &[String], changes: i64) -> Value {
         doc([("keys", keys.to_vec().into()), ("changes", changes.into())])
     }
@@ -75,8 +76,8 @@ impl Group {
     }
 }
 
-/// One record that holds both groups: what the table compares is the version of both. They are read, expire and are lost together, and
-/// everybody who changes either contends for the one record.
+/// One record holds both groups, so one version covers both. They are read, expire and are lost together, and all
+/// writers contend for the one record.
 pub mod one_record {
     use super::*;
 
@@ -88,7 +89,7 @@ pub mod one_record {
         })
     }
 
-    /// Adds a key to both groups. `life` is how long the record lives when this makes it.
+    /// Adds a key to both groups. `life` is the record's time to live if this call creates it.
     pub async fn add<E: DataEnvironment>(env: &E, record: &str, key: &str, life: Expiration) -> Result<(), StoreError> {
         let dht = env.hash_table();
         until_done(env, async || {
@@ -104,17 +105,17 @@ pub mod one_record {
         .await
     }
 
-    /// Both groups, in one call.
+    /// Reads both groups in one call.
     pub async fn read<E: DataEnvironment>(env: &E, record: &str) -> Result<Lists, StoreError> {
         let dht = env.hash_table();
         until_done(env, async || Ok(Some(groups(&dht, record).await?.0))).await
     }
 }
 
-/// The first group is the record by which anybody brings the second up to date.
+/// The first group acts as a redo log, from which any client can update the second.
 ///
-/// A change is made in the first group, and with that it is decided; the second is behind by one until somebody copies it over: the writer
-/// itself, or whoever comes by. Nobody makes the next change before. Four calls, no more than the torn update takes.
+/// A change commits when it is written to the first group. The second lags by one change until the writer or another
+/// client copies it, and no new change starts before that. An add takes four calls, as many as the unsafe version.
 pub mod redo {
     use super::*;
 
@@ -138,8 +139,8 @@ pub mod redo {
         .await
     }
 
-    /// Whether the groups have the same changes; if not, the one that is behind gets what the other has. When a group was forgotten its
-    /// numbers are given a second time, so the lists are compared as well, and where they differ the first group is right.
+    /// Returns whether the groups have the same changes, and otherwise updates the one that lags. Change numbers are
+    /// reused after a group is lost, so the lists are compared too. If they differ, the first group wins.
     async fn level<D: HashTableClient>(
         dht: &D,
         pair: Pair<'_>,
@@ -158,7 +159,7 @@ pub mod redo {
         Ok(false)
     }
 
-    /// Both groups, the second brought up to date if it was behind. Two calls if it was not.
+    /// Reads both groups, and updates the second if it lags. Otherwise, this takes two calls.
     pub async fn read<E: DataEnvironment>(env: &E, pair: Pair<'_>) -> Result<Lists, StoreError> {
         let dht = env.hash_table();
         until_done(env, async || {
@@ -170,15 +171,15 @@ pub mod redo {
     }
 }
 
-/// An intent record: what is to be done is written down first, and whoever finds it does it.
+/// An intent record: a client logs a change first, and any client that finds the record applies it.
 ///
-/// PUT makes the record only if none is there, so changes come one after the other. It names the change and its number, and a group takes
-/// only the change that is its next: a helper or a call that comes late changes nothing. The record is deleted, by its version, when both
-/// groups have the change. Works for any change, and for any number of groups.
+/// PUT creates the record only if it is absent, which serialises the changes. The record holds the change and its
+/// number. A group accepts only its next change, so a late helper or a delayed call has no effect. The record is
+/// deleted by version once both groups have the change. This works for any change and any number of groups.
 pub mod intent {
     use super::*;
 
-    /// Adds a key to both groups by the intent record under that key.
+    /// Adds a key to both groups, using the intent record under the given key.
     pub async fn add<E: DataEnvironment>(env: &E, pair: Pair<'_>, record: &str, key: &str) -> Result<(), StoreError> {
         until_done(env, async || {
             announce(env, pair, record, key).await?;
@@ -189,7 +190,7 @@ pub mod intent {
         .await
     }
 
-    /// Writes down that the key is to be added, unless it is there, or something is to be done already.
+    /// Logs the intent to add the key, unless the key is present or another intent is pending.
     pub async fn announce<E: DataEnvironment>(
         env: &E,
         pair: Pair<'_>,
@@ -205,7 +206,7 @@ pub mod intent {
         Ok(())
     }
 
-    /// Does what the record says, if there is one, and deletes it. Answers the keys of the first group then.
+    /// Applies and deletes the pending intent, if any. Returns the resulting keys of the first group.
     async fn complete<E: DataEnvironment>(
         env: &E,
         pair: Pair<'_>,
@@ -224,7 +225,7 @@ pub mod intent {
         Ok(Some(keys))
     }
 
-    /// Makes the change in one group, if it is the group's next. `None` when the group has changed meanwhile.
+    /// Applies the change to one group if it is the group's next. Returns `None` after a concurrent change.
     pub async fn apply<D: HashTableClient>(
         dht: &D,
         group: &str,
@@ -241,8 +242,8 @@ pub mod intent {
         Ok(stored.then_some(keys))
     }
 
-    /// Both groups, after what was to be done is done. Two calls if nothing was. Equal numbers are equal changes, although the groups are
-    /// read at two moments.
+    /// Reads both groups after applying a pending intent. Without one, this takes two calls. Equal numbers imply equal
+    /// changes, although the groups are read at different times.
     pub async fn read<E: DataEnvironment>(env: &E, pair: Pair<'_>, record: &str) -> Result<Lists, StoreError> {
         let dht = env.hash_table();
         until_done(env, async || {
@@ -257,17 +258,17 @@ pub mod intent {
     }
 }
 
-/// A lease for each group, taken in the order of their names, and versions as fencing numbers.
+/// A lease per group, acquired in the order of their names, with versions as fencing numbers.
 ///
-/// The order keeps two clients from waiting for each other. A lease may be over while its holder still writes, so every write is an UPDATE
-/// by a version that was read under the lease: it is refused once a later holder has written. A holder that dies in the middle leaves the
-/// groups apart; whoever is granted the leases next copies the first over the second before anything else.
+/// The lock order prevents deadlock. A lease can expire while its holder still writes, so every write is an UPDATE with
+/// a version that was read under the lease. It fails once a later holder has written. A holder that crashes halfway
+/// leaves the groups inconsistent, so the next holder starts by copying the first group over the second.
 pub mod locked {
     use super::*;
     use crate::data::group::keys;
     use crate::data::lease::{self, Held, LIFE};
 
-    /// Takes both leases, in the order of the names. Nobody else uses the token.
+    /// Acquires both leases in the order of their names. The token must be unique.
     pub async fn enter<E: DataEnvironment>(env: &E, pair: Pair<'_>, token: &str) -> Result<[Held; 2], StoreError> {
         let mut names = [pair.first, pair.second].map(|group| format!("lease of {group}"));
         names.sort_unstable();
@@ -275,13 +276,14 @@ pub mod locked {
         Ok([first, lease::acquire(env, &names[1], token, LIFE).await?])
     }
 
-    /// Gives both leases back.
+    /// Releases both leases.
     pub async fn leave<E: DataEnvironment>(env: &E, [first, second]: [Held; 2]) -> Result<(), StoreError> {
         lease::release(env, &second).await?;
         lease::release(env, &first).await
     }
 
-    /// Under the leases: copies the first group over the second if they differ, adds the key if there is one, and answers both groups.
+    /// Under the leases, copies the first group over the second if they differ, adds the key if given, and returns both
+    /// groups.
     async fn under_leases<E: DataEnvironment>(
         env: &E,
         pair: Pair<'_>,
@@ -312,12 +314,12 @@ pub mod locked {
         Ok(lists)
     }
 
-    /// Adds a key to both groups. Nobody else uses the token.
+    /// Adds a key to both groups. The token must be unique.
     pub async fn add<E: DataEnvironment>(env: &E, pair: Pair<'_>, key: &str, token: &str) -> Result<(), StoreError> {
         under_leases(env, pair, Some(key), token).await.map(drop)
     }
 
-    /// Both groups, read under the leases. Nobody else uses the token.
+    /// Reads both groups under the leases. The token must be unique.
     pub async fn read<E: DataEnvironment>(env: &E, pair: Pair<'_>, token: &str) -> Result<Lists, StoreError> {
         under_leases(env, pair, None, token).await
     }

@@ -4,16 +4,17 @@ use super::{Acquired, Lock, LockError, Patience, Queue};
 use crate::client::library::{CleanUp, Client, Options, Remains, RetryPolicy};
 use crate::{Environment, ZkError};
 
-/// As [`PredecessorLock`](super::PredecessorLock), with Curator's manners: a request is made again as a policy says and fails when that
-/// has had enough, and whoever loses its session waits on in the next one, at the end of the queue.
+/// A [`PredecessorLock`](super::PredecessorLock) that behaves like Curator's. It retries requests by a policy, and
+/// fails when the retries are exhausted. A waiter whose session expires rejoins the end of the queue in a new session.
 ///
-/// Curator's lock, as it is shipped, takes a node of a former session for its own (CURATOR-604), and sends no `sync` before it looks for
-/// the node of a lost create. This one is not re-entrant: which thread holds it, and how often, is for `overtake-threads` to know.
+/// Unlike this lock, Curator's adopts a node of an earlier session (CURATOR-604), and does not `sync` before it
+/// searches for the node of a lost create. This lock is not re-entrant; `overtake-threads` tracks the owning thread and
+/// its hold count.
 #[derive(Clone, Debug)]
 pub struct CuratorMutex<E: Environment>(Queue<E>);
 
 impl<E: Environment> CuratorMutex<E> {
-    /// With another retry policy than [`Options::default`].
+    /// Creates a lock with another retry policy than that of [`Options::default`].
     pub fn with_policy(env: E, parent: &str, policy: RetryPolicy) -> Self {
         Self(Queue::over(Client::new(env, Options { policy, ..Options::default() }), parent))
     }
@@ -29,7 +30,7 @@ impl<E: Environment> CuratorMutex<E> {
         }
     }
 
-    /// One node, from its creation until it is granted or gone.
+    /// One attempt, from the creation of a node until it is granted or deleted.
     async fn attempt(&self) -> Result<Acquired, LockError> {
         let contender = self.0.join().await?;
         if contender.turn().await? {
@@ -49,7 +50,8 @@ impl<E: Environment> Lock<E> for CuratorMutex<E> {
         patience.wait(&self.0, self.wait()).await
     }
 
-    /// Deletes the node, whoever asks. When that fails the background goes on, and the error is answered all the same.
+    /// Deletes the node, without checking the caller. A failure is returned while the retries continue in the
+    /// background.
     async fn release(&self, lock: Acquired) -> Result<(), LockError> {
         let remains = Remains::Node(lock.path);
         Ok(CleanUp::new(self.0.client(), remains).delete_now().await?)

@@ -1,18 +1,18 @@
-//! Writing under a lock: what keeps out a holder that has been overtaken, and what only looks as if it did.
+//! Writing under a lock: ways to reject the writes of a former holder.
 //!
-//! A holder that is paused for longer than its session lives is a holder no more, and nothing inside its process says so when
-//! it wakes. So the write itself has to be judged, by the resource ([`FencedResource`]) or, where the data is in
-//! ZooKeeper, by the transaction that writes it ([`guarded_create`]).
+//! A holder that pauses for longer than its session timeout loses the lock, and does not know that when it resumes. The
+//! write itself must therefore be checked: by the resource ([`FencedResource`]) or, for data in ZooKeeper, by the
+//! transaction that writes it ([`guarded_create`]).
 
 use crate::client::retry::{Unless, retry};
 use crate::locks::{Acquired, LockError};
 use crate::{CreateMode, Environment, FencedResource, Op, Stale, Token, ZkError, ZooKeeper};
 
-/// What became of a write.
+/// The result of a write.
 pub type Written = Result<(), Stale>;
 
-/// A number that grows from holder to holder: the transaction that created the node. The sequence number will not do, since it starts
-/// again with the parent.
+/// Returns the lock node's czxid, which increases from holder to holder. The sequence number is not a fencing token,
+/// because it restarts when the parent is recreated.
 ///
 /// # Errors
 /// [`LockError::SessionLost`] when the node is gone.
@@ -22,7 +22,7 @@ pub async fn fencing_token<E: Environment>(env: &E, lock: &Acquired) -> Result<i
     stat.map(|stat| stat.czxid).ok_or(LockError::SessionLost)
 }
 
-/// Writes with the czxid of the lock node: it grows from grant to grant, whatever becomes of the lock's parent.
+/// Writes with the czxid of the lock node, which increases with every grant even if the parent is recreated.
 pub async fn write_with_czxid<E: Environment>(
     env: &E,
     resource: &impl FencedResource,
@@ -32,7 +32,7 @@ pub async fn write_with_czxid<E: Environment>(
     Ok(resource.write(&held.path, token).await)
 }
 
-/// Raises a counter in ZooKeeper and writes with its new value. Nobody but a holder whose session lives can raise it.
+/// Increments a counter in ZooKeeper and writes with its new value. Only a holder with a live session can increment it.
 pub async fn write_with_counter<E: Environment>(
     env: &E,
     resource: &impl FencedResource,
@@ -45,8 +45,8 @@ pub async fn write_with_counter<E: Environment>(
     Ok(resource.write(&held.path, Token::Counter(raised.version.into())).await)
 }
 
-/// Creates a node under the condition that the lock node is still there, in one transaction: `false` when it is not.
-/// For data in ZooKeeper itself. Works in any session, so that a new one can tell that the old one's lock is gone.
+/// Creates a node in one transaction with a check that the lock node exists, and returns `false` if it does not. Use
+/// this for data in ZooKeeper. It works in any session, so a new session can detect that the old one's lock is gone.
 pub async fn guarded_create<E: Environment>(
     env: &E,
     held: &Acquired,

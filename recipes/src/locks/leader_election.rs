@@ -1,13 +1,13 @@
-//! Leader election, with a node that says who leads.
+//! Leader election, with a node that names the leader.
 //!
 //! The official recipe:
 //!
 //! 1. Create an ephemeral, sequential node `ELECTION/n_`.
 //! 2. List the children. The lowest one is elected; every other watches the node before its own and repeats this step
 //!    after its event.
-//! 3. **Having no node before one's own does not mean that its creator knows it.** So the elected runs the leader's
-//!    procedure first and then creates a separate node for the others to read: `ELECTION-leader`, ephemeral, whose
-//!    data is the path of the elected node.
+//! 3. **The creator of the lowest node may not know yet that it is elected.** It therefore runs the leader's procedure
+//!    first, and then creates the ephemeral node `ELECTION-leader` for the others to read. Its data is the path of the
+//!    elected node.
 //! 4. To step down, delete that node, then the candidate's.
 
 use crate::client::events::node_event;
@@ -18,7 +18,8 @@ use crate::{CreateMode, Environment, ZkError, ZooKeeper};
 
 /// A leader election. The provided methods implement the recipe; a variant overrides the step that it changes.
 pub trait Election<E: Environment>: Sized {
-    /// An election among the children of `parent`; the node that says who leads is beside the parent. Sends nothing.
+    /// Creates an election among the children of `parent`. The leader node is a sibling of the parent. Sends no
+    /// request.
     fn new(env: E, parent: &str) -> Self;
 
     /// The queue of candidates, which is that of a lock.
@@ -34,12 +35,12 @@ pub trait Election<E: Environment>: Sized {
         format!("{}-leader", self.candidates().queue().parent())
     }
 
-    /// Waits until the candidate is elected. Nobody else knows it yet.
+    /// Waits until the candidate is elected. The others do not know that yet.
     async fn volunteer(&self) -> Result<Acquired, LockError> {
         self.candidates().acquire().await
     }
 
-    /// How the node that says who leads is created.
+    /// The create mode of the leader node.
     fn office_mode() -> CreateMode {
         CreateMode::Ephemeral
     }

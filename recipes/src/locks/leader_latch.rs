@@ -1,4 +1,4 @@
-//! The leader latch: candidates for as long as they like, one of whom leads.
+//! The leader latch: one candidate leads until it withdraws or loses its connection.
 //!
 //! The recipe, as Curator's `LeaderLatch` has it:
 //!
@@ -9,8 +9,8 @@
 //!    unnoticed. After reconnecting in the same session, repeat step 2.
 //! 4. The candidacy ends with the session.
 //!
-//! Giving up on suspension keeps leaders apart only if the old one really stops before the server gives its session
-//! away; a paused process does not. A candidacy lives in one session, so its node is never one of a former session.
+//! Giving up on suspension prevents two leaders only if the old one stops before its session expires, which a paused
+//! process does not. A candidacy lasts for one session, so its node never belongs to an earlier session.
 
 use crate::client::events::node_event;
 use crate::client::names::Place;

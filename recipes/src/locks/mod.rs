@@ -1,6 +1,6 @@
 //! The lock with ephemeral sequential nodes.
 //!
-//! The recipe, in the words of its text:
+//! The recipe:
 //!
 //! 1. The client connects to ZooKeeper and creates an **ephemeral, sequential** child node under
 //!    `/lock`. *Ephemeral*, so that a crash does not make the lock impossible to release; *sequential*,
@@ -13,10 +13,9 @@
 //! 3. Execute the business code.
 //! 4. Delete the corresponding child node to release the lock.
 //!
-//! What the text leaves out is in [`client::library`](crate::client::library): the lost reply of a create, and leaving without a
-//! trace.
-//! No lock on ZooKeeper keeps a paused client out of its section by itself: the resource has to
-//! compare `fencing_token`s.
+//! [`client::library`](crate::client::library) handles what the recipe omits: the lost reply to a create, and cleanup.
+//! No ZooKeeper lock keeps a paused client out of its critical section by itself, so the resource must compare
+//! `fencing_token`s.
 //!
 //! ```
 //! use overtake_recipes::{Environment, Lock, LockError, PredecessorLock};
@@ -49,7 +48,7 @@ pub use queue::{Contender, Queue, WatchOf};
 use crate::Environment;
 use crate::client::names::Place;
 
-/// A granted lock. Plain data: it has to be given back with [`Lock::release`].
+/// A granted lock. Dropping it has no effect, so pass it to [`Lock::release`].
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Acquired {
     /// The full path of the granted node.
@@ -58,17 +57,18 @@ pub struct Acquired {
 
 /// A lock on the children of a node.
 pub trait Lock<E: Environment>: Sized {
-    /// A lock on the children of `parent`. Sends nothing.
+    /// Creates a lock on the children of `parent`. Sends no request.
     fn new(env: E, parent: &str) -> Self;
 
-    /// Waits for the lock for as long as the patience lasts. After `None` no grant can come any more. Dropping the future leaves the
-    /// queue; after an error nothing is left behind either.
+    /// Waits for the lock within the given limit. After `None`, the lock can no longer be granted. Dropping the future
+    /// leaves the queue, and so does an error.
     async fn acquire_within(&self, patience: Patience) -> Result<Option<Acquired>, LockError>;
 
-    /// Deletes the node. `SessionLost` says that it went, or will go, with the session: perhaps during the section.
+    /// Deletes the node. `SessionLost` means that the session's end has deleted it or will, possibly during the
+    /// critical section.
     ///
     /// # Errors
-    /// When the node may still be there.
+    /// If the node may still exist.
     async fn release(&self, lock: Acquired) -> Result<(), LockError>;
 
     /// Waits until the lock is granted.
@@ -76,12 +76,12 @@ pub trait Lock<E: Environment>: Sized {
         self.acquire_within(Patience::Forever).await?.ok_or(LockError::NotHeld)
     }
 
-    /// Takes one look. `None`: somebody else has the lock.
+    /// Tries to acquire the lock without waiting. Returns `None` if another client holds it.
     async fn try_acquire(&self) -> Result<Option<Acquired>, LockError> {
         self.acquire_within(Patience::None).await
     }
 
-    /// Waits for so long at most.
+    /// Waits for the lock with a timeout.
     async fn acquire_timeout(&self, wait: Duration) -> Result<Option<Acquired>, LockError> {
         self.acquire_within(Patience::For(wait)).await
     }
@@ -90,17 +90,17 @@ pub trait Lock<E: Environment>: Sized {
 /// How long a caller waits.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Patience {
-    /// Without end.
+    /// Waits forever.
     Forever,
-    /// So long at most.
+    /// Waits at most this long.
     For(Duration),
-    /// Not at all: one look.
+    /// Checks once, without waiting.
     None,
 }
 
 impl Patience {
-    /// Lets the wait go on for so long. When the time is up it is dropped, and the node is taken away in the background; when there is
-    /// none, a node of its own takes one look and is gone before `None` comes.
+    /// Applies the limit to a wait. After a timeout, the wait is dropped and its node is deleted in the background.
+    /// Without any waiting time, a node checks its position once, and is deleted before `None` is returned.
     pub async fn wait<E: Environment>(
         self,
         queue: &Queue<E>,

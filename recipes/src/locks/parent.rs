@@ -1,4 +1,4 @@
-//! The lock whose waiters watch the parent's children: correct, with a herd.
+//! The lock whose waiters watch the parent's children. It is correct, but has the herd effect.
 
 use super::{Acquired, Lock, LockError, Patience, Queue};
 use crate::client::events::node_event;
@@ -7,9 +7,9 @@ use crate::client::names::contenders;
 use crate::client::retry::{Unless, retry};
 use crate::{Environment, ZkError, ZooKeeper};
 
-/// Otherwise, it watches for child-node changes under `/lock`. Each arrival and each departure wakes every waiter (the herd effect),
-/// and the list that shows the grant leaves its watch behind until the next change. [`PredecessorLock`](super::PredecessorLock) is the
-/// one to use.
+/// A lock whose waiters watch for changes among the parent's children. Every arrival and departure wakes all waiters
+/// (the herd effect), and the holder's watch stays set until the next change. Prefer
+/// [`PredecessorLock`](super::PredecessorLock).
 #[derive(Clone, Debug)]
 pub struct ParentLock<E: Environment>(Queue<E>);
 

@@ -1,11 +1,11 @@
-//! The lock whose waiters watch the node immediately before their own: no herd.
+//! The lock whose waiters watch their predecessor, which avoids the herd effect.
 
 use super::{Acquired, Lock, LockError, Patience, Queue};
 use crate::Environment;
 use crate::client::library::remove;
 
-/// Create an ephemeral sequential node + watch the deletion event of the node immediately before your own. One release wakes one
-/// waiter.
+/// A lock whose waiters create an ephemeral sequential node, and watch the node immediately before it. A release wakes
+/// one waiter.
 #[derive(Clone, Debug)]
 pub struct PredecessorLock<E: Environment>(Queue<E>);
 

@@ -7,10 +7,10 @@ use crate::client::names::{self, Place, contenders, place};
 use crate::client::retry::Unless;
 use crate::{CreateMode, Environment, ZkError, ZooKeeper};
 
-/// The kind of watch that an environment's client hands out.
+/// The watch type of an environment's client.
 pub type WatchOf<E> = <<E as Environment>::ZooKeeper as ZooKeeper>::Watch;
 
-/// Where contenders stand in line.
+/// A queue of contenders.
 #[derive(Clone, Debug)]
 pub struct Queue<E: Environment> {
     client: Client<E>,
@@ -18,12 +18,12 @@ pub struct Queue<E: Environment> {
 }
 
 impl<E: Environment> Queue<E> {
-    /// The queue under `parent`, whose requests are made again for as long as the session lives. Sends nothing.
+    /// Creates the queue under `parent`. It retries requests as long as the session is alive. Sends no request.
     pub fn new(env: E, parent: &str) -> Self {
         Self::over(Client::new(env, Options::within_the_session()), parent)
     }
 
-    /// The queue under `parent`, with a client of another kind.
+    /// Creates the queue under `parent` with the given client.
     pub fn over(client: Client<E>, parent: &str) -> Self {
         Self { client, parent: parent.to_owned() }
     }
@@ -33,7 +33,7 @@ impl<E: Environment> Queue<E> {
         &self.client
     }
 
-    /// The surroundings.
+    /// Returns the environment.
     pub fn env(&self) -> &E {
         self.client.env()
     }
@@ -48,25 +48,25 @@ impl<E: Environment> Queue<E> {
         names::join(&self.parent, name)
     }
 
-    /// Creates an ephemeral, sequential node, and the parent where it is missing.
+    /// Creates an ephemeral sequential node, and the parent if it is missing.
     pub async fn join(&self) -> Result<Contender<E>, LockError> {
         self.join_as("lock-", CreateMode::EphemeralSequential).await
     }
 
-    /// As [`join`](Self::join), with another text before the number and another mode.
+    /// Like [`join`](Self::join), with another name prefix and mode.
     pub async fn join_as(&self, label: &str, mode: CreateMode) -> Result<Contender<E>, LockError> {
         let Created { name, guard } = self.client.create_protected(&self.parent, label, mode).await?;
         Ok(Contender { queue: self.clone(), name, guard })
     }
 
-    /// The place in line of a node that was created in the current session.
+    /// Returns the contender for a node that was created in the current session.
     pub fn place_of(&self, name: &str) -> Contender<E> {
         let guard = CleanUp::new(&self.client, Remains::Node(self.path(name)));
         Contender { queue: self.clone(), name: name.to_owned(), guard }
     }
 }
 
-/// A place in the queue. Dropped, it is given up in the background.
+/// A position in the queue. Dropping it deletes the node in the background.
 #[derive(Debug)]
 pub struct Contender<E: Environment> {
     queue: Queue<E>,
@@ -80,7 +80,7 @@ impl<E: Environment> Contender<E> {
         self.queue.path(&self.name)
     }
 
-    /// The contenders, lowest sequence number first, without a watch.
+    /// Lists the contenders, lowest sequence number first, without setting a watch.
     pub async fn list(&self) -> Result<Vec<String>, LockError> {
         let (client, parent) = (&self.queue.client, self.queue.parent());
         let zk = client.zookeeper();
@@ -89,18 +89,18 @@ impl<E: Environment> Contender<E> {
         Ok(contenders(children.unwrap_or_default()))
     }
 
-    /// Where the contender stands among the names, 0 for the first. `None`: its node is gone.
+    /// Returns the contender's index among the names, or `None` if its node is missing.
     pub fn position(&self, names: &[String]) -> Option<usize> {
         names.iter().position(|name| *name == self.name)
     }
 
-    /// Lists the contenders and answers the place of this one.
+    /// Lists the contenders and returns the position of this one.
     pub async fn place(&self) -> Result<Place, LockError> {
         Ok(place(self.list().await?, &self.name))
     }
 
-    /// Watches another contender's node. `None`: it is gone, and no watch is set. (`exists` would leave a watch for the creation of a
-    /// node that is never created again.)
+    /// Watches another contender's node. Returns `None` and sets no watch if the node is missing. (`exists` would leave
+    /// a watch for a node that is never created again.)
     pub async fn watch(&self, other: &str) -> Result<Option<WatchOf<E>>, LockError> {
         let (client, path) = (&self.queue.client, self.queue.path(other));
         let zk = client.zookeeper();
@@ -108,7 +108,7 @@ impl<E: Environment> Contender<E> {
         Ok(read.map(|(.., watch)| watch))
     }
 
-    /// Waits until the node is the first in line. `false`: it is gone, though the session is not.
+    /// Waits until the node is first. Returns `false` if it was deleted while the session is alive.
     pub async fn turn(&self) -> Result<bool, LockError> {
         loop {
             match self.place().await? {
@@ -125,10 +125,10 @@ impl<E: Environment> Contender<E> {
         }
     }
 
-    /// It is the contender's turn: keeps the node.
+    /// Keeps the node, once it is the contender's turn.
     ///
     /// # Errors
-    /// [`LockError::SessionLost`] when the node is of a former session: it goes any moment.
+    /// [`LockError::SessionLost`] if the node belongs to an earlier session, and is about to be deleted.
     pub fn granted(self) -> Result<Acquired, LockError> {
         if !self.guard.is_of_this_session() {
             return Err(LockError::SessionLost);
@@ -138,12 +138,12 @@ impl<E: Environment> Contender<E> {
         Ok(Acquired { path })
     }
 
-    /// Takes the node away and waits until it is gone; in the background if the future is dropped.
+    /// Deletes the node and waits until it is gone. Continues in the background if the future is dropped.
     pub async fn leave(self) -> Result<(), LockError> {
         Ok(self.guard.delete_now().await?)
     }
 
-    /// Lets the node be, if there is one.
+    /// Disarms the cleanup, which keeps the node.
     pub fn forget(self) {
         self.guard.disarm();
     }

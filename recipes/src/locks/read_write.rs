@@ -9,8 +9,7 @@
 //! To write, the same with `write-`, granted when there is no lower node **of any kind**, and the nearest lower of any
 //! kind is watched. Deleting the node releases the lock.
 //!
-//! Readers do not wait for readers, and one departure wakes only those whom it concerns: the next writer, or the
-//! readers between two writers.
+//! Readers do not wait for readers. A release wakes only the next writer, or the readers between two writers.
 
 use std::time::Duration;
 
@@ -53,7 +52,8 @@ pub trait ReadWrite<E: Environment>: Sized {
     /// The queue of readers and writers.
     fn queue(&self) -> &Queue<E>;
 
-    /// The node to wait for among those in front, lowest number first; `None` when it is the caller's turn.
+    /// Selects the node to wait for among the predecessors, which are sorted by number. Returns `None` if it is the
+    /// caller's turn.
     fn awaited(access: Access, before: &[String]) -> Option<&String> {
         match access {
             Access::Read => before.iter().rfind(|name| Access::Write.is_of(name)),

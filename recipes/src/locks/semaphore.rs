@@ -1,14 +1,14 @@
-//! The semaphore: at most so many leases at once.
+//! The semaphore, which grants a limited number of leases at once.
 //!
 //! The recipe, as Curator's `InterProcessSemaphoreV2` has it:
 //!
 //! 1. Take the [lock](crate::locks) under `<path>/locks`, so that one client at a time waits for a lease.
 //! 2. Create an ephemeral, sequential node under `<path>/leases`.
-//! 3. List the leases **with a watch**. When there are no more than allowed, the lease is granted; otherwise wait for a change and repeat
-//!    this step.
-//! 4. Release the lock. Giving back the lease is deleting its node.
+//! 3. List the leases **with a watch**. If their number is within the limit, the lease is granted. Otherwise, wait for
+//!    a change and repeat this step.
+//! 4. Release the lock. To return the lease, delete its node.
 //!
-//! How many leases are allowed is each client's own belief. A lost session gives the lease back without asking.
+//! Each client is configured with its own limit. An expired session returns the lease automatically.
 
 use crate::client::events::node_event;
 use crate::client::library::{CleanUp, Remains, remove};
@@ -27,7 +27,7 @@ pub struct Semaphore<E: Environment> {
 }
 
 impl<E: Environment> Semaphore<E> {
-    /// A semaphore under `path`, below which `locks` and `leases` must exist or be creatable. Sends nothing.
+    /// Creates a semaphore under `path`, below which `locks` and `leases` must exist or be creatable. Sends no request.
     pub fn new(env: E, path: &str, permits: usize) -> Self {
         let mutex = PredecessorLock::new(env.clone(), &join(path, "locks"));
         Self { mutex, leases: Queue::new(env, &join(path, "leases")), permits }
@@ -49,7 +49,8 @@ impl<E: Environment> Semaphore<E> {
         lease.granted()
     }
 
-    /// Waits until there are no more leases than permits. `false`: the lease is gone, though the session is not.
+    /// Waits until there are no more leases than permits. Returns `false` if the lease was deleted while the session is
+    /// alive.
     async fn turn(&self, lease: &Contender<E>) -> Result<bool, LockError> {
         let (env, parent, zk) = (self.leases.env(), self.leases.parent(), self.leases.env().zookeeper());
         loop {
@@ -70,10 +71,10 @@ impl<E: Environment> Semaphore<E> {
         Ok(true)
     }
 
-    /// Deletes the lease's node, over and over until it is gone; in the background if the future is dropped.
+    /// Deletes the lease's node, retrying until it is gone. Continues in the background if the future is dropped.
     ///
     /// # Errors
-    /// When the session is over, and the node with it.
+    /// If the session has expired, which also deletes the node.
     pub async fn release(&self, lease: Acquired) -> Result<(), LockError> {
         Ok(remove(self.leases.env(), &lease.path).await?)
     }

@@ -1,4 +1,4 @@
-//! What the body of a program may do, and its threads: start others, let faults strike, wait, and judge.
+//! The functions that a program's body and threads call to spawn threads, inject faults, wait and assert.
 
 use super::NO_HANG;
 use crate::sync::execution::{Main, Violation, with};
@@ -13,13 +13,13 @@ pub fn thread<T: Send + 'static>(
     Shuttle::spawn(Role::Program, name.into(), body)
 }
 
-/// Starts a thread that serves the others, and may wait forever.
+/// Starts a daemon thread, which may wait forever.
 pub fn daemon(name: &str, body: impl FnOnce() + Send + 'static) {
     drop(Shuttle::spawn(Role::Daemon, name.into(), body));
 }
 
-/// A fault that may happen, at any moment from now on, or not at all. Which of the two is chosen at once, so a wait that only the fault
-/// would end is found.
+/// Declares a fault that may occur at any later moment, or never. The search decides that immediately, so it finds a
+/// wait that only the fault would end.
 pub fn fault(name: &str, happens: impl FnOnce() + Send + 'static) {
     let names = |number| match number {
         0 => format!("it never happens: {name}"),
@@ -30,7 +30,7 @@ pub fn fault(name: &str, happens: impl FnOnce() + Send + 'static) {
     }
 }
 
-/// Waits until nothing is left to happen; on the main thread only. A thread of the program that has not ended violates
+/// Waits for quiescence. Call it only on the main thread. A program thread that has not ended by then violates
 /// [`NO_HANG`].
 pub fn rest() {
     let waiting = wait(Main::Rest);
@@ -41,7 +41,8 @@ pub fn rest() {
     }
 }
 
-/// As [`rest`], in one order of events only and whether or not threads wait: for the situation in which a program begins.
+/// Like [`rest`], but explores only one schedule and allows blocked threads. Use it to set up a program's initial
+/// state.
 pub fn settle() {
     wait(Main::Settles);
 }
@@ -56,7 +57,7 @@ pub(crate) fn wait(how: Main) -> Vec<String> {
     with(|execution| execution.waiting())
 }
 
-/// The property is violated unless the condition holds: the execution ends, and the search with it.
+/// Asserts a property. If the condition is false, the execution and the search end with a violation.
 pub fn holds(condition: bool, property: &'static str, because: impl FnOnce() -> String) {
     if !condition {
         violated(property, because());
@@ -74,7 +75,7 @@ fn violated(property: &'static str, because: String) {
     shuttle::thread::yield_now();
 }
 
-/// Something happens that must happen in some schedule.
+/// Records that a goal of [`Program::sometimes`](super::Program::sometimes) was reached.
 pub fn reached(what: &'static str) {
     with(|execution| {
         let mut reached = execution.reached.borrow_mut();
@@ -84,17 +85,17 @@ pub fn reached(what: &'static str) {
     });
 }
 
-/// What lets a daemon end when everything has been judged.
+/// Registers a hook that stops a daemon after all checks.
 pub fn in_the_end(close: impl FnOnce() + 'static) {
     with(|execution| execution.closers.borrow_mut().push(Box::new(close)));
 }
 
-/// What explains why threads wait forever, where it knows.
+/// Registers a hook that explains a deadlock.
 pub fn explain(explain: impl Fn() -> Option<String> + 'static) {
     with(|execution| *execution.explain.borrow_mut() = Some(Box::new(explain)));
 }
 
-/// The end of the body: waits until nothing is left to happen, and lets the daemons end.
+/// Ends the body: waits for quiescence, and stops the daemons.
 pub(super) fn finish() {
     rest();
     with(|execution| execution.clearing.set(true));

@@ -1,8 +1,7 @@
-//! Searches by loom.
+//! Searches with loom.
 //!
-//! loom ends normally where it was cut off: a run that its own bounds on permutations and time ended looks like one that is complete. Here
-//! executions are counted by us, so a run is complete or it is said to be cut off. The bounds of the environment
-//! (`LOOM_MAX_PERMUTATIONS` and others) are not heeded.
+//! loom returns normally when its own bounds end a search, which looks like a complete one. This module therefore
+//! counts executions itself, and ignores `LOOM_MAX_PERMUTATIONS` and the other environment variables.
 
 use std::panic::{self, AssertUnwindSafe};
 use std::sync::{Arc, Mutex};
@@ -15,10 +14,10 @@ use super::search::{Limits, Running};
 use super::{NO_HANG, NO_PANIC, Program};
 use crate::sync::execution::{self, MAIN, Violation};
 
-/// The limit is reached: no execution, and no finding.
+/// Ends the search at the limit, without a finding.
 struct Enough;
 
-/// Every field that the environment can set is set here.
+/// Sets every field that an environment variable could set.
 fn builder(limits: &Limits) -> ::loom::model::Builder {
     let mut builder = ::loom::model::Builder::new();
     builder.max_threads = ::loom::MAX_THREADS;
@@ -33,7 +32,7 @@ fn builder(limits: &Limits) -> ::loom::model::Builder {
     builder
 }
 
-/// Lets loom search the program.
+/// Searches the program with loom.
 pub(super) fn search(program: &Program, limits: &Limits) -> (Tally, Option<Reason>) {
     let tally = Arc::new(Mutex::new(Tally::default()));
     let (shared, body, bounds) = (tally.clone(), program.body.clone(), limits.clone());

@@ -1,11 +1,10 @@
-//! Programs of several threads, and the searches over their schedules.
+//! Multi-threaded programs, and the searches over their schedules.
 //!
-//! The body of a [`program`] makes what is shared, starts [threads](thread), waits until [nothing is left to happen](rest)
-//! and judges. An [`Engine`] decides which thread goes on at each operation that goes through [`Threads`](crate::sync::Threads).
-//! A finding is a [`Trace`] of the same form as everywhere, its steps named by thread and operation.
+//! The body of a [`program`] creates the shared state, starts [threads](thread), waits for [quiescence](rest) and
+//! asserts properties. An [`Engine`] picks the next thread at each operation of [`Threads`](crate::sync::Threads). A
+//! counterexample is an ordinary [`Trace`], whose steps name a thread and an operation.
 //!
-//! Only a search that has tried every order, was not cut off anywhere, and has seen everything that must happen
-//! proves anything.
+//! A search is a proof only if it has tried every schedule, reached no limit, and met every reachability goal.
 //!
 //! ```
 //! use std::sync::Arc;
@@ -49,7 +48,7 @@ pub use search::{Engine, Limits, Outcome, Verdict, search};
 pub use shrink::{Shrunk, shrink};
 pub use stored::{guard, judge_program, replay, replay_stored};
 
-/// The property of a program whose threads all end.
+/// The name of the property that all threads end.
 pub const NO_HANG: &str = "nobody waits forever";
-/// The property of a program whose threads do not panic.
+/// The name of the property that no thread panics.
 pub const NO_PANIC: &str = "no program panics";

@@ -1,4 +1,4 @@
-//! A program of several threads, and what is expected of it.
+//! A multi-threaded program and its expected verdict.
 
 use std::fmt;
 use std::sync::Arc;
@@ -7,7 +7,7 @@ use overtake_checker::Expected;
 
 use super::search::Engine;
 
-/// A program of several threads.
+/// A multi-threaded program.
 #[derive(Clone)]
 pub struct Program {
     name: String,
@@ -26,7 +26,8 @@ impl fmt::Debug for Program {
     }
 }
 
-/// A program for [`Shuttle`](crate::sync::Shuttle): its main thread runs the body, and goes on before all others.
+/// Creates a program for [`Shuttle`](crate::sync::Shuttle). Its main thread runs the body, and has priority over the
+/// others.
 pub fn program(name: impl Into<String>, body: impl Fn() + Send + Sync + 'static) -> Program {
     Program {
         name: name.into(),
@@ -40,54 +41,54 @@ pub fn program(name: impl Into<String>, body: impl Fn() + Send + Sync + 'static)
     }
 }
 
-/// A program for [`Loom`](crate::sync::Loom), which also tries what the memory model lets a thread read: at most five threads, no
-/// daemons, no choices. Its main thread is one like the others.
+/// Creates a program for [`Loom`](crate::sync::Loom), which also explores weak memory orderings. It can have at most
+/// five threads, and no daemons or choices. Its main thread has no priority.
 pub fn loom_program(name: impl Into<String>, body: impl Fn() + Send + Sync + 'static) -> Program {
     Program { engine: Engine::Loom, ..program(name, body) }
 }
 
 impl Program {
-    /// What happens in it, in sentences.
+    /// Sets the description.
     pub fn about(mut self, about: impl Into<String>) -> Self {
         self.about = about.into();
         self
     }
 
-    /// Where it comes from.
+    /// Sets the source, such as the link to a bug report.
     pub fn source(mut self, source: impl Into<String>) -> Self {
         self.source = source.into();
         self
     }
 
-    /// The property that some schedule violates.
+    /// Expects some schedule to violate this property.
     pub fn expect_violation(mut self, property: &'static str) -> Self {
         self.expected = Expected::Falsified(property);
         self
     }
 
-    /// The program with the repair.
+    /// Names the program that contains the fix.
     pub fn fixed_by(mut self, name: impl Into<String>) -> Self {
         self.fixed_by = Some(name.into());
         self
     }
 
-    /// Things that must happen in some schedule, or nothing is proved.
+    /// Sets the goals that some schedule must reach for a proof.
     pub fn sometimes(mut self, what: &[&'static str]) -> Self {
         self.sometimes.extend(what);
         self
     }
 
-    /// Its name.
+    /// Returns the name.
     pub fn name(&self) -> &str {
         &self.name
     }
 
-    /// What happens in it.
+    /// Returns the description.
     pub fn description(&self) -> &str {
         &self.about
     }
 
-    /// Where it comes from.
+    /// Returns the source.
     pub fn link(&self) -> &str {
         &self.source
     }
@@ -97,12 +98,12 @@ impl Program {
         &self.expected
     }
 
-    /// The name of the program with the repair.
+    /// Returns the name of the program that contains the fix.
     pub fn repair(&self) -> Option<&str> {
         self.fixed_by.as_deref()
     }
 
-    /// Things that must happen in some schedule.
+    /// Returns the goals that some schedule must reach.
     pub fn must_happen(&self) -> &[&'static str] {
         &self.sometimes
     }

@@ -1,4 +1,4 @@
-//! Programs inside tests: a claim that passes or panics, with everything in the message that is needed to go on.
+//! Checks programs in tests, and panics with a full explanation on failure.
 
 use std::fmt::Write as _;
 
@@ -10,11 +10,11 @@ use overtake_checker::story::Timeline;
 use super::{Limits, Outcome, Program, Verdict, search, shrink};
 
 impl Program {
-    /// Proves the program, for use in a test: every schedule is tried.
+    /// Proves the program in a test by trying every schedule.
     ///
     /// # Panics
-    /// Unless the verdict is [`Verdict::Proved`]: a search that was cut off, or that never saw what it must see, is no
-    /// proof. The message shows the finding made small, and says where its trace is saved: in [`folder`].
+    /// Unless the verdict is [`Verdict::Proved`]. A search that reached a limit or missed a goal is not a proof. The
+    /// message shows the shrunk counterexample, whose trace is saved in [`folder`].
     #[track_caller]
     pub fn prove(&self) -> Outcome {
         let outcome = search(self, self.engine(), &Limits::default());
@@ -35,10 +35,10 @@ impl Program {
         panic!("{}", terminal(&message));
     }
 
-    /// Checks that the property of that name is violated, and returns how, made small; for use in a test.
+    /// Asserts that the named property is violated, and returns the shrunk counterexample.
     ///
     /// # Panics
-    /// When it is not.
+    /// If the property is not violated.
     #[track_caller]
     pub fn falsify(&self, property: &str) -> Trace {
         let outcome = search(self, self.engine(), &Limits::default());

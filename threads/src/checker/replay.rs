@@ -1,4 +1,4 @@
-//! Taking the steps of a trace again.
+//! Replays a trace.
 
 use overtake_checker::finding::replay::Stale;
 use overtake_checker::finding::shape::is_same_message;
@@ -9,7 +9,7 @@ use super::search::{Engine, Limits, run, search};
 use super::{Program, Verdict};
 use crate::sync::execution::{Task, with};
 
-/// What taking the steps of a trace again came to, with the steps that were taken.
+/// The result of a replay, with the steps that were taken.
 pub type Replayed = overtake_checker::finding::corpus::Replayed<Vec<String>>;
 
 /// Takes the steps with exactly the texts of the trace. Also returns whether they violate the trace's own property.
@@ -29,7 +29,7 @@ pub(super) fn verbatim(program: &Program, trace: &Trace, go_on: bool) -> (Replay
     }
 }
 
-/// A step cannot be taken any more, and what could be done instead. This is neither a pass nor a finding.
+/// Describes a step that is no longer enabled, and the alternatives. This is neither a pass nor a finding.
 fn stale(trace: &Trace, at: usize, enabled: Vec<String>) -> (Replayed, bool) {
     let step = trace.steps.get(at).map_or("the end", |step| step);
     (Replayed::Stale(Stale { number: at + 1, step: step.into(), enabled }), false)
@@ -45,7 +45,7 @@ fn judge(property: &str, because: String, trace: &Trace, taken: Vec<String>) -> 
     (outcome, reproduced)
 }
 
-/// loom takes no schedule, and what a thread reads is part of it. But it finds the same again.
+/// loom cannot follow a given schedule, which also includes the values read. Its search is deterministic, so repeat it.
 fn search_again(program: &Program, trace: &Trace) -> (Replayed, bool) {
     let found = match search(program, Engine::Loom, &Limits::default()).verdict {
         Verdict::Falsified(found) => found,
@@ -60,13 +60,13 @@ fn search_again(program: &Program, trace: &Trace) -> (Replayed, bool) {
     }
 }
 
-/// Takes the steps of a trace, known by their words.
+/// Follows the steps of a trace by their text.
 pub(super) struct Words {
     steps: Vec<String>,
     next: usize,
     go_on: bool,
     began: bool,
-    /// The step that could not be taken, from 0, and what could have been done there.
+    /// The index of the step that was not enabled, and the alternatives.
     stale: Option<(usize, Vec<String>)>,
 }
 
@@ -75,7 +75,7 @@ impl Words {
         Self { steps, next: 0, go_on, began: false, stale: None }
     }
 
-    /// Takes the next step that can be taken, of all that can.
+    /// Picks the trace's next step among the enabled ones.
     fn take(&mut self, can: Vec<String>) -> Option<usize> {
         while let Some(wanted) = self.steps.get(self.next) {
             if let Some(at) = can.iter().position(|text| text == wanted) {

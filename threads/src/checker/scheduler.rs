@@ -1,4 +1,4 @@
-//! The scheduler that shuttle is given: it decides which threads may go on, and asks a strategy which of them does.
+//! The scheduler for shuttle. It computes the enabled threads, and lets a strategy pick one.
 
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -9,22 +9,22 @@ use super::search::Limits;
 use crate::sync::execution::{self, Chooser, Execution, Main, State, Task, TaskState, Violation};
 use crate::sync::op::{Use, What};
 
-/// A moment at which one of several threads may go on.
+/// A scheduling point.
 pub(crate) struct Decision<'a> {
-    /// Those that may, never none. The present thread stands first if it may.
+    /// The enabled threads, at least one. The current thread is first if it is enabled.
     pub options: &'a [Task],
     /// The thread that ran last.
     pub current: Task,
-    /// Whether it asked for others to go first.
+    /// Whether it has yielded.
     pub yields: bool,
-    /// What they are about to do.
+    /// The threads' pending operations.
     pub state: &'a State,
-    /// shuttle's own view of all that could run, in the order of the threads.
+    /// The threads that shuttle considers runnable, in order.
     pub runnable: &'a [&'a ShuttleTask],
 }
 
 impl Decision<'_> {
-    /// Whether the present thread may go on.
+    /// Whether the current thread is enabled.
     pub fn may_stay(&self) -> bool {
         self.options[0] == self.current
     }
@@ -32,19 +32,19 @@ impl Decision<'_> {
 
 /// Picks the schedules.
 pub(crate) trait Strategy {
-    /// Whether there is to be another execution.
+    /// Whether to start another execution.
     fn begin(&mut self) -> bool;
-    /// The thread that goes on. `None` ends the execution.
+    /// Picks the next thread. `None` ends the execution.
     fn pick(&mut self, at: &Decision<'_>) -> Option<Task>;
-    /// One of so many, each with a name.
+    /// Picks one of several named alternatives.
     fn number(&mut self, among: usize, names: &dyn Fn(usize) -> String) -> usize;
-    /// The last step uses this too.
+    /// Records another access of the last step.
     fn uses(&mut self, _: Use) {}
-    /// Nothing was left to happen: whatever comes now comes after all that was before. These threads want locks that are held.
+    /// Records quiescence, which orders all later steps after all earlier ones. The given threads are blocked on locks.
     fn at_rest(&mut self, _: Vec<(Task, Vec<Use>)>) {}
 }
 
-/// What came of a search.
+/// The statistics of a search.
 #[derive(Debug, Default)]
 pub(crate) struct Tally {
     pub executions: u64,
@@ -54,7 +54,7 @@ pub(crate) struct Tally {
     /// Executions that reached the limit of steps.
     pub cut: u64,
     pub violation: Option<Violation>,
-    /// The steps of the execution that violates something.
+    /// The steps of the violating execution.
     pub trace: Vec<String>,
 }
 
@@ -72,7 +72,7 @@ impl Tally {
         });
     }
 
-    /// Another execution begins.
+    /// Starts another execution.
     pub fn begin(&mut self) {
         self.executions += 1;
         self.trace.clear();
@@ -80,7 +80,7 @@ impl Tally {
     }
 }
 
-/// Executions that may be cut off before a search gives up: each costs memory that is not given back.
+/// The number of truncated executions after which a search gives up, because each one leaks memory.
 const MOST_CUT: u64 = 64;
 
 pub(crate) struct SearchScheduler<S> {
@@ -88,9 +88,9 @@ pub(crate) struct SearchScheduler<S> {
     pub tally: Rc<RefCell<Tally>>,
     limits: Limits,
     options: Vec<Task>,
-    /// The last operation of the thread that runs.
+    /// The last operation of the running thread.
     last: What,
-    /// Steps of the present execution in which the order does not matter.
+    /// The steps of the current execution whose order does not matter.
     settling: usize,
 }
 
@@ -175,11 +175,11 @@ impl<S: Strategy + 'static> SearchScheduler<S> {
     }
 }
 
-/// Whether the thread may do the operation at once after what it has done last, since nothing that others do in between
-/// makes a difference.
+/// Whether the operation can follow the thread's previous one without a scheduling point.
 ///
-/// To unlock can be as early as one likes: what others could do before, they can do before the lock or after. And a thread
-/// that has just locked a monitor may as well go to sleep on it: a notification in between could have come before.
+/// An unlock can happen as early as possible, because other threads can run before the lock or after the unlock
+/// instead. A thread that has just locked a monitor can wait on it at once, because a notification in between could
+/// have come earlier.
 fn goes_on(next: What, last: What) -> bool {
     next == What::Unlock || next == What::Wait && last == What::Lock
 }

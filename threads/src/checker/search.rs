@@ -1,4 +1,4 @@
-//! Searches over the schedules of a program, and what they come to.
+//! Searches over the schedules of a program, and their results.
 
 use std::cell::RefCell;
 use std::fmt;
@@ -26,19 +26,19 @@ use super::systematic::Systematic;
 use super::{NO_PANIC, Program, body, loom};
 use crate::sync::execution::{self, Task, Violation};
 
-/// What picks the schedules.
+/// The search algorithm.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Engine {
-    /// Every order; those that differ only in unrelated operations once.
+    /// Every schedule, with dynamic partial-order reduction.
     Systematic,
-    /// Every order with at most so many preemptions, each of them.
+    /// Every schedule with at most this number of preemptions, without reduction.
     Preemptions(usize),
-    /// A sample by shuttle's PCT, of depth 3. Finds, and never proves.
+    /// A random sample from shuttle's PCT with depth 3. It can find a violation, but proves nothing.
     Sample {
-        /// Decides everything.
+        /// The seed, which determines the sample.
         seed: u64,
     },
-    /// loom: every order, and every value that the memory model lets a thread read.
+    /// loom: every schedule, and every value that the memory model lets a thread read.
     Loom,
 }
 
@@ -53,16 +53,16 @@ impl fmt::Display for Engine {
     }
 }
 
-/// Where a search ends at the latest.
+/// The limits of a search.
 #[derive(Clone, Debug)]
 pub struct Limits {
-    /// Most executions.
+    /// The maximum number of executions.
     pub executions: u64,
-    /// Most steps in an execution: those that reach it are cut off, and nothing is proved any more.
+    /// The maximum number of steps per execution. An execution that reaches it is truncated, which rules out a proof.
     pub steps: usize,
-    /// Raised from outside, it ends the search before its next execution.
+    /// Set this to stop the search before its next execution.
     pub stop: Arc<AtomicBool>,
-    /// How many there have been, to be read while it searches.
+    /// The progress, which can be read during the search.
     pub progress: Arc<AtomicU64>,
 }
 
@@ -73,7 +73,7 @@ impl Default for Limits {
 }
 
 impl Limits {
-    /// Why a search has not come to its end.
+    /// Returns the limit that stops the search, if any.
     pub(super) fn ended(&self, executions: u64) -> Option<Reason> {
         self.progress.store(executions, Ordering::Relaxed);
         if self.stop.load(Ordering::Relaxed) {
@@ -83,24 +83,25 @@ impl Limits {
     }
 }
 
-/// The verdict of a search, with the trace of what was found. A proof has tried every schedule from the last [`settle`](super::settle) on.
+/// The verdict of a search, with the trace of a violation. A proof has tried every schedule after the last
+/// [`settle`](super::settle).
 pub type Verdict = overtake_checker::Verdict<Trace>;
 
-/// What a search comes to, and what it took.
+/// The verdict and statistics of a search.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Outcome {
     /// The verdict.
     pub verdict: Verdict,
-    /// Executions; where something was found, the last one found it.
+    /// The number of executions. If there is a violation, the last one found it.
     pub executions: u64,
-    /// Steps in all executions together.
+    /// The total number of steps.
     pub steps: u64,
     /// Steps in the longest execution.
     pub longest: usize,
 }
 
 impl Outcome {
-    /// The trace of what was found.
+    /// Returns the trace of the violation, if any.
     pub fn trace(&self) -> Option<&Trace> {
         match &self.verdict {
             Verdict::Falsified(trace) => Some(trace),
@@ -111,7 +112,7 @@ impl Outcome {
     /// Whether the verdict is the expected one.
     ///
     /// # Errors
-    /// A sentence that says what it is instead.
+    /// A description of the actual verdict.
     pub fn as_expected(&self, program: &Program) -> Result<(), String> {
         match (program.expected(), &self.verdict) {
             (Expected::Proved, Verdict::Proved) => Ok(()),
@@ -120,11 +121,11 @@ impl Outcome {
         }
     }
 
-    /// The line of the program among the expected verdicts, with the numbers of executions and steps. Of a program that must break, the
-    /// numbers are that of the execution that breaks it and the length of its trace.
+    /// Returns the program's entry in the manifest, with its numbers of executions and steps. For an expected
+    /// violation, these are the number of the violating execution and the length of its trace.
     ///
     /// # Errors
-    /// A sentence, when the outcome is not as expected.
+    /// A description of the outcome, if it is unexpected.
     pub fn entry(&self, program: &Program) -> Result<Entry, String> {
         self.as_expected(program).map_err(|why| format!("{:?}: {why}", program.name()))?;
         let number = |number: u64| usize::try_from(number).unwrap_or(usize::MAX);
@@ -150,7 +151,7 @@ impl fmt::Display for Outcome {
     }
 }
 
-/// Searches the schedules of the program, and says now and then how far it is.
+/// Searches the schedules of the program, and reports progress periodically.
 pub fn search(program: &Program, engine: Engine, limits: &Limits) -> Outcome {
     search_with_reason(program, engine, limits).0
 }
@@ -219,7 +220,7 @@ fn outcome(program: &Program, engine: Engine, tally: Tally, incomplete: Option<&
     Outcome { verdict, executions, steps, longest }
 }
 
-/// A finding is one when its steps lead to it again.
+/// Accepts a finding only if its replay reproduces it.
 fn found(program: &Program, engine: Engine, number: u64, violation: &Violation, steps: Vec<String>) -> Verdict {
     let trace = trace(program, violation, steps, format!("{engine}, execution {number}"));
     match engine == Engine::Loom || matches!(verbatim(program, &trace, false).0, Replayed::Violates(_)) {
@@ -256,7 +257,7 @@ pub(super) fn config() -> Config {
     config
 }
 
-/// Marks the thread as one that runs a search, as long as it does.
+/// Marks the thread as running a search until it is dropped.
 pub(super) struct Running;
 
 impl Running {
@@ -283,7 +284,7 @@ impl Drop for Running {
     }
 }
 
-/// Runs the program as often as the strategy and the limits will have it, or until something is violated.
+/// Runs the program until the strategy ends, a limit is reached or a property is violated.
 pub(super) fn run<S: Strategy + 'static>(program: &Program, strategy: S, limits: &Limits) -> (Rc<RefCell<S>>, Tally) {
     let scheduler = SearchScheduler::new(strategy, limits.clone());
     let (strategy, tally) = (scheduler.strategy.clone(), scheduler.tally.clone());
@@ -310,10 +311,10 @@ pub(super) fn run<S: Strategy + 'static>(program: &Program, strategy: S, limits:
 
 /// One of shuttle's own schedulers.
 struct Sample {
-    /// Never dropped: a random one takes being dropped in the middle for a failure, and prints so.
+    /// Never dropped, because a random scheduler reports an early drop as a failure.
     scheduler: ManuallyDrop<PctScheduler>,
     executions: u64,
-    /// There was something to decide.
+    /// Whether there was a choice.
     decided: bool,
 }
 

@@ -1,4 +1,4 @@
-//! Making a finding small: first fewer preemptions, then fewer steps, keeping the same violation.
+//! Shrinks a counterexample: first to fewer preemptions, then to fewer steps, with the same violation.
 
 use std::sync::atomic::Ordering;
 
@@ -10,26 +10,26 @@ use super::replay::Words;
 use super::search::{Engine, Limits, run, search_with_reason, trace as told};
 use super::{Program, Verdict};
 
-/// A finding made small.
+/// A shrunk counterexample.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Shrunk {
     /// Its trace.
     pub trace: Trace,
-    /// With fewer preemptions there is no such violation: every schedule with fewer was tried.
+    /// Whether an exhaustive search showed that no schedule with fewer preemptions has this violation.
     pub fewest: Option<usize>,
 }
 
-/// Executions for the search for a trace with fewer preemptions.
+/// The maximum number of executions in the search for fewer preemptions.
 const MOST: u64 = 20_000;
 
-/// How often one thread follows upon another, and the number of steps.
+/// The numbers of context switches and steps.
 fn size(steps: &[String]) -> (usize, usize) {
     let thread = |step: &String| step.split(':').next().unwrap_or_default().to_owned();
     let threads: Vec<String> = steps.iter().map(thread).collect();
     (threads.windows(2).filter(|pair| pair[0] != pair[1]).count(), steps.len())
 }
 
-/// Makes the trace small. What loom finds is left as it is, since it takes no schedule.
+/// Shrinks the trace. A trace from loom is left unchanged, because loom cannot follow a given schedule.
 pub fn shrink(program: &Program, trace: &Trace, limits: &Limits) -> Shrunk {
     let mut shrunk = Shrunk { trace: trace.clone(), fewest: None };
     if program.engine() == Engine::Loom {

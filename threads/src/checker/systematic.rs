@@ -1,23 +1,22 @@
-//! Every order of events, one execution after the other.
+//! Systematic depth-first search over schedules.
 //!
-//! Without a bound on preemptions, orders that differ only in operations that have nothing to do with one another are not
-//! all run: a step is tried before another one only where an execution has shown that the two conflict (dynamic
-//! partial-order reduction, Flanagan and Godefroid, POPL 2005, with the source sets of POPL 2014), and a thread whose step
-//! was tried already stays asleep until a step that conflicts with it (sleep sets, Godefroid 1996). With a bound it is every order with at most so many
-//! preemptions (Musuvathi and Qadeer, PLDI 2007).
+//! Without a preemption bound, it uses dynamic partial-order reduction (Flanagan and Godefroid, POPL 2005, with the
+//! source sets of POPL 2014): two steps are reordered only if an execution shows that they conflict. A thread whose
+//! step was already explored sleeps until a conflicting step runs (sleep sets, Godefroid 1996). With a bound, it tries
+//! every schedule within that number of preemptions (Musuvathi and Qadeer, PLDI 2007).
 
 use super::scheduler::{Decision, Strategy};
 use crate::sync::execution::{Held, Task};
 use crate::sync::op::{Order, Use};
 
-/// One thing that was chosen.
+/// One decision.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Chosen {
     Task(Task),
     Number(usize),
 }
 
-/// A step that was tried from somewhere, with all that it used.
+/// An explored step, with its accesses.
 #[derive(Clone, Debug)]
 struct Tried {
     task: Task,
@@ -26,24 +25,23 @@ struct Tried {
 
 #[derive(Debug)]
 struct Frame {
-    /// What could be done.
+    /// The enabled steps.
     enabled: Vec<Task>,
-    /// What is to be tried, and how much of it was.
+    /// The backtrack set, and how much of it is explored.
     todo: Vec<Chosen>,
     at: usize,
-    /// What the chosen step used, over all choices made within it.
+    /// The accesses of the chosen step, over all choices within it.
     used: Vec<Use>,
-    /// Not to be tried from here.
+    /// The sleep set.
     asleep: Vec<Tried>,
     preemptions: usize,
-    /// How often everything was at rest before.
+    /// The number of earlier quiescent points.
     act: usize,
     /// Mutexes that are locked.
     held: Vec<Held>,
 }
 
-/// A thread that was shut out by a lock when nothing could be done any more. What it was about to do is looked at like a
-/// step.
+/// A thread that was blocked on a lock at quiescence. Its pending operation is analysed like a step.
 #[derive(Clone, Debug)]
 struct Stuck {
     /// The frames before it.
@@ -53,11 +51,11 @@ struct Stuck {
     act: usize,
 }
 
-/// A step that could have come before another one.
+/// A step that could have run before a conflicting one.
 struct Race {
-    /// The frame of the other one.
+    /// The frame of the conflicting step.
     frame: usize,
-    /// Any of these may go first there for it.
+    /// The threads that can run first in that frame to reverse the race.
     first: Vec<Task>,
 }
 
@@ -68,14 +66,14 @@ pub(crate) struct Systematic {
     depth: usize,
     /// The frame of the step that was taken last.
     step: Option<usize>,
-    /// The same, unless all came to rest since: what the main thread does then belongs to no step.
+    /// Like `step`, but unset after quiescence, when the main thread's accesses belong to no step.
     open: Option<usize>,
     act: usize,
     stuck: Vec<Stuck>,
-    /// Most preemptions. Without a bound the search reduces.
+    /// The preemption bound. Without one, the search uses reduction.
     preemptions: Option<usize>,
     began: bool,
-    /// Frames below were looked at already.
+    /// The frames below this one have been analysed.
     looked_at: usize,
     /// Everything was tried.
     pub exhausted: bool,
@@ -90,7 +88,7 @@ fn apart(a: &[Use], b: &[Use]) -> bool {
 }
 
 impl Systematic {
-    /// With at most so many preemptions; without a bound, only what makes a difference.
+    /// Creates a search with a preemption bound, or with partial-order reduction if there is none.
     pub fn new(preemptions: Option<usize>) -> Self {
         Self { preemptions, ..Self::default() }
     }
@@ -99,7 +97,7 @@ impl Systematic {
         self.preemptions.is_none()
     }
 
-    /// To the next order that is to be tried. `false`: there is none.
+    /// Backtracks to the next schedule. Returns `false` if there is none.
     fn advance(&mut self) -> bool {
         let reduces = self.reduces();
         while let Some(frame) = self.frames.last_mut() {
@@ -126,7 +124,7 @@ impl Systematic {
         false
     }
 
-    /// What sleeps on after the step of the last frame.
+    /// The sleep set after the last frame's step.
     fn still_asleep(&self) -> Vec<Tried> {
         let Some(frame) = self.step.and_then(|at| self.frames.get(at)) else { return Vec::new() };
         if frame.act != self.act {
@@ -162,8 +160,7 @@ impl Systematic {
         frame
     }
 
-    /// Looks for steps of the last execution that could have come before another one that they conflict with, and sees to
-    /// it that this is tried.
+    /// Finds the races of the last execution, and adds their reversals to the backtrack sets.
     fn look_for_races(&mut self) {
         let end = self.redundant_from.unwrap_or(self.frames.len());
         // The steps, without the numbers that were chosen within them.
@@ -196,8 +193,7 @@ impl Systematic {
         }
     }
 
-    /// Looks back from a step of a thread over those before it: which of them came before it without fail, and where it
-    /// could have come earlier.
+    /// Scans the steps before a thread's step, to find those that happen before it and those that race with it.
     fn look_back(
         &self,
         steps: &[(usize, Task)],
@@ -261,8 +257,8 @@ impl Systematic {
         (before, races)
     }
 
-    /// From the frame, tries one of the threads, unless one of them is tried anyway (source sets, Abdulla, Aronis, Jonsson and
-    /// Sagonas, POPL 2014).
+    /// Adds one of the threads to the frame's backtrack set, unless it already contains one (source sets, Abdulla,
+    /// Aronis, Jonsson and Sagonas, POPL 2014).
     fn try_before(&mut self, frame: usize, first: &[Task]) {
         let frame = &mut self.frames[frame];
         if first.iter().any(|task| frame.todo.contains(&Chosen::Task(*task))) {

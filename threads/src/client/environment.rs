@@ -1,4 +1,4 @@
-//! The surroundings of a recipe on one thread.
+//! The environment of a recipe on one thread.
 
 use std::cell::Cell;
 use std::rc::Rc;
@@ -11,18 +11,18 @@ use super::{Client, Handle};
 use crate::executor::Tasks;
 use crate::sync::Part;
 
-/// What a recipe sees of its surroundings: the client, and the thread that it runs on.
+/// A recipe's environment: the client, and the thread that runs the recipe.
 #[derive(Clone)]
 pub struct Env {
     client: Client,
     tasks: Tasks,
     created_in: Rc<Cell<i64>>,
-    /// Pauses in a row while the connection was broken.
+    /// The number of consecutive retry delays while disconnected.
     pauses: Rc<Cell<usize>>,
 }
 
-/// How many pauses may end in a row while a connection is broken. Each ends in another failure, and without a bound
-/// there would be no end to them.
+/// The maximum number of consecutive retry delays that end while disconnected. Each leads to another failure, so the
+/// search needs a bound.
 const MOST_WHILE_DOWN: usize = 4;
 
 impl Env {
@@ -30,8 +30,7 @@ impl Env {
         Self { client, tasks, created_in: Rc::default(), pauses: Rc::default() }
     }
 
-    /// The session in which the last create of this run was sent, 0 for none. The client may have another one by now: what
-    /// was created is not of that.
+    /// The session in which this run sent its last create, or 0. The client's current session may be a later one.
     pub fn created_in(&self) -> i64 {
         self.created_in.get()
     }

@@ -1,8 +1,8 @@
-//! A client for threads: an event thread that delivers, a thread for listeners of the connection's state, and a background thread; over a
-//! simulated [`Server`].
+//! A blocking client of a simulated [`Server`], with an event thread, a thread for connection listeners, and a
+//! background thread.
 //!
-//! Calls are answered at once, as by a library whose input thread is never held up. Watches and the session's events go through
-//! the event thread.
+//! Calls return immediately, as in a library whose I/O thread is never delayed. The event thread delivers watch and
+//! session events.
 mod environment;
 mod server;
 mod waits;
@@ -27,7 +27,7 @@ use crate::sync::{Mutex, Part, Role, Shuttle, Threads};
 use server::{Link, part};
 use worker::{Listener, Worker};
 
-/// A client. Clones are the same client.
+/// A ZooKeeper client. Clones share the same client.
 #[derive(Clone)]
 pub struct Client {
     inner: Arc<Inner>,
@@ -39,15 +39,15 @@ struct Inner {
     background: Worker,
     teller: Worker,
     listeners: Mutex<Vec<Listener>>,
-    /// No call of a listener begins after it is closed.
+    /// No listener call starts after the gate is closed.
     gate: Gate<Shuttle>,
 }
 
 impl Client {
-    /// The client at that place of the server, connected.
+    /// Starts and connects the client in this slot of the server.
     ///
     /// # Panics
-    /// When the server has no such place.
+    /// If the server has no such slot.
     pub fn start(server: &Arc<Server>, place: usize) -> Self {
         let inner = Inner {
             server: server.clone(),
@@ -76,19 +76,19 @@ impl Client {
         self.inner.server.serve(self.inner.place, "open a session", open, |_, _| ()).0.map(drop)
     }
 
-    /// The current session, 0 for none.
+    /// Returns the current session, or 0 without one.
     pub fn session(&self) -> i64 {
         let place = self.inner.place;
         let link = [Part::read(part::link(place))];
         self.inner.server.step(&link, || "looks at its session".into(), |shared| shared.members[place].session_id())
     }
 
-    /// Runs what `make` makes of the surroundings, on the calling thread.
+    /// Passes the environment to `make`, and runs the resulting future on the calling thread.
     pub fn run<F: Future>(&self, make: impl FnOnce(Env) -> F) -> F::Output {
         self.run_or(None, make).unwrap_or_else(|_| unreachable!("nothing can interrupt it"))
     }
 
-    /// As [`run`](Self::run), until it is interrupted.
+    /// Like [`run`](Self::run), but can be interrupted.
     pub fn run_or<F: Future>(
         &self,
         interrupt: Option<&Interrupt<Shuttle>>,
@@ -99,8 +99,8 @@ impl Client {
         block_on(&tasks, interrupt, future)
     }
 
-    /// Deletes the node as often as `options` say: Curator's `guaranteed()`. When that fails the error is returned, and the background
-    /// goes on as long as the session lives. A node that is gone is no error.
+    /// Deletes the node with the retries of `options`, like Curator's `guaranteed()`. A failure is returned while the
+    /// retries continue in the background until the session ends. A missing node is not an error.
     pub(crate) fn delete_for_certain(&self, node: String, options: Options) -> Result<(), Error> {
         self.run(|env| async move {
             let library = Library::new(env, options);
@@ -108,7 +108,7 @@ impl Client {
         })
     }
 
-    /// Ends the client: its session is closed, its threads end, and threads that wait are told that the session is over.
+    /// Closes the client and its session. Its threads end, and waiting threads are notified that the session has ended.
     pub fn close(&self) {
         let place = self.inner.place;
         let closes = || format!("client {} closes", place + 1);

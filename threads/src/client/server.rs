@@ -1,4 +1,4 @@
-//! The simulated ZooKeeper and its clients: for each of them, what is on its way and what waits for it; and what may go wrong.
+//! The simulated ZooKeeper, its clients' pending events and watches, and its faults.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
@@ -17,7 +17,7 @@ use crate::sync::{Condvar, Mutex, Part, Shuttle, Threads};
 pub(crate) enum Link {
     /// Connected.
     Up,
-    /// Broken: calls fail, the session may live.
+    /// Disconnected: calls fail, but the session may be alive.
     Down,
     /// No session.
     #[default]
@@ -27,7 +27,7 @@ pub(crate) enum Link {
 }
 
 pub(super) struct Watching {
-    /// `None`: it is told of changes of the session only.
+    /// `None` if it receives only session changes.
     pub table: Option<WatchTable>,
     pub path: Text,
     pub unread: VecDeque<WatchedEvent>,
@@ -36,12 +36,12 @@ pub(super) struct Watching {
     pub waits: Option<String>,
 }
 
-/// What the library of a client knows.
+/// The state of a client library.
 #[derive(Default)]
 pub(crate) struct Member {
-    /// What is on its way to the client, for its event thread.
+    /// The events in flight to the client's event thread.
     events: VecDeque<WatchedEvent>,
-    /// By numbers, which are not used again.
+    /// Indexed by ids that are never reused.
     pub(super) watches: BTreeMap<u64, Watching>,
     watches_so_far: u64,
     pub(super) link: Link,
@@ -54,7 +54,7 @@ pub(crate) struct Member {
     zxid: u32,
 }
 
-/// What a delivered event asks for, outside of the lock.
+/// The actions that a delivered event needs outside the lock.
 pub(super) type Delivered = (Vec<Waker>, Option<ConnectionState>);
 
 impl Member {
@@ -70,7 +70,7 @@ impl Member {
         self.watches_so_far
     }
 
-    /// Puts an event where it belongs.
+    /// Dispatches an event.
     fn deliver(&mut self, event: &WatchedEvent) -> Delivered {
         let mut wakers = Vec::new();
         for watch in self.watches.values_mut() {
@@ -92,9 +92,9 @@ impl Member {
     }
 }
 
-/// The parts of what is shared, for searches: what two clients do is tried in both orders only where they meet.
+/// The parts of the shared state. The search reorders two clients' operations only if they conflict on a part.
 pub(crate) mod part {
-    /// The tree. To read it, or to set a watch, disturbs no one else who does the same.
+    /// The tree. Reading it and setting a watch both count as reads.
     pub const TREE: u32 = 0;
 
     /// How a client is connected, and its session.
@@ -102,7 +102,7 @@ pub(crate) mod part {
         1 + 3 * client as u32
     }
 
-    /// What is on the way to a client, and what waits for it.
+    /// A client's pending events and watches.
     pub const fn inbox(client: usize) -> u32 {
         2 + 3 * client as u32
     }
@@ -116,24 +116,24 @@ pub(crate) mod part {
 pub(crate) struct Shared {
     zk: ZooKeeper,
     pub(super) members: Vec<Member>,
-    /// Which thread made which node, to explain a deadlock.
+    /// The thread that created each node, to explain a deadlock.
     pub(super) makers: Vec<(String, String)>,
-    /// The clients to which something was sent in the present step.
+    /// The clients that were sent an event in the current step.
     told: Vec<usize>,
 }
 
 /// A simulated ZooKeeper and its clients.
 pub struct Server {
     shared: Mutex<Shared>,
-    /// For each client: something is on its way.
+    /// For each client, signals that an event is pending.
     arrivals: Vec<Condvar>,
 }
 
 impl Server {
-    /// A server with these nodes, and places for so many clients.
+    /// Creates a server with these nodes and this number of client slots.
     ///
     /// # Panics
-    /// When a node's parent does not come before it.
+    /// If a node is listed before its parent.
     pub fn new(clients: usize, nodes: &[&str]) -> Arc<Self> {
         let mut zk = ZooKeeper::default();
         for node in nodes {
@@ -146,13 +146,13 @@ impl Server {
         })
     }
 
-    /// Looks at the server, as one step.
+    /// Inspects the server in one step.
     pub fn with<R>(&self, what: &str, look: impl FnOnce(&ZooKeeper) -> R) -> R {
         self.step(&[], || what.to_owned(), |shared| look(&shared.zk))
     }
 
-    /// Does something as one step that touches these parts only (none are all), and wakes the event threads of the clients that
-    /// are told of it.
+    /// Runs one step that accesses only these parts, or all if none is given. Wakes the event threads of the notified
+    /// clients.
     pub(crate) fn step<R>(
         &self,
         parts: &[Part],
@@ -170,7 +170,7 @@ impl Server {
         done
     }
 
-    /// Serves a request of a client, which `what` puts into words; `more` is done in the same step.
+    /// Serves a client's request, which `what` describes. `more` runs in the same step.
     pub(super) fn serve<R>(
         &self,
         client: usize,
@@ -213,7 +213,7 @@ impl Server {
         Some(shared.members[client].deliver(&event))
     }
 
-    /// The connection of a client breaks.
+    /// Breaks a client's connection.
     pub fn disconnect(&self, client: usize) {
         let parts = [Part::read(part::TREE), Part::written(part::link(client))];
         let what = || format!("the connection of client {} breaks", client + 1);
@@ -225,7 +225,7 @@ impl Server {
         });
     }
 
-    /// A client reaches the service again: in its session, or to be told that it is over.
+    /// Reconnects a client, which either resumes its session or learns that it has expired.
     pub fn reconnect(&self, client: usize) {
         let parts = [Part::read(part::TREE), Part::written(part::link(client)), Part::written(part::inbox(client))];
         let what = || format!("client {} reaches the server again", client + 1);
@@ -247,7 +247,7 @@ impl Server {
         });
     }
 
-    /// The session of a client ends at the service, and its ephemeral nodes with it. The client learns of it when it
+    /// Expires a client's session and deletes its ephemeral nodes. The client learns that when it
     /// [reconnects](Self::reconnect).
     pub fn expire(&self, client: usize) {
         let parts = [part::TREE, part::link(client)].map(Part::written);
@@ -262,7 +262,7 @@ impl Server {
 }
 
 impl Shared {
-    /// Serves a request, and sends what it causes.
+    /// Serves a request, and sends the resulting events.
     fn serve(&mut self, client: usize, request: &Request) -> Result<Response, ZkError> {
         let (opens, closes) = (*request == Request::OpenSession, *request == Request::CloseSession);
         let member = &mut self.members[client];
@@ -299,7 +299,7 @@ impl Shared {
         answer
     }
 
-    /// Ends a client, and returns how to wake the threads that wait for it: they find out.
+    /// Closes a client, and returns the wakers of its waiting threads.
     pub(super) fn close(&mut self, client: usize) -> Vec<Waker> {
         // Whatever the answer, the client is gone.
         let _ = self.serve(client, &Request::CloseSession);
@@ -308,7 +308,7 @@ impl Shared {
         self.members[client].watches.values_mut().filter_map(|watch| watch.waker.take()).collect()
     }
 
-    /// An id that nobody else has.
+    /// Returns a unique id.
     pub(super) fn unique_id(&mut self, client: usize) -> String {
         let member = &mut self.members[client];
         member.ids += 1;

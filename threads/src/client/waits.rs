@@ -1,11 +1,11 @@
-//! Which threads wait for what: the explanation of a deadlock.
+//! Explains a deadlock.
 
 use overtake_sim::zookeeper::WatchTable;
 
 use super::server::Server;
 
 impl Server {
-    /// Which threads wait for which nodes, in a sentence; a circle is described as one. `None`: nobody waits for a node.
+    /// Describes which threads wait for which nodes, including any cycle. Returns `None` if no thread waits for a node.
     pub fn who_waits(&self) -> Option<String> {
         self.step(
             &[],
@@ -23,7 +23,7 @@ impl Server {
     }
 }
 
-/// A text without the digits that nobody reads: ids lose their tails, numbers their zeros.
+/// Abbreviates ids and strips the leading zeros of sequence numbers.
 pub fn short(text: &str) -> String {
     let hyphen = |at| matches!(at, 8 | 13 | 18 | 23);
     let is_id =
@@ -53,12 +53,12 @@ pub fn short(text: &str) -> String {
 struct Wait {
     thread: String,
     path: String,
-    /// For a change of its children.
+    /// Whether it waits for a change among the children.
     below: bool,
 }
 
 impl Wait {
-    /// The first node that it waits for, or among whose like it waits, and which thread made it.
+    /// The first node that it waits for, or the first of the watched children, and the thread that created it.
     fn made<'a>(&self, makers: &'a [(String, String)]) -> Option<&'a (String, String)> {
         let parent = |path: &str| path.rsplit_once('/').is_some_and(|(parent, _)| parent == self.path);
         makers.iter().find(|(made, _)| if self.below { parent(made) } else { *made == self.path })

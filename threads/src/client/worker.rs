@@ -1,5 +1,5 @@
-//! Threads of a client that do what is handed to them: the background, where work goes on after its caller has left, and the one that
-//! tells listeners of the connection's state: late, in order, and never on the event thread.
+//! A client's worker threads. One continues work after its caller has returned. The other notifies connection listeners
+//! asynchronously, in order, and never on the event thread.
 
 use std::sync::Arc;
 use std::task::{Context, Waker};
@@ -14,7 +14,7 @@ use crate::wake::{EVENT, WakeCell};
 type Job = Box<dyn FnOnce(Env, &Tasks) + Send>;
 pub(super) type Listener = Arc<dyn Fn(ConnectionState) + Send + Sync>;
 
-/// The jobs that wait for a thread, which is started with the first one.
+/// The job queue of a thread, which starts with the first job.
 pub(super) struct Worker(Mutex<Queue>);
 
 struct Queue {
@@ -84,12 +84,12 @@ impl Client {
         }
     }
 
-    /// Calls the listener with each change of the connection from now on, on the thread of the listeners.
+    /// Registers a listener, which is called on the listener thread for each later change of the connection.
     pub fn listen(&self, listener: impl Fn(ConnectionState) + Send + Sync + 'static) {
         Shuttle::lock(&self.inner.listeners).push(Arc::new(listener));
     }
 
-    /// The connection has changed. No listener is called after the client was closed.
+    /// Notifies the listeners of a change, unless the client is closed.
     pub(super) fn tell_listeners(&self, change: ConnectionState) {
         let listeners = Shuttle::lock(&self.inner.listeners).clone();
         if listeners.is_empty() {

@@ -1,4 +1,4 @@
-//! The client as the recipes see it.
+//! The implementation of the recipes' client trait.
 
 use std::cell::Cell;
 use std::future::poll_fn;
@@ -30,7 +30,7 @@ pub struct HandleWatch {
 }
 
 impl Client {
-    /// Does something with what is on the way to the client and what waits for it.
+    /// Accesses the client's pending events and watches.
     fn at_inbox<R>(&self, what: impl FnOnce() -> String, act: impl FnOnce(&mut Member) -> R) -> R {
         let place = self.inner.place;
         let inbox = [Part::written(part::inbox(place))];
@@ -67,11 +67,11 @@ impl Drop for HandleWatch {
     }
 }
 
-/// The answer to a request, and the watch that came with it.
+/// The reply to a request, and its watch.
 type Answered = Result<(Response, Option<HandleWatch>), ZkError>;
 
 impl Handle {
-    /// Makes a request, which `what` puts into words.
+    /// Makes a request, which `what` describes.
     fn call(&self, what: &str, request: &Request) -> Answered {
         let client = &self.client;
         let place = client.inner.place;

@@ -1,4 +1,4 @@
-//! What the programs have in common: clients, plain calls, monitors.
+//! Helpers that the programs share: clients, plain calls and monitors.
 
 use std::sync::Arc;
 
@@ -12,7 +12,7 @@ use crate::client::{Client, Server, short};
 use crate::recipes::mutex::InterProcessMutex;
 use crate::sync::{Condvar, Mutex, Shuttle, Threads};
 
-/// The node that everything is about.
+/// The path of the lock.
 pub const LOCK: &str = "/curator/lock";
 
 /// The property of a lock.
@@ -20,7 +20,7 @@ pub(super) const ONE_HOLDER: &str = "at most one live holder";
 /// The property of a recipe that cleans up.
 pub(super) const NO_ORPHAN: &str = "no node is left behind";
 
-/// A server with the node, and clients that are connected and know it.
+/// Creates a server with the lock's node, and connected clients.
 pub fn clients(number: usize) -> (Arc<Server>, Vec<Client>) {
     let server = Server::new(number, &["/curator", LOCK]);
     let clients: Vec<Client> = (0..number).map(|place| Client::start(&server, place)).collect();
@@ -54,13 +54,13 @@ pub fn below(server: &Server, path: &str) -> Vec<String> {
     server.with("looks at the nodes", names)
 }
 
-/// No node is left below the path when everybody is done.
+/// Asserts that no node is left below the path at the end.
 pub fn no_orphan(server: &Server, path: &str) {
     let left = below(server, path);
     holds(left.is_empty(), NO_ORPHAN, || format!("everybody is done, and {} is still there", short(&left.join(", "))));
 }
 
-/// A monitor: what it guards, and where threads sleep on it.
+/// A monitor: a mutex and its condition variable.
 pub struct Monitor<T: Send + 'static> {
     guarded: Mutex<T>,
     changed: Condvar,
@@ -75,17 +75,17 @@ impl<T: Send + 'static> Monitor<T> {
         Arc::new(Self { guarded: Shuttle::mutex(name, value), changed: Shuttle::condvar(name) })
     }
 
-    /// Enters it.
+    /// Locks the monitor.
     pub fn lock(&self) -> Locked<'_, T> {
         Shuttle::lock(&self.guarded)
     }
 
-    /// Sleeps on it.
+    /// Waits for a notification.
     pub fn wait<'a>(&'a self, locked: Locked<'a, T>) -> Locked<'a, T> {
         Shuttle::wait(&self.changed, locked)
     }
 
-    /// Enters it when the condition holds.
+    /// Locks the monitor once the condition holds.
     pub fn until(&self, condition: impl Fn(&T) -> bool) -> Locked<'_, T> {
         let mut locked = self.lock();
         while !condition(&locked) {
@@ -94,7 +94,7 @@ impl<T: Send + 'static> Monitor<T> {
         locked
     }
 
-    /// Changes what it guards, and wakes all that sleep on it.
+    /// Changes the guarded value, and wakes all waiters.
     pub fn change(&self, change: impl FnOnce(&mut T)) {
         change(&mut self.lock());
         Shuttle::notify_all(&self.changed);

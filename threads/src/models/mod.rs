@@ -1,5 +1,5 @@
-//! Programs of threads that are checked: what one of Curator's objects may do that another may not, its rules under faults, public
-//! bugs that need threads to show, and the small parts under loom.
+//! The built-in threaded programs: the ownership rules of Curator's mutex, its behaviour under faults, public bugs that
+//! need threads, and the lock-free primitives under loom.
 pub mod common;
 mod mutex;
 mod notes;
@@ -8,12 +8,12 @@ mod reports;
 
 use crate::checker::Program;
 
-/// All of them, in the order of the expected verdicts.
+/// Returns all programs, in the order of the manifest.
 pub fn all() -> Vec<Program> {
     [notes::all(), mutex::all(), reports::all(), parts::all()].concat()
 }
 
-/// Those with too many orders of events to try them all: they are sampled.
+/// Returns the programs that have too many schedules for a full search, and are sampled.
 pub fn sampled() -> Vec<Program> {
     mutex::sampled()
 }

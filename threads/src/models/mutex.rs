@@ -212,7 +212,7 @@ fn reentry_meanwhile() {
     });
 }
 
-/// Whatever the thread was at when the fault struck, the lock is free in the end.
+/// The lock is eventually free, at whatever point the fault hits the thread.
 fn under_a_fault(name: &'static str, happens: fn(&Server)) -> Program {
     let built = rule(&format!("a mutex and {name}"), PAGE, move || {
         let (server, clients) = clients(2);

@@ -1,5 +1,5 @@
-//! The four notes on Curator's mutex in "Distributed Locks with ZooKeeper", with the outcomes that it gives: what one object may do that
-//! another may not, and what a thread may.
+//! The four notes on Curator's mutex in "Distributed Locks with ZooKeeper", with their stated outcomes. They describe
+//! ownership by objects and threads.
 
 use std::sync::Arc;
 
@@ -61,8 +61,8 @@ fn reentrant() {
     });
 }
 
-/// The second object knows of no holder in this thread. The note gives another reason, that node 1 holds and not node 2; no node is
-/// looked at.
+/// The second object has no record of a holder in this thread. The note's reason, that node 1 holds the lock rather
+/// than node 2, is wrong: no node is read.
 fn another_instance() {
     let (server, clients) = clients(1);
     thread("main", move || {

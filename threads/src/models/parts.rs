@@ -1,5 +1,4 @@
-//! The small parts that threads share without a lock, and mutants of them, under loom: every order of events, and every value that the
-//! memory model lets a thread read.
+//! The lock-free primitives and their mutants, checked under loom's memory model.
 
 use std::future::{pending, poll_fn};
 use std::sync::Arc;
@@ -49,8 +48,8 @@ fn thread(name: &str, body: impl FnOnce() + Send + 'static) -> <Loom as Threads>
     Loom::spawn(Role::Program, name.into(), body)
 }
 
-/// With one post loom would not see what is wrong with the relaxed cell: its unpark hands over everything, and nothing comes between
-/// the flag and the unpark. The second post finds the flag set and unparks nobody.
+/// One post would not expose the relaxed cell's bug, because loom's unpark synchronises and immediately follows the
+/// flag. The second post finds the flag set and does not unpark.
 fn two_posts(post: fn(&WakeCell<Loom>, usize), wait: fn(&WakeCell<Loom>) -> usize) {
     thread("waiter", move || {
         let cell = Arc::new(WakeCell::new());
@@ -122,7 +121,7 @@ fn interrupted() {
     });
 }
 
-/// A thread that closes and finds nobody inside has seen all that was done, and nothing is done any more.
+/// A thread that closes an empty gate sees the effects of all callbacks, and no callback runs later.
 fn late_callback<G: Send + Sync + 'static>(gate: G, enter: fn(&G) -> bool, leave: fn(&G), close: fn(&G) -> bool) {
     let (gate, done) = (Arc::new(gate), Arc::new(Loom::word("work", 0)));
     let (other, work) = (gate.clone(), done.clone());

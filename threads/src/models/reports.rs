@@ -1,6 +1,5 @@
-//! Public bugs whose mistake needs threads to show, grouped by root cause: each a pair of programs, as reported and repaired. Where the
-//! recipes of this crate are the repair, they are what is checked. Bugs that a single thread shows are among the scenarios of
-//! `overtake-models`.
+//! Public bugs that need threads, grouped by root cause. Each is a pair of programs, as reported and fixed. Where this
+//! crate's recipes are the fix, they are checked. Single-threaded bugs are scenarios in `overtake-models`.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -25,13 +24,13 @@ struct Report {
     name: &'static str,
     /// Where it was reported, and others with the same root cause.
     source: &'static str,
-    /// What happens.
+    /// The description.
     about: &'static str,
-    /// What is violated.
+    /// The violated property.
     violates: &'static str,
-    /// The body of both programs, which is told whether it is the repaired one.
+    /// The body of both programs. Its argument selects the fixed version.
     body: fn(bool),
-    /// What happens in the repaired program.
+    /// The goals that the fixed program must reach.
     happens: &'static str,
 }
 
@@ -91,7 +90,7 @@ pub(super) fn all() -> Vec<Program> {
     reports.into_iter().flat_map(pair).collect()
 }
 
-/// Repaired, the watcher hands its work to another thread.
+/// In the fix, the watcher hands its work to another thread.
 fn event_thread_blocked(repaired: bool) {
     enum Event {
         Expired,
@@ -129,7 +128,7 @@ fn event_thread_blocked(repaired: bool) {
     });
 }
 
-/// Repaired, every evaluation writes the flag.
+/// In the fix, every evaluation writes the flag.
 fn flag_survives_a_reset(repaired: bool) {
     let (server, clients) = clients(2);
     let name = |path: String| leaf(&path).to_owned();
@@ -164,7 +163,7 @@ fn flag_survives_a_reset(repaired: bool) {
     holds(!both, "at most one leader", || "both candidates lead".into());
 }
 
-/// Repaired, the handler looks again after the create.
+/// In the fix, the handler checks again after the create.
 fn node_after_close(repaired: bool) {
     let (server, clients) = clients(1);
     let open = Arc::new(Shuttle::word("mark that the latch is open", 1));
@@ -197,8 +196,8 @@ fn node_after_close(repaired: bool) {
     no_orphan(&server, LOCK);
 }
 
-/// As reported, an object that holds the lock lets every thread in, and the first release deletes the node. Repaired, it is the mutex of
-/// this crate.
+/// As reported, an object that holds the lock admits every thread, and the first release deletes the node. The fix is
+/// this crate's mutex.
 fn reentrant_for_all(repaired: bool) {
     let (server, clients) = clients(1);
     let mutex = Arc::new(mutex(&clients[0]));
@@ -227,7 +226,7 @@ fn reentrant_for_all(repaired: bool) {
     no_orphan(&server, LOCK);
 }
 
-/// Repaired, it is the semaphore mutex of this crate.
+/// The fix is this crate's semaphore mutex.
 fn next_lease_cleared(repaired: bool) {
     let (_, clients) = clients(1);
     let lock: Arc<dyn InterProcessLock> = match repaired {

@@ -1,3 +1,3 @@
-//! Curator's mutexes as threads know them: blocking, and owned by a thread.
+//! Curator's blocking mutexes.
 pub mod mutex;
 pub mod semaphore;

@@ -16,35 +16,34 @@ use crate::sync::{Mutex, Shuttle, Threads};
 pub trait InterProcessLock: Send + Sync {
     /// Waits until the calling thread holds the lock.
     fn acquire(&self) -> Result<(), Error>;
-    /// Releases it once.
+    /// Releases one hold on the lock.
     ///
     /// # Errors
-    /// When the calling thread may not, or the service did not answer.
+    /// If the calling thread does not own the lock, or the server did not reply.
     fn release(&self) -> Result<(), Error>;
 }
 
 /// Curator's re-entrant mutex for threads.
 ///
-/// - A thread that holds it may acquire again, without a request to the service, as long as its session lives; it must
-///   release as often.
-/// - Each *object* has its own owners: a thread that acquires by a second object on the same path waits for itself.
-/// - A lost session changes nothing here: the object goes on saying that it is held. Listen to the connection.
+/// - The holder can acquire it again without a request, as long as its session is alive. Each acquire needs a release.
+/// - Each *object* tracks its own owners, so a thread that acquires a second object on the same path deadlocks.
+/// - The object still reports the lock as held after its session has expired. Use a connection listener to detect that.
 pub struct InterProcessMutex {
     client: Client,
     base: String,
     /// A thread changes its own entry only.
     owners: Mutex<HashMap<usize, Hold>>,
     policy: RetryPolicy,
-    /// A holder may acquire again in any session, as Curator has it.
+    /// Whether a holder can re-enter in any session, as in Curator.
     pub(crate) reenters_in_any_session: bool,
 }
 
-/// What a thread holds.
+/// A thread's hold on the lock.
 struct Hold {
     node: String,
     /// The session that the node belongs to.
     session: i64,
-    /// How often it has acquired it.
+    /// The hold count.
     times: usize,
 }
 
@@ -57,12 +56,12 @@ fn patience(time: Option<Duration>) -> Patience {
 }
 
 impl InterProcessMutex {
-    /// A mutex on the path. Sends nothing.
+    /// Creates a mutex on the path. Sends no request.
     pub fn new(client: &Client, base: &str) -> Self {
         Self::with_policy(client, base, Options::default().policy)
     }
 
-    /// As [`new`](Self::new), with another rule for calls that fail.
+    /// Like [`new`](Self::new), with another retry policy.
     pub fn with_policy(client: &Client, base: &str, policy: RetryPolicy) -> Self {
         let owners = Shuttle::mutex("owner table", HashMap::new());
         Self { client: client.clone(), base: base.into(), owners, policy, reenters_in_any_session: false }
@@ -78,13 +77,14 @@ impl InterProcessMutex {
         Shuttle::lock(&self.owners).contains_key(&Shuttle::id())
     }
 
-    /// As [`acquire`](InterProcessLock::acquire), with a time-out. `false`: the time was up, or the client was closed.
+    /// Like [`acquire`](InterProcessLock::acquire), with a timeout. Returns `false` after the timeout, or if the client
+    /// was closed.
     pub fn acquire_timeout(&self, time: Duration) -> Result<bool, Error> {
         self.acquire_or(None, Some(time))
     }
 
-    /// As [`acquire_timeout`](Self::acquire_timeout), or without a limit of time, until the thread is interrupted. Then
-    /// the node is deleted in the background, and the interrupt stays set.
+    /// Like [`acquire_timeout`](Self::acquire_timeout), but the timeout is optional and an interrupt ends the wait. The
+    /// node is then deleted in the background, and the interrupt stays set.
     pub fn acquire_or(&self, interrupt: Option<&Interrupt<Shuttle>>, time: Option<Duration>) -> Result<bool, Error> {
         let held_in = Shuttle::lock(&self.owners).get(&Shuttle::id()).map(|hold| hold.session);
         if let Some(session) = held_in {

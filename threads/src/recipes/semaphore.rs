@@ -8,7 +8,7 @@ use crate::error::Error;
 use crate::recipes::mutex::InterProcessLock;
 use crate::sync::{Mutex, Shuttle, Threads};
 
-/// The one lease of such a semaphore. It belongs to no thread. A lost session gives it back without asking.
+/// The lease of a semaphore with one permit. No thread owns it, and an expired session returns it automatically.
 pub(crate) struct Lease {
     client: Client,
     node: Mutex<Option<String>>,
@@ -21,17 +21,19 @@ impl Lease {
         Ok(Self { client: client.clone(), node: Shuttle::mutex("lease", Some(lease.path)) })
     }
 
-    /// Gives it back. A second time does nothing. From any thread.
+    /// Returns the lease. Any thread can call this, and a second call has no effect.
     ///
     /// # Errors
-    /// When the service does not answer, or refuses; the background goes on then. A node that is gone is no error.
+    /// If the server does not reply or refuses the delete. The retries then continue in the background. A missing node
+    /// is not an error.
     pub fn close(&self) -> Result<(), Error> {
         let Some(path) = Shuttle::lock(&self.node).take() else { return Ok(()) };
         self.client.delete_for_certain(path, Options::default())
     }
 }
 
-/// `InterProcessSemaphoreMutex`: not re-entrant (a thread that acquires twice waits for itself), released by any thread.
+/// `InterProcessSemaphoreMutex`. Any thread can release it. It is not re-entrant, so a thread that acquires it twice
+/// deadlocks.
 pub struct InterProcessSemaphoreMutex {
     client: Client,
     path: String,
@@ -39,7 +41,7 @@ pub struct InterProcessSemaphoreMutex {
 }
 
 impl InterProcessSemaphoreMutex {
-    /// A mutex under the path, which must exist. Sends nothing.
+    /// Creates a mutex under the path, which must exist. Sends no request.
     pub fn new(client: &Client, path: &str) -> Self {
         Self { client: client.clone(), path: path.into(), lease: Shuttle::mutex("lease of the mutex", None) }
     }

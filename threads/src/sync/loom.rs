@@ -1,11 +1,12 @@
-//! loom's types: every order of events and every value that the memory model allows.
+//! The primitives under loom, which explores every schedule and every value that the memory model allows.
 //!
-//! Two traps of loom 0.7.3 are avoided here. Its own `join` prints to standard error on each call (there is a `dbg!` in it). And an
-//! unpark wakes a thread that is blocked on a mutex as well, which then fails with "expected to be able to acquire lock"; so a thread is
-//! joined by a flag and not by a mutex, and no thread that parks waits for one that may unpark it late.
+//! This module avoids two problems in loom 0.7.3. Its `join` contains a `dbg!`, which prints on every call. Its unpark
+//! also wakes a thread that is blocked on a mutex, which then fails with "expected to be able to acquire lock". Threads
+//! are therefore joined through a flag rather than a mutex, and a thread that parks never waits for one that may unpark
+//! it late.
 //!
-//! Each operation is written down when it has taken effect, with the value that was read: a schedule alone would not explain
-//! what loom finds.
+//! Each operation is logged after it takes effect, with the value that it read, because a schedule alone does not
+//! explain loom's findings.
 
 use std::sync::{Arc, Mutex as Slot};
 
@@ -16,11 +17,11 @@ use ::loom::thread::{self, Thread};
 use super::execution::{MAIN, with};
 use super::{Role, Threads};
 
-/// loom's threads, in a [`loom_program`](crate::checker::loom_program) only.
+/// loom's implementation of [`Threads`]. Use it only in a [`loom_program`](crate::checker::loom_program).
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Loom;
 
-/// One of loom's things with its name.
+/// A loom object with its name.
 #[derive(Debug)]
 pub struct Named<T> {
     inner: T,
@@ -28,14 +29,14 @@ pub struct Named<T> {
 }
 
 impl Named<AtomicUsize> {
-    /// The number has been changed; returns what it was.
+    /// Logs a read-modify-write, and returns the old value.
     fn changed(&self, before: usize, after: impl Fn(usize) -> usize, order: Ordering) -> usize {
         did(format!("changes the {} from {before} to {} ({order:?})", self.name, after(before)));
         before
     }
 }
 
-/// The calling thread has done something, or is about to.
+/// Logs an operation of the calling thread.
 fn did(what: String) {
     with(|execution| execution.state.borrow_mut().steps.push(format!("{}: {what}", Loom::name())));
 }
@@ -46,7 +47,7 @@ impl Threads for Loom {
     type Condvar = Named<Condvar>;
     type Word = Named<AtomicUsize>;
     type Thread = Thread;
-    /// Whether the thread is over, and where it leaves its result.
+    /// Whether the thread has ended, and the slot for its result.
     type Join<T: Send + 'static> = Arc<(AtomicBool, Slot<Option<T>>)>;
 
     fn mutex<T: Send + 'static>(name: &'static str, value: T) -> Self::Mutex<T> {

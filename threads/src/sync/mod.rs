@@ -1,10 +1,9 @@
-//! What threads are made of, behind one trait.
+//! Synchronisation primitives behind one trait.
 //!
-//! Everything in this crate that locks, waits or is woken does it through [`Threads`], so that the same code runs
-//! under shuttle's scheduler and under loom's memory model ([`Shuttle`] and
-//! [`Loom`]). The choice is a type parameter: no `--cfg` is needed.
+//! All locking, waiting and waking in this crate goes through [`Threads`], so the same code runs under shuttle's
+//! scheduler ([`Shuttle`]) and loom's memory model ([`Loom`]). A type parameter selects one, so no `--cfg` is needed.
 //!
-//! `Arc` is the standard library's everywhere: wakers are made of it, and shuttle has none of its own either.
+//! `Arc` is always the standard library's, because wakers need it and shuttle does not replace it.
 pub(crate) mod execution;
 mod loom;
 pub(crate) mod op;
@@ -22,21 +21,21 @@ pub type Mutex<T> = <Shuttle as Threads>::Mutex<T>;
 /// A condition variable under shuttle.
 pub type Condvar = <Shuttle as Threads>::Condvar;
 
-/// What a thread is there for.
+/// The role of a thread.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Role {
-    /// Runs the program. If it never ends, that is a finding.
+    /// A thread of the program. It is a violation if it never ends.
     Program,
-    /// Serves the others. It may wait forever, but runs whenever it can.
+    /// A daemon thread. It may wait forever, but runs whenever it can.
     Daemon,
 }
 
-/// A part of what a mutex guards, by a number of its own, and whether it is written.
+/// An access to a numbered part of the data that a mutex guards.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Part {
-    /// Which.
+    /// The number of the part.
     pub number: u32,
-    /// Written, or only read.
+    /// Whether the access is a write.
     pub writes: bool,
 }
 
@@ -52,17 +51,17 @@ impl Part {
     }
 }
 
-/// Threads, and what they share.
+/// Threads and their synchronisation primitives.
 ///
-/// Names are for traces: things of the same name are numbered.
+/// Names appear in traces, where objects with the same name are numbered.
 pub trait Threads: Copy + Default + fmt::Debug + Send + Sync + 'static {
-    /// A mutex. Nothing here poisons: a thread that panics while it holds one ends the execution.
+    /// A mutex. It is never poisoned, because a panic ends the execution.
     type Mutex<T: Send + 'static>: Send + Sync;
     /// A locked mutex.
     type Guard<'a, T: Send + 'static>: DerefMut<Target = T>;
     /// A condition variable.
     type Condvar: Send + Sync;
-    /// A number that threads share.
+    /// An atomic integer.
     type Word: Send + Sync;
     /// A thread that can be unparked.
     type Thread: Clone + Send + Sync;
@@ -76,47 +75,47 @@ pub trait Threads: Copy + Default + fmt::Debug + Send + Sync + 'static {
 
     /// A new condition variable.
     fn condvar(name: &'static str) -> Self::Condvar;
-    /// Unlocks, waits for a notification and locks again, by parts if it was locked by parts. The standard library's may end
-    /// without a notification, which a search does not try.
+    /// Unlocks, waits for a notification and locks the same parts again. The search does not explore spurious wake-ups,
+    /// which the standard library allows.
     fn wait<'a, T: Send + 'static>(condvar: &Self::Condvar, guard: Self::Guard<'a, T>) -> Self::Guard<'a, T>;
-    /// Wakes all that wait.
+    /// Wakes all waiters.
     fn notify_all(condvar: &Self::Condvar);
 
-    /// A new number.
+    /// Creates an atomic integer.
     fn word(name: &'static str, value: usize) -> Self::Word;
-    /// Reads the number.
+    /// Loads the value.
     fn load(word: &Self::Word, order: Ordering) -> usize;
-    /// Writes the number.
+    /// Stores a value.
     fn store(word: &Self::Word, value: usize, order: Ordering);
-    /// Writes the number and returns what it was.
+    /// Stores a value and returns the previous one.
     fn swap(word: &Self::Word, value: usize, order: Ordering) -> usize;
-    /// Sets bits of the number and returns what it was.
+    /// Sets bits and returns the previous value.
     fn fetch_or(word: &Self::Word, bits: usize, order: Ordering) -> usize;
-    /// Adds to the number, wrapping, and returns what it was.
+    /// Adds with wrapping, and returns the previous value.
     fn fetch_add(word: &Self::Word, more: usize, order: Ordering) -> usize;
-    /// Subtracts from the number, wrapping, and returns what it was.
+    /// Subtracts with wrapping, and returns the previous value.
     fn fetch_sub(word: &Self::Word, less: usize, order: Ordering) -> usize {
         Self::fetch_add(word, less.wrapping_neg(), order)
     }
 
     /// Starts a thread.
     fn spawn<T: Send + 'static>(role: Role, name: String, body: impl FnOnce() -> T + Send + 'static) -> Self::Join<T>;
-    /// Waits for a thread's end.
+    /// Waits for a thread to end.
     fn join<T: Send + 'static>(handle: Self::Join<T>) -> T;
     /// The name of this thread.
     fn name() -> String;
-    /// This thread, to be unparked by another.
+    /// Returns a handle for unparking this thread.
     fn current() -> Self::Thread;
-    /// Waits until another thread unparks this one, or has done so already. May end without a reason; a search does not try
-    /// that, so it does not find a program wrong that parks once and does not look again at what it waits for.
+    /// Blocks until this thread is unparked, unless it already was. The search does not explore spurious wake-ups, so
+    /// it accepts a program that parks once and does not recheck its condition.
     fn park();
-    /// As [`park`](Self::park), with a time-out that may strike at any moment; the caller must look why it ended.
+    /// Like [`park`](Self::park), with a timeout that can elapse at any moment. The caller must check why it returned.
     fn park_timeout();
-    /// Lets a thread's next or present [`park`](Self::park) end. Two of them before it has ended may count as one, as in the
-    /// standard library.
+    /// Ends a thread's current or next [`park`](Self::park). As in the standard library, two calls before it returns
+    /// may count as one.
     fn unpark(thread: &Self::Thread);
 
-    /// One of so many things that may happen, each with its name for a trace. Under loom the first.
+    /// Chooses nondeterministically among named alternatives. Under loom, it always picks the first.
     fn choose(among: usize, names: impl Fn(usize) -> String) -> usize {
         let _ = (among, names);
         0

@@ -1,7 +1,8 @@
-//! shuttle's types; each operation is announced to the search before it happens, so that schedules can be read.
+//! The primitives under shuttle. Each operation is announced to the search before it runs, so that traces can describe
+//! it.
 //!
-//! Orderings are all sequentially consistent here: what the memory model allows beyond that is loom's matter. shuttle models no time, so a
-//! timed wait may end at any moment.
+//! All orderings are sequentially consistent; use loom for weaker ones. shuttle does not model time, so a timed wait
+//! can end at any moment.
 
 use std::ops::{Deref, DerefMut};
 use std::sync::PoisonError;
@@ -15,11 +16,11 @@ use super::execution::{Kind, with};
 use super::op::{Op, STARTS, Use, Uses, What, life, part, token};
 use super::{Part, Role, Threads};
 
-/// shuttle's coroutines; inside one of its executions only.
+/// shuttle's implementation of [`Threads`]. Use it only inside a shuttle execution.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Shuttle;
 
-/// One of shuttle's things with the number that traces know it by.
+/// A shuttle object with its id in traces.
 #[derive(Debug)]
 pub struct Numbered<T> {
     inner: T,
@@ -76,10 +77,11 @@ fn locked<'a, T>(mutex: &'a Numbered<Mutex<T>>, inner: MutexGuard<'a, T>, uses: 
 }
 
 impl Shuttle {
-    /// As [`lock`](Self::lock), by a thread that will only touch these parts of what the mutex guards; no parts are all of them.
-    /// `what` says in a trace what it is for. A search does not try both orders of two threads that touch nothing in
-    /// common, so nothing else may be looked at; and while the mutex is locked nothing may be locked, waited for or
-    /// woken but through the mutex itself (that panics).
+    /// Like [`lock`](Self::lock), for a thread that accesses only these parts of the guarded data, or all of it if none
+    /// is given. `what` describes the access in traces.
+    ///
+    /// The search does not reorder critical sections on disjoint parts, so the caller must not access anything else.
+    /// Using another mutex, waiting or waking other than through this mutex panics while it is held.
     pub fn lock_parts<'a, T: Send + 'static>(
         mutex: &'a super::Mutex<T>,
         parts: &[Part],
@@ -96,12 +98,12 @@ impl Shuttle {
         locked(mutex, mutex.inner.lock().unwrap_or_else(PoisonError::into_inner), op.uses)
     }
 
-    /// The calling thread, which has locked the mutex, has also written this part of what it guards.
+    /// Records that the calling thread, which holds the mutex, has also written this part.
     pub fn wrote<T: Send + 'static>(mutex: &super::Mutex<T>, number: u32) {
         with(|execution| execution.uses(Use::writes(part(mutex.number, number))));
     }
 
-    /// Which thread this is.
+    /// Returns the id of the current thread.
     pub fn id() -> usize {
         with(|execution| execution.current.get())
     }
@@ -210,7 +212,7 @@ impl Threads for Shuttle {
         thread::park();
     }
 
-    /// Ends as soon as the scheduler likes: later is the same as not having been scheduled.
+    /// Returns immediately, because a later return is equivalent to not being scheduled.
     fn park_timeout() {
         with(|execution| execution.announce(Op::new(What::Pass)));
         thread::yield_now();

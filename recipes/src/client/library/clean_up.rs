@@ -1,16 +1,16 @@
-//! The delete that outlives the one who wanted it: Curator's `guaranteed()`, and its find-and-delete in the background.
+//! Deletes that outlive their caller: Curator's `guaranteed()`, and its background find-and-delete.
 
 use super::{Client, Options};
 use crate::client::names::join;
 use crate::client::retry::Unless;
 use crate::{Environment, ZkError, ZooKeeper};
 
-/// What may have to be taken away.
+/// A node that may need to be deleted.
 #[derive(Clone, Debug)]
 pub enum Remains {
     /// A node whose path is known.
     Node(String),
-    /// The node of an unanswered create: its name starts with an id that nobody else has, and it may not exist.
+    /// The node of a create that got no reply. Its name starts with a unique id, and it may not exist.
     Protected {
         /// Path of the parent.
         parent: String,
@@ -19,8 +19,8 @@ pub enum Remains {
     },
 }
 
-/// Takes the remains away in the background when it is dropped, unless it was disarmed: an interrupted call comes to this. The
-/// background tries for as long as the session lives that the node belongs to; with the session the node goes.
+/// A guard that deletes a node in the background when it is dropped, as in a cancelled call, unless it was disarmed. It
+/// retries until the node's session ends, which also deletes the node.
 #[derive(Debug)]
 pub struct CleanUp<E: Environment> {
     client: Client<E>,
@@ -29,27 +29,27 @@ pub struct CleanUp<E: Environment> {
 }
 
 impl<E: Environment> CleanUp<E> {
-    /// Armed, over what the current session may leave.
+    /// Creates an armed guard for a node of the current session.
     pub fn new(client: &Client<E>, remains: Remains) -> Self {
         let session = client.zookeeper().session_id();
         Self { client: client.clone(), session, remains: Some(remains) }
     }
 
-    /// Whether the session is still the one that the remains belong to.
+    /// Whether the node belongs to the current session.
     pub fn is_of_this_session(&self) -> bool {
         self.client.zookeeper().session_id() == self.session
     }
 
-    /// Lets everything be.
+    /// Disarms the guard, which keeps the node.
     pub fn disarm(mut self) {
         self.remains = None;
     }
 
-    /// Deletes the node now, as often as the client's policy says. When that fails the background goes on, and the error is
-    /// answered all the same: so says `guaranteed()`.
+    /// Deletes the node now, with the client's retry policy. Like `guaranteed()`, a failure is returned while the
+    /// retries continue in the background.
     ///
     /// # Errors
-    /// That of the last try. A node that is gone is no error.
+    /// The error of the last attempt. A missing node is not an error.
     pub async fn delete_now(mut self) -> Result<(), ZkError> {
         if let Some(remains) = &self.remains {
             self.client.take_away(remains).await?;
@@ -89,11 +89,11 @@ impl<E: Environment> Client<E> {
     }
 }
 
-/// Deletes a node of the session and waits until it is gone, however often the connection breaks; in the background if the future
-/// is dropped.
+/// Deletes a node of the session, retrying after every connection loss. Continues in the background if the future is
+/// dropped.
 ///
 /// # Errors
-/// The end of the session, with which the node goes, or a missing permission.
+/// If the session has ended, which also deletes the node, or a permission is missing.
 pub async fn remove<E: Environment>(env: &E, path: &str) -> Result<(), ZkError> {
     let client = Client::new(env.clone(), Options::within_the_session());
     CleanUp::new(&client, Remains::Node(path.to_owned())).delete_now().await

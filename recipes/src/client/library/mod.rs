@@ -1,6 +1,6 @@
-//! A connection that is kept up: calls that are made again, creates that find their node again, deletes that insist.
+//! A managed connection with retries, protected creates and guaranteed deletes.
 //!
-//! Curator's framework is the model (`CuratorFrameworkImpl`, `RetryLoop`, `CreateBuilderImpl`).
+//! It follows Curator's framework (`CuratorFrameworkImpl`, `RetryLoop`, `CreateBuilderImpl`).
 
 mod clean_up;
 mod policy;
@@ -17,14 +17,14 @@ pub use states::{ConnectionState, States};
 use crate::client::retry::{PAUSE, retry};
 use crate::{Environment, ZkError, ZooKeeper};
 
-/// How a [`Client`] behaves.
+/// The options of a [`Client`].
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Options {
-    /// When a call is made again.
+    /// The retry policy.
     pub policy: RetryPolicy,
-    /// Whether a `sync` goes before the search for the node of an unanswered create. Without it the server that the client is
-    /// connected to now may not know yet of a create that the leader has accepted, and a second node is made. Neither Curator nor
-    /// kazoo does it.
+    /// Whether to `sync` before searching for the node of a create that got no reply. Without it, the client's new
+    /// server may not yet know of a create that the leader has accepted, and the client creates a second node. Neither
+    /// Curator nor kazoo syncs.
     pub syncs_before_search: bool,
 }
 
@@ -36,14 +36,14 @@ impl Default for Options {
 }
 
 impl Options {
-    /// Tries for as long as the session lives, and never in another one.
+    /// Retries as long as the session is alive, and never in a new session.
     pub fn within_the_session() -> Self {
         let policy = RetryPolicy::SessionFailed(Box::new(RetryPolicy::Forever { pause: PAUSE }));
         Self { policy, syncs_before_search: true }
     }
 }
 
-/// A connection that is kept up: calls are made again by a policy, in a new session if need be.
+/// A managed connection. It retries calls by a policy, in a new session if necessary.
 #[derive(Clone, Debug)]
 pub struct Client<E> {
     env: E,
@@ -51,31 +51,31 @@ pub struct Client<E> {
 }
 
 impl<E: Environment> Client<E> {
-    /// A client with the options. Sends nothing.
+    /// Creates a client with these options. Sends no request.
     pub fn new(env: E, options: Options) -> Self {
         Self { env, options }
     }
 
-    /// The surroundings.
+    /// Returns the environment.
     pub fn env(&self) -> &E {
         &self.env
     }
 
-    /// The bare connection.
+    /// Returns the underlying connection.
     pub fn zookeeper(&self) -> E::ZooKeeper {
         self.env.zookeeper()
     }
 
-    /// How it behaves.
+    /// Returns the options.
     pub fn options(&self) -> &Options {
         &self.options
     }
 
-    /// Makes a call, and makes it again as the policy says; after the end of the session in a new one. The call may be applied more
-    /// than once.
+    /// Makes a call and retries it by the policy, in a new session if the old one has expired. The call may take effect
+    /// more than once.
     ///
     /// # Errors
-    /// The last error, when it is none to be retried or when the policy has had enough.
+    /// The last error, if it is not retryable or the retries are exhausted.
     pub async fn call<T, F: Future<Output = Result<T, ZkError>>>(
         &self,
         mut request: impl FnMut() -> F,
@@ -89,19 +89,19 @@ impl<E: Environment> Client<E> {
         }
     }
 
-    /// The bookkeeping of something that is tried again by hand.
+    /// Returns a retry counter for a loop that the caller writes.
     pub fn tries(&self) -> Tries<E> {
         Tries { client: self.clone(), retries: 0 }
     }
 
-    /// Opens a new session after the last one is over, as often as it takes. Two tasks that do it open two.
+    /// Replaces an expired session, retrying until it succeeds. Two concurrent callers open two sessions.
     async fn open(&self) -> Result<(), ZkError> {
         let zk = self.zookeeper();
         retry(&self.env, || zk.connect()).await
     }
 }
 
-/// How often something was tried.
+/// The state of a retry loop.
 #[derive(Debug)]
 pub struct Tries<E> {
     client: Client<E>,
@@ -109,12 +109,12 @@ pub struct Tries<E> {
 }
 
 impl<E: Environment> Tries<E> {
-    /// After a failed try: pauses, opens a new session if the old one is over, and answers `true` when it is worth another try.
+    /// Returns whether to retry after a failed attempt. If so, it first waits, and replaces an expired session.
     pub async fn again(&mut self, error: ZkError) -> bool {
         self.client.options.policy.retries(error) && self.pause(error).await
     }
 
-    /// As [`again`](Self::again), whatever the reason: a lock that starts again at the end of the queue.
+    /// Like [`again`](Self::again), but for any cause, such as a lock that has to rejoin the queue.
     pub async fn from_the_start(&mut self) -> bool {
         self.pause(ZkError::ConnectionLoss).await
     }

@@ -1,41 +1,41 @@
-//! Whether a call that failed is made again, and after which pause: the rules of Curator's policies, as pure functions.
+//! Curator's retry policies, as pure functions.
 
 use std::time::Duration;
 
 use crate::ZkError;
 
-/// The rule by which a call is repeated.
+/// Decides whether a failed call is retried, and after which delay.
 ///
-/// Source: Curator's `retry/*.java`. Pauses are whole milliseconds, as Curator has them.
+/// The source is Curator's `retry/*.java`. As in Curator, delays are whole milliseconds.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum RetryPolicy {
     /// Curator's `ExponentialBackoffRetry`: while `count < min(retries, 29)`, pauses
     /// `min(cap, base × max(1, r))` with a random `r` in `0 ..= 2^(count + 1) − 1`. The first pause is always `base`.
     Exponential {
-        /// The shortest pause.
+        /// The shortest delay.
         base: Duration,
-        /// How often at most; more than 29 is 29.
+        /// The maximum number of retries, capped at 29.
         retries: u32,
-        /// The longest pause (2³¹−1 ms unless it is given, and for the bounded variant the one given).
+        /// The longest delay: 2³¹−1 ms, unless the bounded variant sets it.
         cap: Duration,
     },
     /// Curator's `RetryNTimes` and `RetryOneTime`: while `count < retries`, always the same pause.
     Times {
-        /// How often at most.
+        /// The maximum number of retries.
         retries: u32,
-        /// The pause.
+        /// The delay.
         pause: Duration,
     },
     /// Curator's `RetryForever`.
     Forever {
-        /// The pause.
+        /// The delay.
         pause: Duration,
     },
-    /// Curator's `SessionFailedRetryPolicy`: as the inner one, but a session that is over is never retried.
+    /// Curator's `SessionFailedRetryPolicy`: follows the inner policy, but never retries after the session has expired.
     SessionFailed(Box<RetryPolicy>),
 }
 
-/// Curator pins the number of retries, so that `2^(count + 1)` stays a number.
+/// Curator caps the number of retries, so that `2^(count + 1)` does not overflow.
 const MOST_RETRIES: u32 = 29;
 
 impl RetryPolicy {
@@ -49,27 +49,28 @@ impl RetryPolicy {
         Self::Exponential { base, retries, cap: longest }
     }
 
-    /// No call is repeated.
+    /// Never retries.
     pub fn never() -> Self {
         Self::Times { retries: 0, pause: Duration::ZERO }
     }
 
-    /// That many attempts in all, without a pause.
+    /// Allows this number of attempts in total, without a delay.
     pub fn attempts(most: u32) -> Self {
         Self::Times { retries: most.saturating_sub(1), pause: Duration::ZERO }
     }
 
-    /// As many attempts as it takes, without a pause.
+    /// Retries forever, without a delay.
     pub fn forever() -> Self {
         Self::Forever { pause: Duration::ZERO }
     }
 
-    /// That many attempts in all, after random pauses that grow: contenders who have met do not meet again at once.
+    /// Allows this number of attempts in total, with randomised exponential backoff to spread out contenders.
     pub fn backoff(most: u32) -> Self {
         Self::bounded(Duration::from_millis(10), Duration::from_secs(1), most.saturating_sub(1))
     }
 
-    /// The pause before the next retry, after `count` retries; `None` when there is none. `draw(n)` gives a random number below `n`.
+    /// Returns the delay before the next retry after `count` retries, or `None` to give up. `draw(n)` must return a
+    /// random number below `n`.
     pub fn pause(&self, count: u32, draw: impl FnOnce(u32) -> u32) -> Option<Duration> {
         match self {
             Self::Exponential { base, retries, cap } => {
@@ -85,7 +86,7 @@ impl RetryPolicy {
         }
     }
 
-    /// Whether it ever gives up; elsewhere nobody need count.
+    /// Whether the policy ever gives up. Otherwise, retries need not be counted.
     pub fn has_a_limit(&self) -> bool {
         match self {
             Self::Forever { .. } => false,
@@ -94,8 +95,8 @@ impl RetryPolicy {
         }
     }
 
-    /// Whether the error is one after which a call is repeated at all. Curator's default: ConnectionLoss,
-    /// SessionMoved, SessionExpired (and OperationTimeout, which this client does not know).
+    /// Whether the error is retryable. Curator's default is ConnectionLoss, SessionMoved, SessionExpired and
+    /// OperationTimeout, the last of which this client lacks.
     pub fn retries(&self, error: ZkError) -> bool {
         match (self, error) {
             (Self::SessionFailed(_), ZkError::SessionExpired) => false,

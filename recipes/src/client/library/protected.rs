@@ -1,4 +1,4 @@
-//! The create that finds its node again when the reply is lost: Curator's protected mode.
+//! Curator's protected mode: a create that recovers its node after a lost reply.
 
 use super::clean_up::{CleanUp, Remains};
 use super::{Client, Tries};
@@ -9,25 +9,25 @@ use crate::{CreateMode, Environment, ZkError, ZooKeeper};
 /// A node that was created with protection.
 #[derive(Debug)]
 pub struct Created<E: Environment> {
-    /// Its name, with the number that the server appended.
+    /// The name, including the sequence number.
     pub name: String,
-    /// Takes it away in the background, unless it is disarmed.
+    /// Deletes the node in the background, unless it is disarmed.
     pub guard: CleanUp<E>,
 }
 
-/// One create as it was sent: with an id that nobody else has.
+/// One attempt to create the node, with a unique id.
 struct Sent<E: Environment> {
     prefix: String,
     guard: CleanUp<E>,
 }
 
 impl<E: Environment> Client<E> {
-    /// Creates `parent/_c_<id>-<label><number>`; the parent is made as a container where it is missing, so the server sweeps it when
-    /// nobody has used it for long.
+    /// Creates `parent/_c_<id>-<label><number>`. A missing parent is created as a container, which the server deletes
+    /// once it is unused.
     ///
-    /// After a lost reply it looks for the id before it creates again, since a second sequential create would make a second node. The
-    /// node of a former session is never adopted: it goes with that session. When all tries fail, and when the future is dropped, the
-    /// node is searched and deleted in the background.
+    /// After a lost reply, it searches for the id before it retries, because a second sequential create would add a
+    /// second node. It never adopts the node of an earlier session, which is deleted with that session. If all attempts
+    /// fail or the future is dropped, it finds and deletes the node in the background.
     pub async fn create_protected(&self, parent: &str, label: &str, mode: CreateMode) -> Result<Created<E>, ZkError> {
         let zk = self.zookeeper();
         let mut tries = self.tries();
@@ -54,7 +54,7 @@ impl<E: Environment> Client<E> {
         }
     }
 
-    /// Looks for the node of the failed try. `None`: there is none, and the create is to be sent again.
+    /// Searches for the node of a failed attempt. Returns `None` if the create must be sent again.
     async fn find_again(
         &self,
         mut error: ZkError,
@@ -73,10 +73,10 @@ impl<E: Environment> Client<E> {
         }
     }
 
-    /// The child whose name starts with the prefix.
+    /// Returns the child whose name starts with the prefix.
     ///
     /// # Errors
-    /// Those of a single try; a missing parent has no children.
+    /// The error of a single attempt. A missing parent counts as having no children.
     pub async fn look_for(&self, parent: &str, prefix: &str) -> Result<Option<String>, ZkError> {
         let zk = self.zookeeper();
         if self.options().syncs_before_search {

@@ -1,28 +1,28 @@
-//! Connection states as Curator tells them to its listeners, from the session's events.
+//! Curator's connection states, derived from session events.
 
 use crate::SessionState;
 
-/// What a listener is told (`ConnectionState` of Curator).
+/// The state that a listener receives (Curator's `ConnectionState`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub enum ConnectionState {
-    /// Connected for the first time. Told once in the life of a client.
+    /// Connected for the first time. A client reports this only once.
     Connected,
-    /// The connection is lost; the session may live.
+    /// The connection is lost, but the session may still be alive.
     Suspended,
-    /// Connected again, after any bad state: in the old session or in a new one.
+    /// Connected again, in the old session or a new one.
     Reconnected,
-    /// The session is over, as the server said or as the local clock supposes.
+    /// The session has expired, according to the server or the local clock.
     Lost,
 }
 
-/// Turns session events into states: a small machine without a clock.
+/// A state machine that turns session events into connection states. It has no clock.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub struct States {
     last: Option<ConnectionState>,
 }
 
 impl States {
-    /// The state that an event leads to; `None` when nothing changes for a listener.
+    /// Returns the state after an event, or `None` if listeners see no change.
     pub fn on(&mut self, event: SessionState) -> Option<ConnectionState> {
         use ConnectionState::*;
         let next = match (event, self.last) {

@@ -1,7 +1,7 @@
-//! A distributed hash table: access by key only, one key at a time.
+//! A distributed hash table: a key-value store whose operations are atomic for one key.
 //!
-//! The five operations are those of the posts on distributed hash tables (`SET`, `PUT`, `GET`, `DEL`, `UPDATE`); beside them what
-//! every such store has: a batch of reads at one node, touch, increment, and memcached's own `cas`, `replace`, `append`, `prepend`.
+//! The basic operations are `SET`, `PUT`, `GET`, `DEL` and `UPDATE`. There are also batched reads on one node, touch,
+//! increment, and memcached's `cas`, `replace`, `append` and `prepend`.
 
 use std::fmt;
 use std::time::Duration;
@@ -9,85 +9,85 @@ use std::time::Duration;
 use super::StoreError;
 use super::value::{Exchange, Texts, Value};
 
-/// What an item's version is: changed by each store, compared for equality only. Versions of different nodes, and of different
-/// lives of one node, have nothing to do with each other (memcached: one counter for each server process).
+/// An item's version. Every write changes it, and it is compared only for equality. Versions from different nodes, or
+/// from before a restart, are unrelated, because memcached has one counter per server process.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub struct Version(pub u64);
 
-/// A node of the table, by number from 0.
+/// The index of a node, from 0.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub struct Node(pub u8);
 
-/// How long an item lives if nobody takes it away before.
+/// An item's time to live.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub enum Expiration {
-    /// Until it is deleted, or evicted.
+    /// The item lives until it is deleted or evicted.
     Never,
-    /// So long. The untimed search lets it expire at any moment.
+    /// The item expires after this time. In the untimed search, it can expire at any moment.
     After(Duration),
-    /// It is stored and gone at once (memcached: a negative time, or one of more than 30 days in seconds).
+    /// The item expires immediately (in memcached: a negative time, or more than 30 days in seconds).
     AtOnce,
 }
 
-/// An item as it is read.
+/// An item returned by a read.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Item<T = String> {
     /// The data.
     pub data: Value<T>,
-    /// For [`HashTableClient::update`].
+    /// The version to pass to [`HashTableClient::update`].
     pub version: Version,
 }
 
-/// What became of an update.
+/// The result of an update.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Updated {
-    /// The version matched, the data is stored (STORED).
+    /// The version matched, and the data is stored (STORED).
     Stored,
-    /// The item has another version (EXISTS). After a lost answer it may be the one of this very call.
+    /// The item has another version (EXISTS). After a lost reply, an earlier attempt of this call may have written it.
     Moved,
     /// There is no item (NOT_FOUND).
     Absent,
 }
 
-/// What a client asks of a node.
+/// A request to a node.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Request<T = String> {
     /// SET key, data, expiration.
     Set(Node, T, Value<T>, Expiration),
-    /// PUT key, data, expiration: only if it is not there (memcached's `add`).
+    /// PUT key, data, expiration: stores only if the key is absent (memcached's `add`).
     Put(Node, T, Value<T>, Expiration),
-    /// Only if it is there.
+    /// Stores only if the key exists.
     Replace(Node, T, Value<T>, Expiration),
     /// GET key.
     Get(Node, T),
-    /// A batch of reads at one node: single look-ups one after the other, no snapshot.
+    /// A batch of reads on one node. They run one after another, and are not a snapshot.
     GetMany(Node, Vec<T>),
     /// DEL key.
     Del(Node, T),
-    /// Only if the version is still that (memcached's meta-delete).
+    /// Deletes only if the version matches (memcached's meta-delete).
     DelIf(Node, T, Version),
-    /// UPDATE key, data, version; with an expiration as memcached's `cas` has it.
+    /// UPDATE key, data, version, with an expiration as in memcached's `cas`.
     Update(Node, T, Value<T>, Version, Option<Expiration>),
-    /// Another life for the item.
+    /// Sets a new expiration.
     Touch(Node, T, Expiration),
-    /// A read that gives the item another life (memcached's `gat`).
+    /// Reads the item and sets a new expiration (memcached's `gat`).
     GetAndTouch(Node, T, Expiration),
-    /// Adds to a number; never creates.
+    /// Increments a number. Never creates an item.
     Increment(Node, T, i64),
-    /// Adds elements to the end of a list (memcached appends bytes); never creates.
+    /// Appends elements to a list (memcached appends bytes). Never creates an item.
     Append(Node, T, Value<T>),
-    /// The same in front of them (memcached's `prepend`).
+    /// Prepends elements to a list (memcached's `prepend`).
     Prepend(Node, T, Value<T>),
-    /// Everything at the node is treated as gone.
+    /// Invalidates all items on the node.
     Flush(Node),
 }
 
-/// What a node answers.
+/// A node's reply.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Response<T = String> {
     /// SET, Flush.
     Done,
-    /// PUT, Replace, DEL, DelIf, Touch, Append, Prepend: whether it was done.
+    /// PUT, Replace, DEL, DelIf, Touch, Append, Prepend: whether it took effect.
     Was(bool),
     /// GET, GetAndTouch.
     Item(Option<Item<T>>),
@@ -95,16 +95,16 @@ pub enum Response<T = String> {
     Items(Vec<Option<Item<T>>>),
     /// UPDATE.
     Updated(Updated),
-    /// Increment: the new number, if there is one.
+    /// Increment: the new number, if the item exists.
     Number(Option<i64>),
 }
 
-/// A client's handle. The key is `impl AsRef<str>`-like text; the node is the client's own choice, by the ring that it knows.
+/// A client of the hash table. Keys are text, and the client picks a key's node from its own view of the ring.
 pub trait HashTableClient: Clone {
     /// Sends a request to its node.
     async fn request(&self, request: Request) -> Result<Response, StoreError>;
 
-    /// The node that owns a key, by the ring that this client knows.
+    /// Returns the node that owns a key in this client's view of the ring.
     fn owner(&self, key: &str) -> Node;
 
     /// SET key, data, expiration.
@@ -112,17 +112,17 @@ pub trait HashTableClient: Clone {
         self.request(Request::Set(self.owner(key), key.into(), data, expiration)).await.map(drop)
     }
 
-    /// PUT key, data, expiration: `false` when an item is there already.
+    /// PUT key, data, expiration. Returns `false` if the item already exists.
     async fn put(&self, key: &str, data: Value, expiration: Expiration) -> Result<bool, StoreError> {
         self.request(Request::Put(self.owner(key), key.into(), data, expiration)).await.map(Response::was)
     }
 
-    /// Stores only if an item is there.
+    /// Stores only if the item exists.
     async fn replace(&self, key: &str, data: Value, expiration: Expiration) -> Result<bool, StoreError> {
         self.request(Request::Replace(self.owner(key), key.into(), data, expiration)).await.map(Response::was)
     }
 
-    /// GET key: `None` when there is no item, or when it has expired.
+    /// GET key. Returns `None` if the item is missing or has expired.
     async fn get(&self, key: &str) -> Result<Option<Item>, StoreError> {
         match self.request(Request::Get(self.owner(key), key.into())).await? {
             Response::Item(item) => Ok(item),
@@ -130,7 +130,7 @@ pub trait HashTableClient: Clone {
         }
     }
 
-    /// A batch of reads at one node, answered in the order of the keys.
+    /// Reads several keys from one node, and returns the items in the order of the keys.
     async fn get_many(&self, node: Node, keys: &[String]) -> Result<Vec<Option<Item>>, StoreError> {
         match self.request(Request::GetMany(node, keys.to_vec())).await? {
             Response::Items(items) => Ok(items),
@@ -138,27 +138,27 @@ pub trait HashTableClient: Clone {
         }
     }
 
-    /// DEL key: whether there was an item.
+    /// DEL key. Returns whether the item existed.
     async fn del(&self, key: &str) -> Result<bool, StoreError> {
         self.request(Request::Del(self.owner(key), key.into())).await.map(Response::was)
     }
 
-    /// Deletes only if the version is still that.
+    /// Deletes only if the version matches.
     async fn del_if(&self, key: &str, version: Version) -> Result<bool, StoreError> {
         self.request(Request::DelIf(self.owner(key), key.into(), version)).await.map(Response::was)
     }
 
-    /// UPDATE key, data, version. What becomes of the item's expiration is the store's rule.
+    /// UPDATE key, data, version. The store decides whether the item keeps its expiration.
     async fn update(&self, key: &str, data: Value, version: Version) -> Result<Updated, StoreError> {
         self.request(Request::Update(self.owner(key), key.into(), data, version, None)).await.map(Response::updated)
     }
 
-    /// Gives the item another life; the version stays. `false` when there is none.
+    /// Sets a new expiration and keeps the version. Returns `false` if the item is missing.
     async fn touch(&self, key: &str, expiration: Expiration) -> Result<bool, StoreError> {
         self.request(Request::Touch(self.owner(key), key.into(), expiration)).await.map(Response::was)
     }
 
-    /// Adds to a number, and answers the new one; `None` when there is no item.
+    /// Increments a number and returns the new value, or `None` if the item is missing.
     async fn increment(&self, key: &str, by: i64) -> Result<Option<i64>, StoreError> {
         match self.request(Request::Increment(self.owner(key), key.into(), by)).await? {
             Response::Number(number) => Ok(number),
@@ -166,7 +166,7 @@ pub trait HashTableClient: Clone {
         }
     }
 
-    /// Adds elements to the end of a list; `false` when there is no item.
+    /// Appends elements to a list. Returns `false` if the item is missing.
     async fn append(&self, key: &str, elements: Value) -> Result<bool, StoreError> {
         self.request(Request::Append(self.owner(key), key.into(), elements)).await.map(Response::was)
     }
@@ -187,7 +187,7 @@ impl Response {
 }
 
 impl<T> Request<T> {
-    /// The node it goes to.
+    /// Returns the node that receives the request.
     pub fn node(&self) -> Node {
         match self {
             Self::Set(node, ..)
@@ -266,7 +266,7 @@ impl fmt::Display for Expiration {
     }
 }
 
-/// As it stands in stories: `UPDATE news [a, b] if version 3`.
+/// The form used in counterexamples: `UPDATE news [a, b] if version 3`.
 impl<T: fmt::Display> fmt::Display for Request<T> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {

@@ -1,34 +1,34 @@
-//! Queues of messages, as those of Service Bus or AMQP: with priorities, sessions and dead letters. A message is delivered at least
-//! once, and is the receiver's until it settles it or its lock is over.
+//! Message queues like those of Service Bus or AMQP, with priorities, sessions and dead letters. Delivery is at least
+//! once. A receiver owns a message until it settles the message or its lock expires.
 
 use std::fmt;
 
 use super::StoreError;
 use super::value::{Exchange, Texts, Value};
 
-/// A message as a consumer gets it.
+/// A received message.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Message<T = String> {
-    /// Its number within its queue, from 0: in the order of sending.
+    /// Its sequence number in the queue, from 0.
     pub id: u32,
-    /// What it says.
+    /// The payload.
     pub body: Value<T>,
-    /// Higher goes first.
+    /// Higher priorities are delivered first.
     pub priority: u8,
-    /// For [`QueuesClient::settle`]: how often it has been delivered, this time included. An older receipt is void.
+    /// The delivery count, including this delivery, for [`QueuesClient::settle`]. It invalidates older receipts.
     pub receipt: u32,
 }
 
-/// How a message is sent. From a number: with that priority.
+/// Options for sending a message. A number converts to the options with that priority.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Sending<T = String> {
-    /// Higher goes first.
+    /// Higher priorities are delivered first.
     pub priority: u8,
-    /// Messages of one session go to one receiver at a time, in their order.
+    /// The messages of a session are delivered in order, to one receiver at a time.
     pub session: Option<T>,
-    /// A message with an id that the queue has seen before is dropped.
+    /// The queue drops a message whose id it has seen before.
     pub id: Option<T>,
-    /// The queue has it at some later time, at its end and with a new number.
+    /// The message is enqueued at some later time, with a new sequence number.
     pub scheduled: bool,
 }
 
@@ -39,12 +39,12 @@ impl<T> From<u8> for Sending<T> {
 }
 
 impl Sending {
-    /// A message of a session.
+    /// Sends the message in a session.
     pub fn in_session(session: &str) -> Self {
         Self { session: Some(session.into()), ..0.into() }
     }
 
-    /// A message that is dropped where one with the same id was sent before.
+    /// Sets the id for duplicate detection.
     pub fn with_id(id: &str) -> Self {
         Self { id: Some(id.into()), ..0.into() }
     }
@@ -55,96 +55,97 @@ impl Sending {
 pub struct Session<T = String> {
     /// Its name.
     pub name: T,
-    /// How often it has been locked, this time included. An older lock is over.
+    /// How often the session has been locked, including this time. It invalidates older locks.
     pub receipt: u32,
 }
 
-/// What a receiver does with a message that it has.
+/// How a receiver settles a message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Settle {
-    /// It is handled and goes away.
+    /// Removes the message as handled.
     Acknowledge,
-    /// Anyone may take it. A deferred message stays deferred.
+    /// Releases the message to any receiver. A deferred message stays deferred.
     GiveBack,
-    /// It stays aside until somebody asks for it by its number.
+    /// Sets the message aside until it is requested by its number.
     Defer,
-    /// Nobody can handle it: it goes to the dead letters.
+    /// Moves the message to the dead-letter queue.
     DeadLetter,
-    /// It is still at work on it.
+    /// Renews the lock on the message.
     Renew,
 }
 
-/// What a client asks of the queues.
+/// A request to the queues.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Request<T = String> {
-    /// Puts a message into a queue.
+    /// Sends a message.
     Send(&'static str, Value<T>, Sending<T>),
-    /// Takes the next message: the oldest of the highest priority among those that nobody has. Waits until there is one.
+    /// Receives the oldest unlocked message of the highest priority. Waits until there is one.
     Receive(&'static str),
-    /// The same; answers at once when there is none.
+    /// Receives a message without waiting.
     TryReceive(&'static str),
-    /// Takes a message that was deferred, by its number.
+    /// Receives a deferred message by its number.
     ReceiveDeferred(&'static str, u32),
-    /// What becomes of a message, by number and receipt.
+    /// Settles a message, given its number and receipt.
     Settle(&'static str, u32, u32, Settle),
     /// Locks any unlocked session that has a message. Waits until there is one.
     AcceptSession(&'static str),
-    /// Takes the next message of a session, if there is one.
+    /// Receives the next message of a session, if there is one.
     ReceiveIn(&'static str, Session<T>),
-    /// Gives a session back.
+    /// Releases a session.
     CloseSession(&'static str, Session<T>),
 }
 
-/// What the queues answer.
+/// A reply from the queues.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Response<T = String> {
     /// Send.
     Done,
-    /// What was received.
+    /// The received message, if any.
     Message(Option<Message<T>>),
     /// AcceptSession.
     Session(Session<T>),
-    /// Settle, CloseSession: `false` when the lock was over.
+    /// Settle, CloseSession: `false` if the lock had expired.
     Was(bool),
 }
 
-/// A client's handle.
+/// A client of the queues.
 pub trait QueuesClient: Clone {
     /// Sends a request.
     async fn request(&self, request: Request) -> Result<Response, StoreError>;
 
-    /// Puts a message into the queue: with a priority, or as [`Sending`] says.
+    /// Sends a message, with a priority or other [`Sending`] options.
     async fn send(&self, queue: &'static str, body: Value, how: impl Into<Sending>) -> Result<(), StoreError> {
         self.request(Request::Send(queue, body, how.into())).await.map(drop)
     }
 
-    /// The next message that is in no session; waits until there is one.
+    /// Waits for the next message that belongs to no session.
     async fn receive(&self, queue: &'static str) -> Result<Message, StoreError> {
         let message = self.request(Request::Receive(queue)).await?.message();
         Ok(message.expect("a receive waits for a message"))
     }
 
-    /// The next message, if there is one now.
+    /// Returns the next message without waiting.
     async fn try_receive(&self, queue: &'static str) -> Result<Option<Message>, StoreError> {
         self.request(Request::TryReceive(queue)).await.map(Response::message)
     }
 
-    /// A message that was deferred, if it is there.
+    /// Returns a deferred message, if it exists.
     async fn receive_deferred(&self, queue: &'static str, id: u32) -> Result<Option<Message>, StoreError> {
         self.request(Request::ReceiveDeferred(queue, id)).await.map(Response::message)
     }
 
-    /// Settles a message, or renews the lock on it: `false` when that is over, and another receiver may have the message.
+    /// Settles a message or renews its lock. Returns `false` if the lock has expired, so another receiver may have the
+    /// message.
     async fn settle(&self, queue: &'static str, message: &Message, how: Settle) -> Result<bool, StoreError> {
         self.request(Request::Settle(queue, message.id, message.receipt, how)).await.map(Response::was)
     }
 
-    /// The message is handled: `false` when it has been delivered again meanwhile.
+    /// Completes the message. Returns `false` if it has been redelivered.
     async fn acknowledge(&self, queue: &'static str, message: &Message) -> Result<bool, StoreError> {
         self.settle(queue, message, Settle::Acknowledge).await
     }
 
-    /// The message is given back: `false` when it has been delivered again meanwhile.
+    /// Abandons the message. Returns `false` if it has been redelivered.
     async fn give_back(&self, queue: &'static str, message: &Message) -> Result<bool, StoreError> {
         self.settle(queue, message, Settle::GiveBack).await
     }
@@ -157,12 +158,13 @@ pub trait QueuesClient: Clone {
         }
     }
 
-    /// The next message of the session, if there is one. [`StoreError::LockLost`] when the session is not the receiver's any more.
+    /// Returns the next message of the session, if any. Fails with [`StoreError::LockLost`] if the receiver has lost
+    /// the session.
     async fn receive_in(&self, queue: &'static str, session: &Session) -> Result<Option<Message>, StoreError> {
         self.request(Request::ReceiveIn(queue, session.clone())).await.map(Response::message)
     }
 
-    /// The session is given back, with what was not settled: `false` when it was lost before.
+    /// Releases the session and its unsettled messages. Returns `false` if the receiver had already lost it.
     async fn close_session(&self, queue: &'static str, session: &Session) -> Result<bool, StoreError> {
         self.request(Request::CloseSession(queue, session.clone())).await.map(Response::was)
     }

@@ -1,7 +1,7 @@
-//! Stores for data, as client traits: a distributed hash table, documents, messages, a search endpoint.
+//! Client traits for data stores: a distributed hash table, a document store, queues and a search endpoint.
 //!
-//! The types are generic over how they hold text: programs use [`String`], the simulator keeps the names inside a text apart.
-//! A production client implements each trait's one method `request`; everything else is written on top of it.
+//! The types are generic over their text type. Clients use [`String`], and the simulator uses a type that tracks the
+//! ids inside a text. A production client implements only each trait's `request`, on which the other methods are built.
 
 pub mod dht;
 pub mod documents;
@@ -24,36 +24,36 @@ use crate::Environment;
 /// Why a call to a store failed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Error)]
 pub enum StoreError {
-    /// No answer came in time. The call may have taken effect, may do so later, or never will.
+    /// The call timed out. It may have taken effect, may do so later, or may never do so.
     #[error("no answer in time")]
     Unknown,
-    /// The node or server cannot be reached. Nothing was done.
+    /// The node or server is unreachable. The call had no effect.
     #[error("unavailable")]
     Unavailable,
-    /// A document with the same value under a unique index is there (E11000). Nothing was done.
+    /// The write violates a unique index (E11000), and had no effect.
     #[error("duplicate key")]
     DuplicateKey,
     /// Another transaction has written the same document; this one is aborted (error 112, TransientTransactionError).
     #[error("write conflict")]
     WriteConflict,
-    /// The transaction is over or was never begun.
+    /// The transaction has ended or never began.
     #[error("no such transaction")]
     NoTransaction,
-    /// The operation needs a number, and the value is none.
+    /// The operation needs a number, and the value has another type.
     #[error("not a number")]
     NotANumber,
     /// The request is malformed.
     #[error("bad request")]
     BadRequest,
-    /// The receiver's lock on a session is over: another one may have it.
+    /// The receiver's lock on a session has expired, so another receiver may have the session.
     #[error("lock lost")]
     LockLost,
-    /// The store was stopped in the middle: some of the documents are changed, others are not.
+    /// The operation was interrupted after it had changed only some of the documents.
     #[error("stopped half done")]
     HalfDone,
 }
 
-/// The surroundings of a recipe that works on data.
+/// The environment of a recipe that uses data stores.
 pub trait DataEnvironment: Environment {
     /// The distributed hash table.
     type HashTable: HashTableClient + 'static;
@@ -68,7 +68,7 @@ pub trait DataEnvironment: Environment {
     fn hash_table(&self) -> Self::HashTable;
     /// The document store.
     fn documents(&self) -> Self::Documents;
-    /// Begins a transaction of documents.
+    /// Begins a transaction in the document store.
     async fn transaction(&self, isolation: Isolation) -> Result<Transaction<Self>, StoreError> {
         Transaction::begin(self, isolation).await
     }

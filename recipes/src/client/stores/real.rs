@@ -1,9 +1,9 @@
-//! Numbers with a fraction, as values that can be told apart.
+//! Floating-point numbers with total equality and order.
 
 use std::cmp::Ordering;
 use std::hash::{Hash, Hasher};
 
-/// A number with a fraction. Numbers are one when they have the same bits; their order has "not a number" first.
+/// A floating-point number. Two numbers are equal if their bits are, and NaN sorts first.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Real(pub f64);
 

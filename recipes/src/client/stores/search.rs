@@ -1,12 +1,12 @@
-//! A search endpoint: each query is answered by itself, and the answers may overtake each other.
+//! A search endpoint. Queries are independent, and their replies can arrive in any order.
 
 use std::future::Future;
 
 use super::StoreError;
 
-/// A client's handle.
+/// A client of the search endpoint.
 pub trait SearchClient: Clone {
-    /// What is found for the text, as the name of a result list: the same text always has the same result. Dropping the future
-    /// is the caller's "I do not care any more": the request is out, and its answer is thrown away.
+    /// Returns the name of the result list for a text, which is the same for equal texts. Dropping the future discards
+    /// the reply, but does not recall the request.
     fn query(&self, text: &str) -> impl Future<Output = Result<String, StoreError>>;
 }

@@ -1,4 +1,4 @@
-//! Values: what is stored under a key, and what documents are made of.
+//! The values of keys and documents.
 
 use std::borrow::Cow;
 use std::fmt;
@@ -8,19 +8,19 @@ use super::real::Real;
 /// The name of a field.
 pub type Field = Cow<'static, str>;
 
-/// The fields of a document, in their order, which counts: `{a: 1, b: 2}` is not `{b: 2, a: 1}`, neither to a filter nor to an index.
+/// The ordered fields of a document. Filters and indexes distinguish `{a: 1, b: 2}` from `{b: 2, a: 1}`.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub struct Doc<T = String>(Vec<(Field, Value<T>)>);
 
-/// Something that holds texts, which can be exchanged for texts of another kind.
+/// A value that contains texts, and can be mapped to another text type.
 pub trait Texts<T>: Sized {
-    /// The same with another kind of text.
+    /// This type with another text type.
     type With<U>;
 
-    /// The same with every text exchanged, always in the same order.
+    /// Converts every text, always in the same order.
     fn exchange<U>(self, to: &mut Exchange<'_, T, U>) -> Self::With<U>;
 
-    /// The same with every text replaced.
+    /// Maps every text with a function.
     fn map<U>(self, to: &mut dyn FnMut(T) -> U) -> Self::With<U> {
         self.exchange(&mut Exchange { text: to, field: &mut |_| {} })
     }
@@ -37,21 +37,21 @@ pub trait Texts<T>: Sized {
     }
 }
 
-/// What [`Texts::exchange`] does with each text, and who is shown the names of fields, which stay.
+/// The visitor of [`Texts::exchange`]. It converts each text, and sees each field name without changing it.
 pub struct Exchange<'a, T, U> {
-    /// Makes the new text.
+    /// Converts a text.
     pub text: &'a mut dyn FnMut(T) -> U,
-    /// Sees the name of each field.
+    /// Visits a field name.
     pub field: &'a mut dyn FnMut(&str),
 }
 
 impl<T, U> Exchange<'_, T, U> {
-    /// The new text.
+    /// Converts a text.
     pub fn text(&mut self, text: T) -> U {
         (self.text)(text)
     }
 
-    /// Shows the name of a field.
+    /// Visits a field name.
     pub fn field(&mut self, field: Field) -> Field {
         (self.field)(&field);
         field
@@ -82,27 +82,27 @@ pub enum Value<T = String> {
     Null,
     /// True or false.
     Bool(bool),
-    /// A whole number.
+    /// An integer.
     Int(i64),
-    /// A moment, in milliseconds.
+    /// A timestamp in milliseconds.
     Date(i64),
-    /// A text.
+    /// A string.
     Text(T),
     /// A list.
     List(Vec<Value<T>>),
-    /// Fields with values.
+    /// A document.
     Doc(Doc<T>),
-    /// A whole number of which the program says that it takes eight bytes.
+    /// An integer that the client has encoded in 64 bits.
     Long(i64),
-    /// A number with a fraction.
+    /// A floating-point number.
     Double(Real),
     /// An `ObjectId`: 24 hexadecimal digits, or a unique id of a client.
     Id(T),
-    /// Bytes of that kind: a UUID (4) as its text, others in hexadecimal digits.
+    /// Binary data with its subtype: a UUID (4) as text, and other subtypes in hexadecimal.
     Binary(u8, T),
 }
 
-/// A document.
+/// Builds a document.
 ///
 /// ```
 /// use overtake_recipes::client::stores::doc;
@@ -114,12 +114,12 @@ pub fn doc<const N: usize>(fields: [(&'static str, Value); N]) -> Value {
 }
 
 impl<T> Value<T> {
-    /// The number.
+    /// Returns the integer, if the value is one.
     pub fn as_int(&self) -> Option<i64> {
         if let Value::Int(number) | Value::Long(number) = self { Some(*number) } else { None }
     }
 
-    /// The text.
+    /// Returns the text, if the value is one.
     pub fn as_text(&self) -> Option<&T> {
         if let Value::Text(text) = self { Some(text) } else { None }
     }
@@ -129,17 +129,18 @@ impl<T> Value<T> {
         matches!(self, Value::Bool(true))
     }
 
-    /// The list.
+    /// Returns the list, if the value is one.
     pub fn as_list(&self) -> Option<&[Value<T>]> {
         if let Value::List(list) = self { Some(list) } else { None }
     }
 
-    /// The fields.
+    /// Returns the fields, if the value is a document.
     pub fn as_doc(&self) -> Option<&Doc<T>> {
         if let Value::Doc(doc) = self { Some(doc) } else { None }
     }
 
-    /// The value under a path such as `items.amount` or `items.0.amount`; `None` when it is missing. The empty path is the value itself.
+    /// Returns the value at a path such as `items.amount` or `items.0.amount`, or `None` if it is missing. The empty
+    /// path is the value itself.
     pub fn at(&self, path: &str) -> Option<&Value<T>> {
         if path.is_empty() {
             return Some(self);
@@ -151,8 +152,8 @@ impl<T> Value<T> {
         })
     }
 
-    /// The place under a path, made if it is missing: a list is filled up with nulls as far as that. `None` when something on the way has no
-    /// such part.
+    /// Returns the slot at a path, and creates it if it is missing, padding a list with nulls. Returns `None` if the
+    /// path leads through a value that cannot contain it.
     pub fn place(&mut self, path: &str) -> Option<&mut Value<T>> {
         let (mut at, mut rest) = (self, Some(path));
         while let Some(path) = rest {
@@ -177,7 +178,7 @@ impl<T> Value<T> {
         Some(at)
     }
 
-    /// Takes the field under a path away. An element of a list becomes null instead, so that the others keep their numbers.
+    /// Removes the field at a path. A list element becomes null instead, so that the others keep their indexes.
     pub fn remove(&mut self, path: &str) -> Option<Value<T>> {
         let (above, part) = path.rsplit_once('.').map_or((None, path), |(above, part)| (Some(above), part));
         let mut at = self;
@@ -196,7 +197,7 @@ impl<T> Value<T> {
     }
 }
 
-/// With how many nulls a list is filled up at most, as in MongoDB.
+/// The maximum number of nulls that pad a list, as in MongoDB.
 const MOST_PADDING: usize = 1_500_000;
 
 /// The first part of a path, and the rest.
@@ -204,7 +205,7 @@ pub fn first_part(path: &str) -> (&str, Option<&str>) {
     path.split_once('.').map_or((path, None), |(part, rest)| (part, Some(rest)))
 }
 
-/// The place in a list that a part of a path stands for: `0` and `12`, but not `01`.
+/// Parses a path segment as a list index: `0` and `12`, but not `01`.
 pub fn list_index(part: &str) -> Option<usize> {
     let written = part == "0" || !part.starts_with(['0', '+']);
     part.parse().ok().filter(|_| written)
@@ -217,7 +218,7 @@ impl<T> Default for Doc<T> {
 }
 
 impl<T> Doc<T> {
-    /// Without fields.
+    /// Creates an empty document.
     pub fn new() -> Self {
         Self::default()
     }
@@ -226,17 +227,17 @@ impl<T> Doc<T> {
         self.0.iter().position(|(name, _)| name == field)
     }
 
-    /// The value of a field.
+    /// Returns the value of a field.
     pub fn get(&self, field: &str) -> Option<&Value<T>> {
         self.0.iter().find(|(name, _)| name == field).map(|(_, value)| value)
     }
 
-    /// The value of a field, to be changed.
+    /// Returns the value of a field mutably.
     pub fn get_mut(&mut self, field: &str) -> Option<&mut Value<T>> {
         self.0.iter_mut().find(|(name, _)| name == field).map(|(_, value)| value)
     }
 
-    /// The value of a field, which is made behind the others if it is missing.
+    /// Returns the value of a field, and appends the field if it is missing.
     pub fn get_or_insert_with(&mut self, field: &str, value: impl FnOnce() -> Value<T>) -> &mut Value<T> {
         let at = self.position(field).unwrap_or_else(|| {
             self.0.push((Cow::Owned(field.to_owned()), value()));
@@ -245,12 +246,12 @@ impl<T> Doc<T> {
         &mut self.0[at].1
     }
 
-    /// Whether there is such a field.
+    /// Whether the field exists.
     pub fn contains(&self, field: &str) -> bool {
         self.position(field).is_some()
     }
 
-    /// Sets a field where it stands, or behind the others; answers the value before.
+    /// Sets a field in place, or appends it. Returns the previous value.
     pub fn insert(&mut self, field: impl Into<Field>, value: Value<T>) -> Option<Value<T>> {
         let field = field.into();
         match self.get_mut(&field) {
@@ -262,7 +263,7 @@ impl<T> Doc<T> {
         }
     }
 
-    /// Sets a field, which stands before all others from then on; answers the value before.
+    /// Sets a field and moves it to the front. Returns the previous value.
     pub fn insert_first(&mut self, field: impl Into<Field>, value: Value<T>) -> Option<Value<T>> {
         let field = field.into();
         let before = self.remove(&field);
@@ -270,27 +271,27 @@ impl<T> Doc<T> {
         before
     }
 
-    /// Takes a field away.
+    /// Removes a field.
     pub fn remove(&mut self, field: &str) -> Option<Value<T>> {
         self.position(field).map(|at| self.0.remove(at).1)
     }
 
-    /// The fields with their values, in their order.
+    /// Iterates over the fields and their values, in order.
     pub fn iter(&self) -> impl Iterator<Item = (&Field, &Value<T>)> {
         self.0.iter().map(|(field, value)| (field, value))
     }
 
-    /// The names of the fields, in their order.
+    /// Iterates over the field names, in order.
     pub fn fields(&self) -> impl Iterator<Item = &Field> {
         self.0.iter().map(|(field, _)| field)
     }
 
-    /// How many fields there are.
+    /// Returns the number of fields.
     pub fn len(&self) -> usize {
         self.0.len()
     }
 
-    /// Whether there are none.
+    /// Whether there are no fields.
     pub fn is_empty(&self) -> bool {
         self.0.is_empty()
     }
@@ -322,22 +323,22 @@ impl<T> FromIterator<(Field, Value<T>)> for Doc<T> {
 }
 
 impl Value {
-    /// The number under a path, 0 when there is none.
+    /// Returns the number at a path, or 0.
     pub fn int(&self, path: &str) -> i64 {
         self.at(path).and_then(Value::as_int).unwrap_or(0)
     }
 
-    /// The text under a path, empty when there is none.
+    /// Returns the text at a path, or the empty string.
     pub fn text(&self, path: &str) -> &str {
         self.at(path).and_then(Value::as_text).map_or("", String::as_str)
     }
 
-    /// The texts of a list, in its order; what is no text is left out.
+    /// Returns the texts of a list in order, and skips other values.
     pub fn strings(&self) -> Vec<String> {
         self.as_list().unwrap_or_default().iter().filter_map(|v| v.as_text().cloned()).collect()
     }
 
-    /// Sets the field under a path. Nothing happens when something on the way is no document.
+    /// Sets the field at a path. Does nothing if the path leads through a value that is not a document.
     pub fn set(&mut self, path: &str, value: impl Into<Value>) {
         if let Some(place) = self.place(path) {
             *place = value.into();
@@ -416,7 +417,7 @@ impl<T> Texts<T> for Value<T> {
     }
 }
 
-/// As JSON, nearly: field names without quotes.
+/// Formats the value like JSON, but without quotes around field names.
 impl<T: fmt::Display> fmt::Display for Value<T> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {

@@ -9,8 +9,8 @@ use super::value::{Doc, Field, Value};
 
 pub use transaction::{Transaction, Within};
 
-/// Which documents are meant. Paths reach into nested documents and lists: `items.amount` is the amount of any item, `items.0.amount` that of
-/// the first.
+/// A query filter. Paths reach into nested documents and lists: `items.amount` is the amount of any item, and
+/// `items.0.amount` that of the first.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Filter<T = String> {
     /// Every document.
@@ -27,28 +27,29 @@ pub enum Filter<T = String> {
     Gt(Field, Value<T>),
     /// `$gte`.
     Gte(Field, Value<T>),
-    /// `$in`: one of them.
+    /// `$in`: equals one of the values.
     In(Field, Vec<Value<T>>),
-    /// `$exists`: whether the field is there, be it null.
+    /// `$exists`: whether the field is present, even if it is null.
     Exists(Field, bool),
-    /// `$elemMatch`: one element of a list matches the whole filter. Its paths begin at the element; the empty path is the element itself.
+    /// `$elemMatch`: one element of a list matches the whole filter. Its paths begin at the element; the empty path is
+    /// the element itself.
     ElemMatch(Field, Box<Filter<T>>),
-    /// `$not`, `$nor`: it does not hold. A missing field is not less than 20, so it matches.
+    /// `$not`, `$nor`: the filter does not match. A missing field is not less than 20, so it matches the negation.
     Not(Box<Filter<T>>),
-    /// `$and`: all of them hold.
+    /// `$and`: all filters match.
     And(Vec<Filter<T>>),
-    /// `$or`: one of them holds.
+    /// `$or`: at least one filter matches.
     Or(Vec<Filter<T>>),
-    /// Any other operator by its name, with its field and what stands behind: `$size`; `$expr` has no field.
+    /// Any other operator, with its name, field and operand, such as `$size`. `$expr` has no field.
     Operator(Field, Field, Value<T>),
 }
 
-/// `$eq`: the value of the field is that, or an element of it.
+/// `$eq`: the field, or one of its elements, equals the value.
 pub fn eq(field: impl Into<Field>, value: impl Into<Value>) -> Filter {
     Filter::Eq(field.into(), value.into())
 }
 
-/// `$ne`: the value of the field is not that.
+/// `$ne`: the field does not equal the value.
 pub fn ne(field: impl Into<Field>, value: impl Into<Value>) -> Filter {
     Filter::Ne(field.into(), value.into())
 }
@@ -73,17 +74,17 @@ pub fn gte(field: impl Into<Field>, value: impl Into<Value>) -> Filter {
     Filter::Gte(field.into(), value.into())
 }
 
-/// `$in`: one of them.
+/// `$in`: the field equals one of the values.
 pub fn one_of<V: Into<Value>>(field: impl Into<Field>, values: impl IntoIterator<Item = V>) -> Filter {
     Filter::In(field.into(), values.into_iter().map(Into::into).collect())
 }
 
-/// `$nin`: none of them.
+/// `$nin`: the field equals none of the values.
 pub fn none_of<V: Into<Value>>(field: impl Into<Field>, values: impl IntoIterator<Item = V>) -> Filter {
     not(one_of(field, values))
 }
 
-/// `$exists`: the field is there, be it null.
+/// `$exists`: the field is present, even if it is null.
 pub fn exists(field: impl Into<Field>) -> Filter {
     Filter::Exists(field.into(), true)
 }
@@ -103,45 +104,46 @@ pub fn elem_match(field: impl Into<Field>, filter: Filter) -> Filter {
     Filter::ElemMatch(field.into(), Box::new(filter))
 }
 
-/// `$not`: it does not hold.
+/// `$not`: the filter does not match.
 pub fn not(filter: Filter) -> Filter {
     Filter::Not(Box::new(filter))
 }
 
-/// `$and`: all of them hold.
+/// `$and`: all filters match.
 pub fn and(filters: impl IntoIterator<Item = Filter>) -> Filter {
     Filter::And(filters.into_iter().collect())
 }
 
-/// `$or`: one of them holds.
+/// `$or`: at least one filter matches.
 pub fn or(filters: impl IntoIterator<Item = Filter>) -> Filter {
     Filter::Or(filters.into_iter().collect())
 }
 
-/// A change of one document.
+/// An update operator.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Change<T = String> {
     /// `$set`.
     Set(Field, Value<T>),
-    /// `$inc`: a missing field is made; null or another type is an error ([`StoreError::NotANumber`]).
+    /// `$inc`. Creates a missing field, and fails on null or another type ([`StoreError::NotANumber`]).
     Inc(Field, i64),
     /// `$unset`.
     Unset(Field),
-    /// `$push`: a missing list is made.
+    /// `$push`. Creates a missing list.
     Push(Field, Value<T>),
-    /// `$addToSet`: pushes unless it is in.
+    /// `$addToSet`: appends the value unless the list contains it.
     AddToSet(Field, Value<T>),
-    /// `$pull`: takes all equal elements out.
+    /// `$pull`: removes all equal elements.
     Pull(Field, Value<T>),
     /// `$setOnInsert`: only if the upsert inserts.
     SetOnInsert(Field, Value<T>),
     /// `$currentDate`: the server's clock.
     CurrentDate(Field),
-    /// `$min`: sets if less, or missing.
+    /// `$min`: sets the field if the value is smaller or the field is missing.
     Min(Field, Value<T>),
-    /// `$max`: sets if greater, or missing.
+    /// `$max`: sets the field if the value is greater or the field is missing.
     Max(Field, Value<T>),
-    /// Any other operator by its name, with its field and what stands behind: `$mul`, `$push` with `$each`. A stage of a pipeline has no field.
+    /// Any other operator, with its name, field and operand, such as `$mul` or `$push` with `$each`. A pipeline stage
+    /// has no field.
     Operator(Field, Field, Value<T>),
 }
 
@@ -165,12 +167,12 @@ pub fn push(field: impl Into<Field>, value: impl Into<Value>) -> Change {
     Change::Push(field.into(), value.into())
 }
 
-/// `$addToSet`: pushes unless it is in.
+/// `$addToSet`: appends the value unless the list contains it.
 pub fn add_to_set(field: impl Into<Field>, value: impl Into<Value>) -> Change {
     Change::AddToSet(field.into(), value.into())
 }
 
-/// `$pull`: takes all equal elements out.
+/// `$pull`: removes all equal elements.
 pub fn pull(field: impl Into<Field>, value: impl Into<Value>) -> Change {
     Change::Pull(field.into(), value.into())
 }
@@ -180,111 +182,113 @@ pub fn set_on_insert(field: impl Into<Field>, value: impl Into<Value>) -> Change
     Change::SetOnInsert(field.into(), value.into())
 }
 
-/// `$min`: sets if less, or missing.
+/// `$min`: sets the field if the value is smaller or the field is missing.
 pub fn min(field: impl Into<Field>, value: impl Into<Value>) -> Change {
     Change::Min(field.into(), value.into())
 }
 
-/// `$max`: sets if greater, or missing.
+/// `$max`: sets the field if the value is greater or the field is missing.
 pub fn max(field: impl Into<Field>, value: impl Into<Value>) -> Change {
     Change::Max(field.into(), value.into())
 }
 
-/// How much of each other concurrent transactions see.
+/// A transaction's isolation level.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub enum Isolation {
-    /// Each statement sees what is committed by then; written and locked rows are locked until the end, others wait.
+    /// Each statement sees the latest committed data. Written and locked rows stay locked until the transaction ends,
+    /// and other transactions wait for them.
     ReadCommitted,
-    /// All reads are of the moment of the first; the second writer of a document is aborted ([`StoreError::WriteConflict`]).
+    /// All reads see the snapshot of the first. The second writer of a document is aborted
+    /// ([`StoreError::WriteConflict`]).
     Snapshot,
-    /// As if one after the other: a commit is refused when something that was read, or looked for, has changed.
+    /// Transactions behave as if they ran serially. A commit fails if the result of any of its reads or queries has
+    /// changed.
     Serialisable,
 }
 
-/// Whether find-and-modify answers the document as it was or as it is now.
+/// Which version of the document find-and-modify returns.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub enum Returning {
-    /// As it was.
+    /// The document before the update.
     Before,
-    /// As it is now.
+    /// The document after the update.
     After,
 }
 
-/// In which order documents are taken: by these fields, the first before the others. `true`: the largest first.
+/// A sort order: fields by priority, each with `true` for descending.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Sort(pub Vec<(Field, bool)>);
 
-/// What became of an update or a replace. `matched` counts documents found, `modified` those that really changed: `$set` to the
-/// present value gives 1 and 0.
+/// The result of an update or a replace. A `$set` to the current value has `matched` 1 and `modified` 0.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct UpdateResult<T = String> {
-    /// Documents found.
+    /// The number of documents that matched.
     pub matched: u32,
-    /// Documents changed.
+    /// The number of documents that changed.
     pub modified: u32,
-    /// The `_id` of the document that the upsert has made.
+    /// The `_id` of the document that an upsert inserted.
     pub upserted: Option<Value<T>>,
 }
 
-/// What is done to a collection.
+/// An operation on a collection.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Op<T = String> {
-    /// All that match, in the order of their making, or sorted.
+    /// Finds all matching documents, sorted or in insertion order.
     Find(Filter<T>, Option<Sort>),
-    /// The first that matches.
+    /// Finds the first matching document.
     FindOne(Filter<T>),
-    /// The first that matches, locked until the transaction ends. What does not exist cannot be locked.
+    /// Finds the first matching document, and locks it until the transaction ends. A missing document cannot be locked.
     FindForUpdate(Filter<T>),
-    /// How many match.
+    /// Counts the matching documents.
     Count(Filter<T>),
-    /// What the stages of a pipeline make of the collection, as the manual writes them: `{$match: {…}}`, `{$group: {…}}`.
+    /// Runs an aggregation pipeline, with stages in MongoDB's syntax: `{$match: {…}}`, `{$group: {…}}`.
     Aggregate(Vec<Value<T>>),
-    /// Makes a unique index on these fields, unless it is there.
+    /// Creates a unique index on these fields, unless it exists.
     CreateIndex(Vec<&'static str>),
-    /// Makes a document; without `_id` the store draws one.
+    /// Inserts a document. The store generates a missing `_id`.
     Insert(Value<T>),
-    /// Exchanges all fields but `_id` of the first that matches; `true`: makes one if none does. A document with operators is
-    /// an error.
+    /// Replaces all fields except `_id` in the first matching document; `true` upserts. The replacement must not
+    /// contain operators.
     Replace(Filter<T>, Value<T>, bool),
-    /// Changes the first that matches; `true`: makes one if none does, in two steps where no unique index stands guard.
+    /// Updates the first matching document; `true` upserts. Without a unique index, an upsert takes two steps.
     UpdateOne(Filter<T>, Vec<Change<T>>, bool),
-    /// Changes all that match, one after the other: other operations come in between.
+    /// Updates all matching documents, one at a time. Other operations can interleave.
     UpdateMany(Filter<T>, Vec<Change<T>>),
-    /// The old shell's `update` with a plain document: **replaces** the first that matches.
+    /// The legacy shell's `update` with a plain document, which **replaces** the first matching document.
     LegacyUpdate(Filter<T>, Value<T>, bool),
-    /// Changes the first that matches and answers it.
+    /// Updates the first matching document and returns it.
     FindAndModify(Filter<T>, Option<Sort>, Vec<Change<T>>, Returning, bool),
-    /// Deletes the first that matches, and answers it.
+    /// Deletes the first matching document and returns it.
     FindAndDelete(Filter<T>, Option<Sort>),
-    /// Deletes the first that matches.
+    /// Deletes the first matching document.
     DeleteOne(Filter<T>),
-    /// Deletes all that match, one after the other.
+    /// Deletes all matching documents, one at a time.
     DeleteMany(Filter<T>),
     /// Begins a transaction.
     Begin(Isolation),
-    /// Ends a transaction; all of it takes effect at once, or none.
+    /// Commits a transaction atomically.
     Commit,
-    /// Ends a transaction without effect.
+    /// Aborts a transaction.
     Abort,
 }
 
-/// What a client asks of the store.
+/// A request to the store.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Request<T = String> {
     /// The collection.
     pub collection: &'static str,
-    /// What.
+    /// The operation.
     pub op: Op<T>,
-    /// The client's transaction of that number; `None`: outside of any.
+    /// The number of the client's transaction, or `None` outside a transaction.
     pub transaction: Option<u8>,
-    /// A number by which the store knows a write that is sent again (retryable writes): it takes effect once, and is answered
-    /// as the first time. Of those that [`in_session`] makes it keeps the newest turn of each session.
+    /// The id of a retryable write, which takes effect once and always gets the same reply. For ids from
+    /// [`in_session`], the store remembers only the latest turn of each session.
     pub operation: Option<u32>,
     /// Reads go to a replica, which may lag.
     pub secondary: bool,
 }
 
-/// The number of a write that a session of a client library sends in one of its turns, which are counted in a circle.
+/// Returns the id of a retryable write from a driver's session and its turn (transaction number), which wraps around.
 ///
 /// ```
 /// use overtake_recipes::client::stores::documents::{in_session, turn_of};
@@ -295,15 +299,15 @@ pub fn in_session(session: u8, turn: i64, statement: u32) -> u32 {
     (u32::from(session) + 1) << 24 | (turn as u32 % TURNS) << 20 | statement
 }
 
-/// How many turns a session has before it begins with the first again.
+/// The number of turns after which a session's counter wraps around.
 pub const TURNS: u32 = 16;
 
-/// The session and the turn of a number that [`in_session`] has made.
+/// Returns the session and the turn of an id from [`in_session`].
 pub fn turn_of(operation: u32) -> Option<(u8, u32)> {
     Some(((operation >> 24).checked_sub(1)? as u8, operation >> 20 & (TURNS - 1)))
 }
 
-/// What the store answers.
+/// The store's reply.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Response<T = String> {
     /// CreateIndex, Begin, Commit, Abort.
@@ -320,50 +324,50 @@ pub enum Response<T = String> {
     Updated(UpdateResult<T>),
 }
 
-/// A client's handle.
+/// A client of the document store.
 pub trait DocumentsClient: Clone {
     /// Sends a request.
     async fn request(&self, request: Request) -> Result<Response, StoreError>;
 
-    /// A number for a transaction, which no other that is open has. Use [`Transaction`], which keeps count.
+    /// Allocates a number that no open transaction has. Prefer [`Transaction`], which manages it.
     fn reserve_transaction(&self) -> u8;
 
-    /// That number may be used again.
+    /// Frees a transaction number.
     fn release_transaction(&self, number: u8);
 
-    /// An operation outside of any transaction.
+    /// Runs an operation outside any transaction.
     async fn run(&self, collection: &'static str, op: Op) -> Result<Response, StoreError> {
         self.request(Request { collection, op, transaction: None, operation: None, secondary: false }).await
     }
 
-    /// An operation inside the client's transaction of that number (begins and ends it, too).
+    /// Runs an operation, including a begin or a commit, in the transaction with this number.
     async fn within(&self, transaction: u8, collection: &'static str, op: Op) -> Result<Response, StoreError> {
         let transaction = Some(transaction);
         self.request(Request { collection, op, transaction, operation: None, secondary: false }).await
     }
 
-    /// A write that the store knows again by its number, which the client must not use for another.
+    /// Runs a retryable write. The client must not use its number for another write.
     async fn retryable(&self, operation: u32, collection: &'static str, op: Op) -> Result<Response, StoreError> {
         let operation = Some(operation);
         self.request(Request { collection, op, transaction: None, operation, secondary: false }).await
     }
 
-    /// A read at a replica.
+    /// Reads from a replica.
     async fn at_replica(&self, collection: &'static str, op: Op) -> Result<Response, StoreError> {
         self.request(Request { collection, op, transaction: None, operation: None, secondary: true }).await
     }
 
-    /// The first document that matches.
+    /// Returns the first matching document.
     async fn find_one(&self, collection: &'static str, filter: Filter) -> Result<Option<Value>, StoreError> {
         self.run(collection, Op::FindOne(filter)).await.map(Response::document)
     }
 
-    /// All documents that match, in the order of their making.
+    /// Returns all matching documents, in insertion order.
     async fn find(&self, collection: &'static str, filter: Filter) -> Result<Vec<Value>, StoreError> {
         self.run(collection, Op::Find(filter, None)).await.map(Response::documents)
     }
 
-    /// Makes a document; answers its `_id`.
+    /// Inserts a document and returns its `_id`.
     async fn insert(&self, collection: &'static str, document: Value) -> Result<Value, StoreError> {
         match self.run(collection, Op::Insert(document)).await? {
             Response::Inserted(id) => Ok(id),
@@ -371,7 +375,7 @@ pub trait DocumentsClient: Clone {
         }
     }
 
-    /// Exchanges all fields of the first document that matches.
+    /// Replaces the first matching document.
     async fn replace_one(
         &self,
         collection: &'static str,
@@ -381,7 +385,7 @@ pub trait DocumentsClient: Clone {
         self.run(collection, Op::Replace(filter, document, false)).await.map(Response::updated)
     }
 
-    /// Changes the first document that matches.
+    /// Updates the first matching document.
     async fn update_one(
         &self,
         collection: &'static str,
@@ -391,7 +395,7 @@ pub trait DocumentsClient: Clone {
         self.run(collection, Op::UpdateOne(filter, changes, false)).await.map(Response::updated)
     }
 
-    /// The same; makes a document if none matches.
+    /// Updates the first matching document, or inserts one if none matches.
     async fn upsert_one(
         &self,
         collection: &'static str,
@@ -401,7 +405,7 @@ pub trait DocumentsClient: Clone {
         self.run(collection, Op::UpdateOne(filter, changes, true)).await.map(Response::updated)
     }
 
-    /// Changes all documents that match, one after the other.
+    /// Updates all matching documents, one at a time.
     async fn update_many(
         &self,
         collection: &'static str,
@@ -411,7 +415,7 @@ pub trait DocumentsClient: Clone {
         self.run(collection, Op::UpdateMany(filter, changes)).await.map(Response::updated)
     }
 
-    /// Changes the first document that matches, and answers it as it was or as it is now.
+    /// Updates the first matching document, and returns it as it was before or after the update.
     async fn find_and_modify(
         &self,
         collection: &'static str,
@@ -423,13 +427,13 @@ pub trait DocumentsClient: Clone {
         self.run(collection, op).await.map(Response::document)
     }
 
-    /// Deletes the first document that matches: whether there was one.
+    /// Deletes the first matching document, and returns whether there was one.
     async fn delete_one(&self, collection: &'static str, filter: Filter) -> Result<bool, StoreError> {
         Ok(self.run(collection, Op::DeleteOne(filter)).await?.count() > 0)
     }
 }
 
-/// What an operation answers. Each panics when it is another response.
+/// Accessors for a reply. Each panics on another variant.
 impl Response {
     /// The document of a [`Response::Document`].
     pub fn document(self) -> Option<Value> {

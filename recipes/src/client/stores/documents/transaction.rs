@@ -1,4 +1,4 @@
-//! Transactions as values: begun, used, committed, and aborted where they are dropped before.
+//! Transactions that abort when they are dropped.
 
 use std::cell::Cell;
 use std::future::Future;
@@ -8,7 +8,7 @@ use std::rc::Rc;
 use super::super::{DataEnvironment, StoreError};
 use super::{DocumentsClient, Isolation, Op, Request, Response};
 
-/// A transaction that is open. All that is asked of it happens within it; a drop aborts it.
+/// An open transaction. All its operations run inside the transaction, and dropping it aborts the transaction.
 ///
 /// ```
 /// use overtake_recipes::DataEnvironment;
@@ -33,7 +33,8 @@ pub struct Transaction<E: DataEnvironment> {
     within: Within<E::Documents>,
 }
 
-/// The document store as it is seen from within a transaction. One that is kept after the end is answered [`StoreError::NoTransaction`].
+/// A document client that is bound to a transaction. After the transaction ends, its calls fail with
+/// [`StoreError::NoTransaction`].
 #[derive(Clone)]
 pub struct Within<D> {
     documents: D,
@@ -45,7 +46,7 @@ pub struct Within<D> {
 struct State {
     /// The store has ended it.
     over: bool,
-    /// Requests without an answer: they may still arrive.
+    /// Requests without a reply, which may still arrive.
     unanswered: u8,
 }
 
@@ -59,18 +60,18 @@ impl<E: DataEnvironment> Transaction<E> {
         Ok(transaction)
     }
 
-    /// Ends the transaction: all of it takes effect at once, or none. After [`StoreError::Unknown`] it can be called again, and is then
-    /// answered as the first time.
+    /// Commits the transaction atomically. After [`StoreError::Unknown`], a retry returns the result of the first
+    /// attempt.
     ///
     /// # Errors
-    /// Those of the store; after any but [`StoreError::Unknown`] nothing has taken effect.
+    /// The store's error. Unless it is [`StoreError::Unknown`], nothing has taken effect.
     pub async fn commit(&self) -> Result<(), StoreError> {
         self.run("", Op::Commit).await.map(drop)
     }
 }
 
 impl<D: DocumentsClient> Within<D> {
-    /// The number is free again, unless something may still arrive that was sent under it.
+    /// Frees the transaction's number, unless one of its requests may still arrive.
     fn give_back(&self) {
         if self.state.get().unanswered == 0 {
             self.documents.release_transaction(self.number);

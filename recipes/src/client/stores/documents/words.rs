@@ -1,4 +1,4 @@
-//! Requests and responses as they stand in stories.
+//! Formats requests and responses for counterexamples.
 
 use std::fmt;
 
@@ -53,7 +53,7 @@ impl<T: fmt::Display> fmt::Display for Change<T> {
     }
 }
 
-/// As it stands in stories: `update baskets where guid = b1: amount + 1`.
+/// The form used in counterexamples: `update baskets where guid = b1: amount + 1`.
 impl<T: fmt::Display> fmt::Display for Request<T> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let name = self.collection;
