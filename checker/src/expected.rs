@@ -1,7 +1,8 @@
-//! The manifest: what every scenario is expected to end with, to the last state, as text.
+//! The manifest: each scenario's expected verdict and exact counts, as text.
 //!
-//! One line a scenario: `name | bounds | expected | states | transitions | depth`. The numbers are those of [`behaviours`] in the world
-//! without reductions, where it is not too large. Of a scenario that must break, only the length of its shortest story is kept.
+//! Each scenario has one line: `name | bounds | expected | states | transitions | depth`. The numbers come from
+//! [`behaviours`] on the unreduced world, unless that is too large. For an expected violation, only the length of the
+//! shortest counterexample is recorded.
 
 use std::fmt;
 use std::str::FromStr;
@@ -14,9 +15,9 @@ use crate::scenario::{Expected, Scenario};
 use crate::search::space::WorldSpace;
 use crate::search::{Behaviours, behaviours};
 
-/// Checks a scenario so that its expected verdict can be seen: where another property than the expected one is
-/// violated first, the search goes on until every violation is found. The answer is the same in every run: a
-/// scenario that must break is searched by one thread.
+/// Checks a scenario for its expected verdict. If another property is violated first, the search continues until it has
+/// found every violation. A scenario with an expected violation is searched by one thread, so the result is
+/// deterministic.
 ///
 /// # Errors
 /// As [`check`].
@@ -49,10 +50,10 @@ pub fn expected_finding<'a>(scenario: &Scenario, checked: &'a Checked) -> Option
     findings.iter().find(|f| f.property == *property)
 }
 
-/// Whether the verdict is the expected one; if not, a sentence says what it is instead.
+/// Checks that the verdict is the expected one.
 ///
 /// # Errors
-/// The sentence.
+/// A description of the actual verdict.
 pub fn as_expected(scenario: &Scenario, checked: &Checked) -> Result<(), String> {
     let found = |findings: &[Finding]| {
         let told = |f: &Finding| format!("{:?} is violated ({})", f.property, f.because);
@@ -81,7 +82,7 @@ pub struct Entry {
     pub states: Option<usize>,
     /// Pairs of them with a step between; `None` likewise.
     pub transitions: Option<usize>,
-    /// Steps to the state that is farthest away (0 where they are not counted), or those of the shortest story.
+    /// The distance to the farthest state (0 if states are not counted), or the length of the shortest counterexample.
     pub depth: usize,
 }
 
@@ -206,7 +207,8 @@ impl Manifest {
         self.entries.iter().find(|entry| entry.name == name)
     }
 
-    /// The same with the counts of an earlier one where this has none: a world that is nearly too large is counted in some builds only.
+    /// Fills in missing counts from an earlier manifest. A world that is nearly too large is counted only in some
+    /// builds.
     #[must_use]
     pub fn with_counts_of(mut self, earlier: &Manifest) -> Self {
         for entry in self.entries.iter_mut().filter(|entry| entry.states.is_none()) {

@@ -1,7 +1,7 @@
 //! The fault frontier of a scenario: the smallest sets of faults that break it, and the largest that it survives.
 //!
-//! A fault that is allowed need not strike, so whatever breaks a scenario, more faults break it too; and each set that it survives is
-//! one proof.
+//! An allowed fault need not occur, so a violation persists when more faults are allowed. Each set of faults that a
+//! scenario survives is one proof.
 
 use std::sync::atomic::Ordering;
 
@@ -11,7 +11,7 @@ use crate::decide::{Decided, decide};
 use crate::scenario::Scenario;
 use crate::search::Limits;
 
-/// What is known of the sets of faults.
+/// The verdicts for the sets of faults.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Frontier {
     /// The minimal sets that break the scenario, with the names of properties that are violated (there may be more).
@@ -34,8 +34,8 @@ fn within(small: Budget, large: Budget) -> bool {
     small.iter().all(|(fault, n)| n <= large.get(fault))
 }
 
-/// The sets of at most `most` faults within the bounds, small ones first. Those with more restarts than crashes are left out: nothing is
-/// dead that could start again.
+/// The sets of at most `most` faults within the bounds, small ones first. Those with more restarts than crashes are
+/// left out: nothing is dead that could start again.
 fn budgets(bounds: Budget, most: u32) -> Vec<Budget> {
     let mut all = vec![Budget::NONE];
     for fault in Fault::ALL {
@@ -47,8 +47,8 @@ fn budgets(bounds: Budget, most: u32) -> Vec<Budget> {
     all
 }
 
-/// Searches with each set of at most `most` faults within the bounds; `started` is told each before it is searched. Kinds of faults
-/// that can never strike are left out.
+/// Searches with each set of at most `most` faults within the bounds, and calls `started` before each search. Skips
+/// kinds of faults that cannot occur.
 ///
 /// # Errors
 /// A sentence, when a program breaks the rules.

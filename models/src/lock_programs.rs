@@ -19,7 +19,7 @@ pub async fn session_lost(ctx: &Context) {
     while session.next().await != WatchedEvent::Session(SessionState::Expired) {}
 }
 
-/// Works inside the critical section until the work is done or the client learns that its session is over.
+/// Works inside the critical section until the work is done or the client learns that its session has expired.
 pub async fn section(ctx: &Context) {
     select(std::pin::pin!(ctx.work("work")), std::pin::pin!(session_lost(ctx))).await;
 }

@@ -30,7 +30,7 @@ use template::{Hole, Key, intern, template};
 /// the index counts its sessions (from 1) or its unique ids (from 0).
 pub type OwnerId = u16;
 
-/// How the panics start that say what a world cannot hold. They are no outcome of a program.
+/// The prefix of panics that report a limit of the checker. They are not outcomes of a program.
 pub const LIMIT: &str = overtake_platform::refusal::PANIC_PREFIX;
 
 /// Histories number their names from here on, so that other numbers in a program's memory are hardly taken for names.
@@ -67,7 +67,8 @@ pub fn slot_of(who: OwnerId) -> usize {
     (who / PER_CLIENT) as usize
 }
 
-/// The number of a session as the running program sees it: where its ids are turned, so is this, in its last four digits.
+/// The number of a session as the running program sees it: where its ids are turned, so is this, in its last four
+/// digits.
 pub(crate) fn shown_session(session: OwnerId) -> i64 {
     session_number(if look_of_ids() == 2 { !session } else { session })
 }
@@ -163,8 +164,8 @@ pub struct Text {
 /// The name of a node that no service holds any more, when the world forgets such names.
 pub const GONE: i32 = -1;
 
-/// The number of a template depends on what the process has seen before; what is hashed must not, because symmetry sorts
-/// by hashes, and the same scenario must have the same states and stories in every run.
+/// The number of a template depends on what the process has seen before; what is hashed must not, because symmetry
+/// sorts by hashes, and the same scenario must have the same states and stories in every run.
 impl Hash for Text {
     fn hash<H: Hasher>(&self, state: &mut H) {
         let t = template(self.template);
@@ -302,7 +303,7 @@ impl Text {
         template(self.template).shape()
     }
 
-    /// The sequence number that stands last, if any.
+    /// Returns the last sequence number in the text, if any.
     pub fn last_seq(self) -> Option<i32> {
         template(self.template).seqs.checked_sub(1).map(|i| self.seq[i])
     }
@@ -344,7 +345,7 @@ impl Text {
         }
     }
 
-    /// The full text, as a program sees it: what [`fmt::Display`] writes, without the machinery of formatting.
+    /// Returns the full text as a program sees it. This equals the output of [`fmt::Display`], but is faster.
     pub fn full(self) -> String {
         let (mut out, look) = (String::with_capacity(64), look_of_ids());
         self.fill(

@@ -1,4 +1,4 @@
-//! What can be typed.
+//! The subcommands and their flags.
 
 use std::path::PathBuf;
 use std::time::Duration;
@@ -215,7 +215,7 @@ impl Command {
     }
 }
 
-/// How to search.
+/// The flags for a search.
 #[derive(Clone, Debug, Args)]
 #[command(next_help_heading = "Search")]
 pub(super) struct Search {
@@ -248,7 +248,7 @@ pub(super) struct Search {
     pub order: Option<String>,
 }
 
-/// Where results go.
+/// The flags for output.
 #[derive(Clone, Debug, Args)]
 #[command(next_help_heading = "Output")]
 pub(super) struct Output {
@@ -267,17 +267,17 @@ pub(super) struct Output {
 }
 
 impl Search {
-    /// The defaults, with so many threads.
+    /// The defaults, with this number of threads.
     pub fn with_threads(threads: Option<u16>) -> Self {
         Self { threads, ..Cli::parse_from([""]).search }
     }
 
-    /// Threads wanted, or as many as there are cores.
+    /// The requested number of threads, or the number of cores.
     pub fn threads(&self) -> usize {
         self.threads.map_or_else(|| Options::default().limits.threads, usize::from)
     }
 
-    /// As the library has it.
+    /// Converts the flags to the library's options.
     pub fn options(&self) -> Options {
         if self.order.is_some() {
             notice("`--order` has no effect: every search is breadth-first; use `hunt` for deep violations");
@@ -294,7 +294,7 @@ impl Search {
         options
     }
 
-    /// What differs from the defaults, as it is typed.
+    /// The flags that differ from the defaults.
     pub fn typed(&self) -> Vec<String> {
         let default = Self::with_threads(None);
         let mut typed = Vec::new();

@@ -1,4 +1,4 @@
-//! `check`: some scenarios, told at length.
+//! `check`: checks scenarios and explains each result.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -123,8 +123,7 @@ pub(super) fn check(
     failure.map_or(Ok(exit), Err)
 }
 
-/// A scenario that must break is searched by one thread, unless told otherwise: the answer is then the same in
-/// every run.
+/// A scenario with an expected violation is searched by one thread by default, so that the result is deterministic.
 fn options_for(scenario: &Scenario, search: &Search, options: &Options) -> Options {
     let mut options = options.clone();
     options.limits.progress = Arc::default();
@@ -143,7 +142,7 @@ pub(super) fn watched(scenario: &Scenario, search: &Search, options: &Options) -
     })
 }
 
-/// What was looked at, and what was seen to happen.
+/// Prints the properties that hold and the goals that were reached.
 fn held(scenario: &Scenario, checked: &Checked) -> Outcome<()> {
     let is_tested = |p: &&Property| !checked.coverage.iter().any(|coverage| coverage.untested.contains(&p.name));
     let tested = scenario.all_properties().iter().filter(is_tested);
@@ -153,7 +152,7 @@ fn held(scenario: &Scenario, checked: &Checked) -> Outcome<()> {
     if seen.is_empty() { Ok(()) } else { field("seen", names(&seen)) }
 }
 
-/// What is searched, and how.
+/// Prints the properties and the search options.
 fn parameters(scenario: &Scenario, options: &Options) -> Outcome<()> {
     let names: Vec<&str> = scenario.all_properties().iter().map(|p| p.name).collect();
     field("properties", names.join(", "))?;
@@ -168,7 +167,7 @@ fn parameters(scenario: &Scenario, options: &Options) -> Outcome<()> {
     field("reductions", if used.is_empty() { "none".into() } else { used.join(", ") })
 }
 
-/// The answer: verdict, scenario, bounds. How many states there are depends on the compiler, so it is not said here.
+/// Prints the verdict, the scenario and its bounds. It omits the number of states, which depends on the compiler.
 pub(super) fn verdict(result: &ScenarioResult, about: &str) -> Outcome<()> {
     let style = match result.verdict_exit {
         Exit::AsExpected => GOOD,
@@ -203,7 +202,7 @@ pub(super) fn verdict(result: &ScenarioResult, about: &str) -> Outcome<()> {
     }
 }
 
-/// Numbers of the search.
+/// Prints the statistics of the search.
 fn numbers(result: &ScenarioResult) -> Outcome<()> {
     let depth = if result.seen.depth > 0 { format!(", depth {}", result.seen.depth) } else { String::new() };
     let transitions = grouped(result.seen.transitions);
@@ -219,10 +218,10 @@ fn numbers(result: &ScenarioResult) -> Outcome<()> {
     field("collision", format!("probability of a hash collision: {}", odds(result.collision_odds)))
 }
 
-/// Who searches more states than that is told of random runs.
+/// The number of states above which `hunt` is suggested.
 const GROWN: usize = 100_000;
 
-/// What else may help, where a search has grown and proved nothing, or has found something late.
+/// Suggests `hunt` after a large search that was not a proof.
 fn hint(line: &CommandLine, scenario: &Scenario, bounds: &Bounds, checked: &Checked) -> Outcome<()> {
     let proved = matches!(checked.verdict, Verdict::Proved | Verdict::NotCheckable(_));
     if proved || checked.seen.states < GROWN {
@@ -233,7 +232,7 @@ fn hint(line: &CommandLine, scenario: &Scenario, bounds: &Bounds, checked: &Chec
     field("hunt", line.command_for("hunt", scenario, bounds))
 }
 
-/// A finding: what goes wrong, the timeline, and every step in sentences if wanted.
+/// Prints a counterexample: the violation, the timeline and, if `verbose`, every step in sentences.
 pub(super) fn finding(checked: &Checked, finding: &Finding, verbose: bool, is_told: bool) -> Outcome<()> {
     say("")?;
     paragraph(2, &styled(BUG, headline(&finding.because)))?;
@@ -252,7 +251,7 @@ pub(super) fn finding(checked: &Checked, finding: &Finding, verbose: bool, is_to
     printed(&checked.world, &finding.taken)
 }
 
-/// What each process has printed. A stack trace has its message at the start or at the end, so the middle is left out.
+/// Prints each process's output. A stack trace has its message at the start or at the end, so the middle is left out.
 fn printed(world: &World, taken: &[Taken]) -> Outcome<()> {
     const MAX_LINES: usize = 16;
     let states = std::iter::once(world.initial()).chain(taken.iter().map(|taken| &taken.state[..]));
@@ -277,7 +276,7 @@ fn printed(world: &World, taken: &[Taken]) -> Outcome<()> {
     Ok(())
 }
 
-/// What repairs it, where it is kept, and what can be done with it.
+/// Prints the commands that check the fix, and that replay and explore the trace.
 fn kept(line: &CommandLine, scenario: &Scenario, file: &str) -> Outcome<()> {
     let file = quoted(file);
     if let Some(repair) = scenario.repair() {
@@ -289,7 +288,7 @@ fn kept(line: &CommandLine, scenario: &Scenario, file: &str) -> Outcome<()> {
     field("explore", format!("{} explore {file}", line.program))
 }
 
-/// A run in sentences: how it starts, its steps numbered, and how things stand at the end.
+/// Prints a run in sentences: the initial state, the numbered steps and the final state.
 pub(super) fn explain(world: &World, taken: &[Taken], cycle: usize) -> Outcome<()> {
     paragraph(6, &opening(world))?;
     for (at, sentence) in sentences(world, taken, cycle).iter().enumerate() {

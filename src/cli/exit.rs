@@ -66,7 +66,7 @@ impl From<Exit> for ExitCode {
     }
 }
 
-/// Why a command cannot go on: one sentence that says what to do, and the code.
+/// An error that ends a command: a message with advice, and the exit code.
 #[derive(Clone, Debug)]
 pub(super) struct Failure {
     pub exit: Exit,

@@ -1,4 +1,4 @@
-//! Reading and writing: whole files or nothing, and a sentence when it cannot be done.
+//! Reads files and writes them atomically.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -37,7 +37,7 @@ pub(super) fn replace(path: &Path, text: &str) -> Outcome<()> {
     output::replace(path, text).map_err(|error| cannot_write(path, &error))
 }
 
-/// Stores the text of a trace at the path, or under a numbered name if another trace is there; returns where.
+/// Stores the text of a trace at the path, or under a numbered name if another trace is there. Returns the path used.
 pub(super) fn store_trace(path: &Path, text: &str) -> Outcome<PathBuf> {
     output::store_trace(path, text).map_err(|error| cannot_write(path, &error))
 }
@@ -52,7 +52,7 @@ pub(super) fn read_trace(path: &Path) -> Outcome<Trace> {
     Trace::read(path).map_err(Failure::bad_input)
 }
 
-/// Writes a trace into the folder, under a name with the bounds if they are `other` ones than the scenario's own; answers where.
+/// Writes a trace into the folder and returns its path. The name includes `other` bounds than the scenario's own.
 pub(super) fn write_trace(folder: &Path, trace: &Trace, other: &str) -> Outcome<PathBuf> {
     store_trace(&folder.join(trace.file_name(other)), &trace.to_string())
 }

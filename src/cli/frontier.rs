@@ -16,7 +16,7 @@ use super::screen::{BAD, BUG, GOOD, STRONG, field, say, styled};
 use super::shrink::faults;
 use super::{CommandLine, interrupts};
 
-/// Most faults of each kind, unless bounds are given.
+/// The default maximum for each kind of fault.
 const MOST: u8 = 2;
 
 fn text(budget: Budget) -> String {

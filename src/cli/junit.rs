@@ -1,4 +1,4 @@
-//! `--junit FILE`: what came out as JUnit XML, which every CI system shows. A test case is a scenario, a program of threads or a trace.
+//! `--junit FILE`: the results as JUnit XML. A test case is a scenario, a threaded program or a trace.
 
 use std::path::{Path, PathBuf};
 
@@ -24,7 +24,7 @@ pub(super) fn begin(matches: &ArgMatches) -> Outcome<()> {
     Ok(())
 }
 
-/// Writes the cases of a command, if a file is wanted.
+/// Writes the test cases of a command, if a file was requested.
 pub(super) fn write(file: Option<&Path>, command: &str, cases: impl IntoIterator<Item = TestCase>) -> Outcome<()> {
     let Some(file) = file else { return Ok(()) };
     let mut suite = TestSuite::new(command);
@@ -37,7 +37,7 @@ pub(super) fn write(file: Option<&Path>, command: &str, cases: impl IntoIterator
     files::write(file, &text)
 }
 
-/// A test case that ended so: a failure where a violation was found or is missing, an error where nothing was decided.
+/// A test case for an exit code: a failure if a violation was found or is missing, and an error if there is no verdict.
 pub(super) fn case(class: &str, name: &str, exit: Exit, sentence: &str) -> TestCase {
     let kind = match exit {
         Exit::AsExpected => None,
@@ -53,7 +53,7 @@ pub(super) fn case(class: &str, name: &str, exit: Exit, sentence: &str) -> TestC
     case
 }
 
-/// A test case that an interruption has kept from running.
+/// A test case that did not run because of an interruption.
 pub(super) fn not_run(class: &str, name: &str) -> TestCase {
     let mut status = TestCaseStatus::skipped();
     status.set_message("interrupted");
@@ -63,7 +63,7 @@ pub(super) fn not_run(class: &str, name: &str) -> TestCase {
 }
 
 impl ScenarioResult {
-    /// The test case of what counts as `exit` says.
+    /// The test case of this result, classified by `exit`.
     pub fn case(&self, class: &str, exit: Exit) -> TestCase {
         let found =
             || self.findings.iter().map(|finding| format!("{}: {}", finding.trace.violates, finding.trace.because));

@@ -1,4 +1,4 @@
-//! `list`: the scenarios there are.
+//! `list`: lists the scenarios.
 
 use std::io::IsTerminal;
 
@@ -23,7 +23,7 @@ pub(super) fn list(line: &CommandLine, part: Option<&str>, json: bool) -> Outcom
     print(&scenarios, &programs, json)
 }
 
-/// Lists these scenarios and thread programs.
+/// Lists these scenarios and threaded programs.
 pub(super) fn print(scenarios: &[&Scenario], programs: &[&Program], json: bool) -> Outcome {
     if json {
         let told: Vec<Value> = scenarios.iter().map(|s| told(s)).collect();

@@ -19,7 +19,7 @@ use super::{CommandLine, check, interrupts};
 /// The arguments of `margin`.
 #[derive(Debug, Args)]
 pub(super) struct Measuring {
-    /// Name of a scenario; a part is enough if no other name contains it
+    /// Name of a scenario; any unique substring will do
     name: String,
     /// Exit with 1 unless nothing is found with a pause of this length
     #[arg(long, value_name = "TIME", value_parser = time)]

@@ -226,7 +226,7 @@ impl CommandLine {
         Ok(())
     }
 
-    /// The scenario that a person means; where it is a program of threads that is meant, a sentence says how to search that.
+    /// Finds a scenario by name. If the name is that of a threaded program, the error gives the command for it.
     fn scenario(&self, text: &str) -> Outcome<&Scenario> {
         let names: Vec<&str> = self.scenarios.iter().map(Scenario::name).collect();
         let found = names::find("there is no scenario", &names, text).map_err(|none| match threads::find(self, text) {
@@ -249,21 +249,21 @@ impl CommandLine {
         words.join(" ")
     }
 
-    /// What the scenarios took when the expectations were written; nothing when there are none.
+    /// The manifest with the scenarios' recorded sizes, or an empty one.
     fn sizes(&self) -> Manifest {
         let text = std::fs::read_to_string(&self.expected).unwrap_or_default();
         text.parse().unwrap_or_default()
     }
 }
 
-/// How the program can be called again: by its name, but where `cargo run` has started it by its place in `target`.
+/// The command that starts this program again: its name, or its path in `target` under `cargo run`.
 fn called_as(path: &Path) -> Option<String> {
     let name = path.file_stem()?;
     let place = path.parent().filter(|place| place.is_relative() && !place.as_os_str().is_empty());
     Some(place.unwrap_or(Path::new("")).join(name).display().to_string())
 }
 
-/// Ctrl-C raises the flag, so that searches end with what they have; a second one ends the process.
+/// Makes Ctrl-C set the flag, so that searches stop with their partial results. A second Ctrl-C ends the process.
 fn interrupts(stop: &Arc<AtomicBool>) {
     let stop = stop.clone();
     // Fails only when a handler is there already: a process that runs several command lines keeps the first.

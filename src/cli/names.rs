@@ -1,4 +1,4 @@
-//! Finding scenarios by what a person types.
+//! Finds scenarios by name.
 
 use overtake_checker::finding::former;
 use overtake_models::Scenario;
@@ -7,8 +7,8 @@ use super::exit::{Failure, Outcome};
 use super::screen::quoted;
 use super::stored;
 
-/// The place of the name that a person means: the exact one, or the only one that contains the text, whatever the case. `none` says that
-/// there is no such name.
+/// The index of the exact name, or of the only one that contains the text, ignoring case. `none` starts the error for a
+/// missing name.
 pub(super) fn find(none: &str, names: &[&str], text: &str) -> Outcome<usize> {
     if let Some(exact) = names.iter().position(|name| *name == text) {
         return Ok(exact);
@@ -59,7 +59,7 @@ fn near(names: &[&str], wanted: &str) -> String {
     names.join(" or ")
 }
 
-/// The bounds of a scenario as they are typed, all that are not 0.
+/// The flags for a scenario's non-zero bounds.
 pub(super) fn typed_bounds(scenario: &Scenario) -> Vec<String> {
     let mut typed = vec![format!("--clients {}", scenario.size())];
     let faults = overtake_checker::check::named_faults(scenario.budget());

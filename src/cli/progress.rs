@@ -1,4 +1,4 @@
-//! How far long runs are, on standard error: a line that changes where somebody sits before it, and a line now and then elsewhere.
+//! Shows progress on standard error: an updating line on a terminal, and periodic lines otherwise.
 
 use std::io::IsTerminal;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -16,7 +16,7 @@ use super::screen::{bytes, grouped, warn};
 /// How often the line is drawn.
 const EVERY: Duration = Duration::from_millis(120);
 
-/// Watches over the searches that run and shows one line about them.
+/// Shows one progress line for all running searches.
 pub(super) struct Watcher {
     shared: Arc<Shared>,
     thread: Option<(Sender<()>, JoinHandle<()>)>,
@@ -29,7 +29,7 @@ struct Shared {
 }
 
 impl Watcher {
-    /// Starts to watch over so many searches.
+    /// Starts to show progress for this number of searches.
     pub fn new(of: usize) -> Self {
         let shared = Arc::new(Shared { running: Mutex::default(), done: AtomicUsize::new(0), of });
         let (over, is_over) = channel();
@@ -49,7 +49,7 @@ impl Watcher {
         self.shared.running.lock().expect("running").push(entry);
     }
 
-    /// A search is over.
+    /// A search has ended.
     pub fn done(&self, place: usize) {
         self.shared.done.fetch_add(1, Ordering::Relaxed);
         let mut running = self.shared.running.lock().expect("running");
@@ -78,7 +78,7 @@ fn show(shared: &Shared, is_over: &Receiver<()>) {
     bar.finish_and_clear();
 }
 
-/// How far the searches are, and their number of states; `None` while none runs.
+/// The progress line and the number of states, or `None` while no search runs.
 fn line(shared: &Shared) -> Option<(String, usize)> {
     let running = shared.running.lock().expect("running");
     let sum = |field: fn(&Progress) -> &AtomicUsize| -> usize {

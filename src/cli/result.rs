@@ -1,4 +1,4 @@
-//! What came out of one check: for the table, for JSON, and as an exit code.
+//! The result of one check, for the table, JSON and the exit code.
 
 use std::path::Path;
 use std::time::Duration;
@@ -21,21 +21,21 @@ pub(super) struct Written {
     pub shortest: bool,
     /// For threads: no counterexample has fewer preemptions.
     pub preemptions: Option<usize>,
-    /// Where it is, once it is saved.
+    /// The path, once it is saved.
     pub file: Option<String>,
 }
 
-/// The outcome of one scenario, without the world behind it; or of one program of threads, whose executions stand in the place of states.
+/// The result of one scenario, without its world. For a threaded program, executions take the place of states.
 #[derive(Default)]
 pub(super) struct ScenarioResult {
     pub name: String,
     pub bounds: String,
     pub expected: String,
-    /// One word.
+    /// The verdict in one word.
     pub verdict: &'static str,
-    /// Why it is no more than that.
+    /// Why it is neither a proof nor a counterexample.
     pub why: Option<String>,
-    /// What is not as expected.
+    /// How the verdict differs from the expected one.
     pub unexpected: Option<String>,
     pub seen: Seen,
     pub collision_odds: f64,
@@ -45,9 +45,9 @@ pub(super) struct ScenarioResult {
     pub assumptions: Vec<String>,
     pub coverage: Option<Coverage>,
     pub findings: Vec<Written>,
-    /// The exit code that the verdict alone stands for.
+    /// The exit code of the verdict, regardless of the expectation.
     pub verdict_exit: Exit,
-    /// The bounds as they are typed, if they are others than the scenario's own: nothing is expected of those.
+    /// The flags for the bounds, if they differ from the scenario's own. The expected verdict does not apply to those.
     pub other_bounds: String,
 }
 
@@ -60,7 +60,7 @@ impl ScenarioResult {
         Ok(())
     }
 
-    /// Judges a check. `own`: the scenario with its own bounds.
+    /// Summarises a check. `own` is the scenario with its own bounds.
     pub fn judged(scenario: &Scenario, own: &Scenario, checked: &Checked, interrupted: bool) -> Self {
         let bounds = typed_bounds(scenario);
         Self {
@@ -83,7 +83,7 @@ impl ScenarioResult {
         }
     }
 
-    /// Of a scenario that makes no world.
+    /// The result for an invalid scenario.
     pub fn impossible(scenario: &Scenario, why: String) -> Self {
         Self {
             name: scenario.name().into(),
@@ -102,7 +102,7 @@ impl ScenarioResult {
         if self.coverage.as_ref().is_some_and(|coverage| !coverage.is_exhaustive) { "holds" } else { self.verdict }
     }
 
-    /// The exit code against what was expected.
+    /// The exit code, relative to the expected verdict.
     pub fn expected_exit(&self) -> Exit {
         match (&self.unexpected, self.verdict_exit) {
             (None, _) => Exit::AsExpected,

@@ -20,7 +20,7 @@ use super::snapshots::PICTURES;
 use super::{CommandLine, interrupts, junit, threads};
 use overtake_checker::check::check_all;
 
-/// What a table or a summary is about, and what its searches count.
+/// The subject of a table or a summary, and the unit that its searches count.
 #[derive(Clone, Copy)]
 pub(super) struct Kind {
     name: &'static str,
@@ -30,7 +30,7 @@ pub(super) struct Kind {
 const SCENARIOS: Kind = Kind { name: "scenario", unit: "states" };
 pub(super) const THREADS: Kind = Kind { name: "thread program", unit: "executions" };
 
-/// Runs the scenarios with progress; `each` gets every outcome as soon as it is there.
+/// Runs the scenarios with a progress line, and passes each result to `each` as soon as it is known.
 pub(super) fn run(
     scenarios: &[Scenario],
     options: &Options,
@@ -150,7 +150,7 @@ fn by_subject(scenarios: &[Scenario], results: &[Option<ScenarioResult>]) -> Tab
     Table { head: vec!["subject", "proved", "mutants caught", "states", ""], right: &[1, 2, 3], rows: rows.collect() }
 }
 
-/// A row for each: a scenario with its states, or a program of threads with its executions.
+/// Prints a row for each scenario with its states, or for each threaded program with its executions.
 pub(super) fn print_each(kind: Kind, results: &[&ScenarioResult]) -> Outcome<()> {
     let rows = results.iter().map(|result| {
         let (style, note) = match &result.unexpected {
@@ -172,7 +172,7 @@ pub(super) fn print_each(kind: Kind, results: &[&ScenarioResult]) -> Outcome<()>
     Table { head, right: &[3, 4, 5], rows: rows.collect() }.lines().iter().try_for_each(say)
 }
 
-/// What is not as expected, in full, and a line about all of them.
+/// Prints each unexpected result in full, and then a summary line.
 pub(super) fn summary(
     kind: Kind,
     results: &[&ScenarioResult],

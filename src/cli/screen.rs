@@ -1,4 +1,4 @@
-//! What goes to the terminal: styles where it has them, numbers a person can read.
+//! Terminal output: styles, wrapping and number formats.
 
 use std::fmt;
 use std::io::{ErrorKind, Write};
@@ -19,7 +19,7 @@ pub(super) const BUG: Style = AnsiColor::Yellow.on_default();
 pub(super) const STRONG: Style = Style::new().bold();
 pub(super) const FAINT: Style = Style::new().dimmed();
 
-/// Nobody reads any more (`overtake | head`): go on without printing.
+/// Set when the reader has closed the pipe (`overtake | head`). The command continues without printing.
 static CLOSED: AtomicBool = AtomicBool::new(false);
 
 /// Prints a line to standard output; styles only where it is a terminal.
@@ -42,12 +42,12 @@ pub(super) fn say(line: impl fmt::Display) -> Outcome<()> {
     }
 }
 
-/// Columns of the terminal; where there is none, what is easy to read.
+/// The width of the terminal, or 80 without one.
 pub(super) fn width() -> usize {
     terminal_size::terminal_size().map_or(80, |(width, _)| usize::from(width.0).clamp(60, 160))
 }
 
-/// Words in lines that are not longer than the terminal is wide. `first` begins the first line; the others are indented as far.
+/// Prints text wrapped to the terminal. `first` starts the first line, and the others are indented by `indent`.
 fn wrapped(first: &str, indent: usize, text: &str) -> Outcome<()> {
     let indent = " ".repeat(indent);
     let options = Options::new(width().max(indent.len() + 30)).initial_indent(first).subsequent_indent(&indent);
@@ -63,7 +63,7 @@ pub(super) fn paragraph(indent: usize, text: &str) -> Outcome<()> {
     })
 }
 
-/// Prints a drawing of so many columns as there are.
+/// Prints a drawing without wrapping it.
 pub(super) fn drawing(text: &str) -> Outcome<()> {
     text.lines().try_for_each(|line| say(format!("  {line}").trim_end()))
 }
@@ -73,7 +73,7 @@ pub(super) fn numbered(number: usize, text: &str) -> Outcome<()> {
     wrapped(&format!("{}  ", styled(FAINT, format!("{number:>4}"))), 6, text)
 }
 
-/// Prints what something is, under a name.
+/// Prints a labelled value.
 pub(super) fn field(name: &str, value: impl fmt::Display) -> Outcome<()> {
     let value = value.to_string();
     let first = format!("  {} ", styled(FAINT, format!("{name:<11}")));
@@ -138,7 +138,7 @@ pub(super) fn seconds(time: Duration) -> String {
     }
 }
 
-/// The odds that a state was taken for another, as a person reads them.
+/// Formats the probability of a hash collision.
 pub(super) fn odds(odds: f64) -> String {
     match odds {
         o if o <= 0.0 => "none".into(),
@@ -147,7 +147,7 @@ pub(super) fn odds(odds: f64) -> String {
     }
 }
 
-/// Rows under a head, in columns as wide as they must be; the columns named in `right` are flush right.
+/// A table whose columns fit their contents. The columns in `right` are right-aligned.
 pub(super) struct Table {
     pub head: Vec<&'static str>,
     pub right: &'static [usize],

@@ -1,4 +1,4 @@
-//! `completions` and `man`: what packages of the command install beside it.
+//! `completions` and `man`: the extra files that a package installs.
 
 use std::path::Path;
 

@@ -1,4 +1,4 @@
-//! `shrink`: findings become small.
+//! `shrink`: minimises counterexamples.
 
 use std::path::{Path, PathBuf};
 use std::sync::atomic::Ordering;
@@ -18,7 +18,7 @@ use super::screen::{BAD, GOOD, STRONG, field, quoted, say, styled};
 use super::{CommandLine, files, interrupts, stored, threads};
 use crate::traces::bounded_as;
 
-/// Kinds of faults with their numbers, as a person reads them.
+/// Formats the kinds of faults with their counts.
 pub(super) fn faults(faults: &[(String, u8)]) -> String {
     let text = |(kind, n): &(String, u8)| match Fault::ALL.into_iter().find(|fault| *n == 1 && fault.name() == kind) {
         Some(fault) => format!("1 {}", fault.singular()),
@@ -27,7 +27,7 @@ pub(super) fn faults(faults: &[(String, u8)]) -> String {
     if faults.is_empty() { "no faults".into() } else { faults.iter().map(text).collect::<Vec<_>>().join(", ") }
 }
 
-/// How large a finding is.
+/// Formats the size of a counterexample.
 pub(super) fn size(trace: &Trace) -> String {
     format!("{} steps ({} clients, {})", trace.all_steps().len(), trace.clients, faults(&trace.faults))
 }

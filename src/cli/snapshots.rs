@@ -1,5 +1,5 @@
-//! `snapshots`: the files that are generated from one run and kept in git: expected verdicts with exact counts, and the
-//! trace of each scenario that must break, the report and its pictures.
+//! `snapshots`: the generated files that are kept in git. These are the expected verdicts with exact counts, a trace
+//! for each expected violation, and the report with its pictures.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -38,7 +38,7 @@ pub(super) struct Snapshots {
 pub(super) struct OnePart {
     #[command(flatten)]
     task: Task,
-    /// Where it is kept
+    /// Path of the file or folder
     #[arg(long, value_name = "PATH")]
     path: Option<PathBuf>,
 }
@@ -67,7 +67,7 @@ pub(super) enum Part {
     Report,
 }
 
-/// Where the wanted parts are kept.
+/// The paths of the requested parts.
 #[derive(Default)]
 struct Places<'a> {
     expected: Option<&'a Path>,
@@ -75,7 +75,7 @@ struct Places<'a> {
     report: Option<&'a Path>,
 }
 
-/// What one run makes: texts by the place where they are kept, and a sentence for each unexpected verdict.
+/// The output of one run: texts by path, and a message for each unexpected verdict.
 #[derive(Default)]
 struct Fresh {
     expected: Manifest,
@@ -236,7 +236,7 @@ fn table(expected: &Manifest) -> String {
     format!("# Report\n\n| scenario | bounds | verdict |\n|---|---|---|\n{rows}")
 }
 
-/// Drawings of findings that the documents show: the file, the scenario, the title.
+/// The timelines that the docs show: the file, the scenario and the title.
 pub(super) const PICTURES: [(&str, &str, &str); 4] = [
     ("late-write.svg", "a write without a token", "An expired lock holder overwrites the new holder's data"),
     ("herd.svg", "watches the parent", "One release wakes all waiters"),

@@ -31,14 +31,14 @@ pub(super) fn open(line: &CommandLine, path: &Path) -> Outcome<Trace> {
     Ok(trace)
 }
 
-/// The index of the trace's scenario among the thread programs followed by the scenarios.
+/// The index of the trace's scenario among the threaded programs followed by the scenarios.
 pub(super) fn position(line: &CommandLine, trace: &Trace) -> Option<usize> {
     let scenarios = line.scenarios.iter().map(|scenario| scenario.name());
     let names: Vec<&str> = line.threads.iter().map(Program::name).chain(scenarios).collect();
     former::scenario_of(&names, trace)
 }
 
-/// The thread program in which a trace replays, if it is a trace of threads.
+/// The threaded program in which a trace replays, if it is a trace of threads.
 pub(super) fn program_of<'a>(line: &'a CommandLine, trace: &Trace) -> Option<&'a Program> {
     line.threads.get(position(line, trace)?)
 }

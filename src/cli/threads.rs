@@ -1,4 +1,4 @@
-//! `threads`: programs of several threads, searched over their schedules.
+//! `threads`: searches the schedules of threaded programs.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -25,10 +25,10 @@ pub(super) struct Threading {
     /// Try random schedules from this seed instead of all schedules: finds bugs, proves nothing
     #[arg(long, value_name = "SEED")]
     pub sample: Option<u64>,
-    /// Limit of executions per program; a search that reaches it ends as inconclusive
+    /// Maximum number of executions per program; a search that reaches it ends as inconclusive
     #[arg(long, value_name = "N", default_value_t = Limits::default().executions, value_parser = clap::value_parser!(u64).range(1..))]
     pub executions: u64,
-    /// Limit of steps per execution; if one reaches it, nothing is proved
+    /// Maximum number of steps per execution; if one reaches it, nothing is proved
     #[arg(long, value_name = "N", default_value_t = Limits::default().steps)]
     pub steps: usize,
     /// Which schedules to try: systematic, exhaustive (without reduction), preemptions=N, or pct (random ones)
@@ -37,7 +37,7 @@ pub(super) struct Threading {
     /// Seed for --engine pct
     #[arg(long, value_name = "N", default_value_t = 1, conflicts_with = "sample")]
     pub seed: u64,
-    /// Keep a finding as it was found, without shrinking it
+    /// Do not shrink counterexamples
     #[arg(long)]
     pub as_found: bool,
     /// Only list the programs
@@ -82,7 +82,7 @@ impl Threading {
     }
 }
 
-/// The program that a person means.
+/// Finds a program by name.
 pub(super) fn find<'a>(line: &'a CommandLine, text: &str) -> Outcome<&'a Program> {
     let names: Vec<&str> = line.threads.iter().map(Program::name).collect();
     Ok(&line.threads[names::find("there is no thread program", &names, text)?])
@@ -148,7 +148,7 @@ pub(super) fn with_defaults(program: &Program, stop: &Arc<AtomicBool>) -> Scenar
     judge(program, program.engine(), &Limits { stop: stop.clone(), ..Limits::default() }, false)
 }
 
-/// The result of a thread program as JSON: the keys of a scenario, and those of threads.
+/// The result of a threaded program as JSON: the keys of a scenario, and those of threads.
 pub(super) fn to_json(result: &ScenarioResult) -> Value {
     let mut value = result.json();
     value["engine"] = result.bounds.as_str().into();
@@ -164,7 +164,7 @@ pub(super) fn to_json(result: &ScenarioResult) -> Value {
     value
 }
 
-/// Searches a program. Executions stand in the place of states, steps in that of transitions.
+/// Searches a program. Executions take the place of states, and steps that of transitions.
 fn judge(program: &Program, engine: Engine, limits: &Limits, as_found: bool) -> ScenarioResult {
     let begin = Instant::now();
     let outcome = search(program, engine, limits);
@@ -226,7 +226,7 @@ fn show(line: &CommandLine, program: &Program, result: &ScenarioResult, typed: &
     field("reproduce", format!("{} threads {}{typed}", line.program, quoted(program.name())))
 }
 
-/// Steps, a column for each thread.
+/// Prints the steps, with a column for each thread.
 pub(super) fn print_steps(steps: &[String], because: &str) -> Outcome<()> {
     screen::drawing(&Timeline::of_threads(steps, because).text(screen::width() - 2))
 }

@@ -1,4 +1,4 @@
-//! Sizes and times as they are typed.
+//! Parses and formats sizes and times.
 
 use std::time::Duration;
 
@@ -42,12 +42,12 @@ pub(super) fn time(text: &str) -> Result<Duration, String> {
     duration::parse_flag(text)
 }
 
-/// A duration as it is typed.
+/// Formats a duration as a flag's value.
 pub(super) fn time_text(time: Duration) -> String {
     duration::text(time.as_nanos() as u64)
 }
 
-/// One of the values of a flag, as it is typed.
+/// The name of a flag's enum value.
 pub(super) fn value_name(value: &impl clap::ValueEnum) -> String {
     value.to_possible_value().map(|value| value.get_name().to_owned()).unwrap_or_default()
 }

@@ -1,5 +1,5 @@
-//! Stateright's own explorer over the world of a scenario, for who knows it: its page at `/stateright`, its routes (`/.status`,
-//! `/.states/…`) where they always are. The pictures are those of the other pages.
+//! Stateright's own explorer for a scenario. Its page is at `/stateright`, and its routes (`/.status`, `/.states/…`)
+//! are the usual ones. It shows the same pictures as the other pages.
 
 use std::hash::{Hash, Hasher};
 use std::io::{self, Read, Write};

@@ -87,7 +87,7 @@ pub enum Tolerance {
     Granularity,
 }
 
-/// Whether a run that takes so many of a trace's steps still counts as a replay of that trace.
+/// Whether a run that takes this number of a trace's steps still counts as a replay of that trace.
 pub fn follows_enough(kept: usize, trace: &Trace) -> bool {
     2 * kept >= trace.steps.len() + trace.cycle.len()
 }

@@ -11,7 +11,7 @@ use super::trace::excerpt;
 use crate::property::{Kind, Property};
 use crate::search::Path;
 
-/// The reductions under which a run can come back to where it was although numbers went up.
+/// The reductions under which a run can return to an earlier state although its numbers have increased.
 pub const LASSO: Reductions = Reductions { renumber: true, ..Reductions::NONE };
 
 /// One step of a run of a world without reductions.
@@ -29,7 +29,7 @@ pub struct Taken {
     pub state: Vec<u32>,
 }
 
-/// What is enabled in a state of the world without reductions.
+/// The enabled steps in a state of the unreduced world.
 #[derive(Clone, Debug)]
 pub struct Enabled {
     /// The steps.
@@ -57,9 +57,9 @@ pub fn enabled(engine: &mut Engine<'_>, state: &[u32]) -> Enabled {
     Enabled { steps, at_rest: forced == 0 }
 }
 
-/// Finds the steps of the world without reductions that a path in a reduced space stands for, and, where the
-/// property speaks about a step, the step that violates it. `None` when the path cannot be followed (a reduction has
-/// no canonical form for it); search without that reduction then.
+/// Maps a path in a reduced space to steps of the unreduced world. For a property about a step, it also finds the
+/// violating step. Returns `None` if a reduction has no canonical form for the path; search without that reduction in
+/// that case.
 pub fn follow(world: &World, reductions: Reductions, path: &Path<Step>, property: &Property) -> Option<Vec<Taken>> {
     let mut plain = Engine::new(world, Reductions::NONE);
     let mut reduced = Engine::new(world, reductions);
@@ -81,8 +81,8 @@ pub fn follow(world: &World, reductions: Reductions, path: &Path<Step>, property
     Some(taken)
 }
 
-/// Moves each fault behind the steps that it has nothing to do with, so that a reader meets it where it matters: a lock expires when it is
-/// held, and not when it is asked for. The last step stays the last.
+/// Moves each fault behind the steps that it has nothing to do with, so that a reader meets it where it matters: a lock
+/// expires when it is held, and not when it is asked for. The last step stays the last.
 fn strike_late(plain: &mut Engine<'_>, taken: &mut [Taken]) {
     let initial = plain.initial();
     for fault in (0..taken.len()).rev() {
@@ -216,8 +216,8 @@ pub fn judge(world: &World, taken: &[Taken], cycle: usize, property: &Property) 
 /// Rounds after which a program's memory must have been seen before.
 const MOST_ROUNDS: usize = 8;
 
-/// Whether the steps come back to a state in which they began, but for the numbers that went up meanwhile. Not always after the first
-/// round: what a program leaves in its memory may differ then.
+/// Whether the steps come back to a state in which they began, but for the numbers that went up meanwhile. Not always
+/// after the first round: what a program leaves in its memory may differ then.
 fn closes(world: &World, start: &[u32], steps: &[Taken]) -> bool {
     let (mut plain, mut engine) = (Engine::new(world, Reductions::NONE), Engine::new(world, LASSO));
     // What a program counts without ever looking at it does not come back: then it counts what can be seen, round after round.

@@ -11,12 +11,12 @@ use overtake_platform::Diagnostic;
 use overtake_sim::program::ProgramError;
 use overtake_sim::world::{Budget, Fault, MOST_CLIENTS, World};
 
-/// What became of a trace, with the run that it led to.
+/// The outcome of replaying a trace, with the resulting run.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Replayed<R = Run> {
     /// The steps violate the property for the reason that the trace gives.
     Violates(R),
-    /// The steps violate the property for another reason, told here.
+    /// The steps violate the property, but for this other reason.
     ForAnotherReason(R, String),
     /// The steps can be taken and no longer violate the property.
     ViolatesNothing(R),
@@ -92,7 +92,7 @@ pub fn matching_note(trace: &Trace, kept: usize, inserted: usize) -> String {
     format!("the scenario has changed: the run takes {kept} of the {recorded} recorded steps, and {inserted} more")
 }
 
-/// Takes the steps of a trace in the world of its scenario, and judges where they lead by its property.
+/// Replays a trace in its scenario, and evaluates its property on the run.
 ///
 /// Steps are matched by their structure, and former names of built-in scenarios and properties are understood.
 ///
@@ -295,7 +295,7 @@ pub fn bounded_as(scenarios: &[Scenario], trace: &Trace) -> Result<Scenario, Str
     }
 }
 
-/// The scenario with so many clients in all: the number in its largest group changes.
+/// Returns the scenario with this total number of clients, by resizing its largest group.
 ///
 /// # Errors
 /// A diagnostic, if the number is out of range.

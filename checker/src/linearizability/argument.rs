@@ -29,7 +29,7 @@ pub struct Argument {
     pub order: Vec<String>,
     /// Calls that are open at the line, and may have taken effect or not.
     pub open: Vec<String>,
-    /// What the object can hold before the call that returns at the line, with what was called last.
+    /// The possible values of the object before the call that returns at this line, each with its last call.
     pub finals: Vec<String>,
     /// How many more of those there are.
     pub more: usize,

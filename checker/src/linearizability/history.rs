@@ -8,11 +8,11 @@ use super::{Malformed, json};
 /// What a line says.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum What {
-    /// What the object holds at first.
+    /// The object's initial value.
     Initially,
     /// A process calls.
     Call(Word),
-    /// A process is answered.
+    /// A call returns.
     Return(Word),
 }
 
@@ -166,7 +166,7 @@ impl<S: Parse> History<S> {
         Ok(Self { initial, operations, has_lines: true })
     }
 
-    /// How many have no answer.
+    /// The number of calls that never returned.
     pub fn unanswered(&self) -> usize {
         self.operations.iter().filter(|operation| operation.answer.is_none()).count()
     }

@@ -89,7 +89,7 @@ pub enum Outcome {
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct Verdict {
-    /// What the history was compared with.
+    /// The model that the history was checked against.
     pub model: Model,
     /// The number of calls, excluding those that failed without effect.
     pub operations: usize,
@@ -99,7 +99,7 @@ pub struct Verdict {
     pub objects: usize,
     /// Configurations that were tried.
     pub configurations: usize,
-    /// What was found.
+    /// The outcome.
     pub outcome: Outcome,
 }
 

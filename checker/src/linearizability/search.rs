@@ -14,7 +14,7 @@ use super::spec::Spec;
 #[derive(Clone, Debug)]
 pub(super) struct Interval<'a, O, A> {
     pub called: usize,
-    /// With the answer; `None` for a call that has none.
+    /// The return with its result, or `None` for a call that never returned.
     pub returned: Option<(usize, &'a A)>,
     pub op: &'a O,
 }

@@ -1,4 +1,4 @@
-//! What simulated runs say about a probability: estimates with 95 % confidence intervals, and refusals where they say too little.
+//! Estimates a probability from simulated runs with a 95 % confidence interval, or refuses if the runs are too few.
 
 use overtake_sim::time::Rng;
 
@@ -16,7 +16,7 @@ pub struct Estimate {
     pub low: f64,
     /// The upper end.
     pub high: f64,
-    /// Runs that it rests on; none where it is exact.
+    /// The number of runs behind the estimate, or 0 if it is exact.
     pub runs: u64,
 }
 
@@ -31,7 +31,7 @@ impl Estimate {
     }
 }
 
-/// The share of `hits` in so many runs, with the interval of Wilson (1927), which says something even where there were none.
+/// The share of `hits` among the runs, with the interval of Wilson (1927), which is meaningful even without hits.
 pub fn share(hits: u64, runs: u64) -> Estimate {
     let (n, p) = (runs as f64, hits as f64 / runs as f64);
     let spread = Z * (p * (1.0 - p) / n + Z * Z / (4.0 * n * n)).sqrt();
@@ -58,8 +58,8 @@ impl Weights {
     }
 }
 
-/// The mean weight of all runs. The interval comes from how the means of the batches vary; where all runs weigh the same it is
-/// that of [`share`].
+/// The mean weight of all runs. The interval comes from how the means of the batches vary; where all runs weigh the
+/// same it is that of [`share`].
 pub(super) fn weighted(batches: &[Weights]) -> Result<Estimate, String> {
     let total = |of: fn(&Weights) -> f64| batches.iter().map(of).sum::<f64>();
     let (runs, wrong) = (batches.iter().map(|b| b.runs).sum(), batches.iter().map(|b| b.wrong).sum());
@@ -90,9 +90,9 @@ const HONEST: f64 = 0.1;
 
 /// Draws when each client arrives, in nanoseconds after the first, and how much that counts.
 ///
-/// Really, gaps are exponential with the mean `every`. Here most are drawn so that every order of magnitude is about as likely, from
-/// 0.1 ms up to far beyond the mean. The weight is the true density of the gaps over the one with which they were drawn, so the mean weight of
-/// the runs that go wrong is the true probability.
+/// Really, gaps are exponential with the mean `every`. Here most are drawn so that every order of magnitude is about as
+/// likely, from 0.1 ms up to far beyond the mean. The weight is the true density of the gaps over the one with which
+/// they were drawn, so the mean weight of the runs that go wrong is the true probability.
 pub(super) fn arrivals(clients: usize, every: u64, rng: &mut Rng) -> (Vec<u64>, f64) {
     let order = shuffled(clients, rng);
     let mean = every as f64;

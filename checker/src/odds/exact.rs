@@ -1,8 +1,9 @@
-//! The exact probability that a run goes wrong, where every length of time is exponential: the scenario is a Markov chain then.
+//! The exact failure probability of a run. If all durations are exponential, the scenario is a Markov chain.
 //!
-//! In a state in which steps with the rates r₁ … rₖ are possible, step i comes first with probability rᵢ / (r₁ + … + rₖ), whatever
-//! came before. So the probability h of going wrong is h = Σ rᵢ · h(after i) / Σ rᵢ, with h = 1 in a violation and h = 0 at rest. All
-//! terms are positive, so nothing cancels, and a probability of 1e-12 has as many exact digits as one of 0.5.
+//! In a state whose enabled steps have the rates r₁ … rₖ, step i is next with probability rᵢ / (r₁ + … + rₖ),
+//! regardless of the past. The failure probability is therefore h = Σ rᵢ · h(after i) / Σ rᵢ, with h = 1 in a violation
+//! and h = 0 in a quiescent state. All terms are positive, so nothing cancels, and a probability of 1e-12 has as many
+//! correct digits as one of 0.5.
 
 use overtake_sim::time::Distribution;
 use overtake_sim::world::{Engine, Reductions, Step};
@@ -38,9 +39,9 @@ struct Chain<'w> {
     states: Vec<(State, Vec<Step>)>,
 }
 
-/// The probability that a run of the scenario violates a property. The clients start at once, or arrive one by one as a Poisson process,
-/// one in `every` so many nanoseconds. `None` where there is no exact answer: some length of time is not exponential, or there are too
-/// many states.
+/// The probability that a run of the scenario violates a property. The clients start at once, or arrive one by one as a
+/// Poisson process, one in `every` so many nanoseconds. `None` where there is no exact answer: some length of time is
+/// not exponential, or there are too many states.
 ///
 /// # Errors
 /// A sentence, when the scenario makes no world or a program breaks the rules.

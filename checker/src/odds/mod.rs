@@ -1,8 +1,8 @@
-//! Odds: how likely it is that one run of a scenario goes wrong, and how many incidents a month that makes.
+//! The probability that one run of a scenario fails, and the resulting incidents per month.
 //!
-//! Where every length of time is exponential the answer is exact. Otherwise runs are simulated. Where clients arrive rarely, most
-//! runs would never see two of them meet; so they are made to arrive close together, and each run counts as much less as that is
-//! rarer than it was made (importance sampling).
+//! If all durations are exponential, the result is exact. Otherwise, runs are simulated. Clients that arrive rarely
+//! would almost never overlap, so importance sampling starts them close together and weights each run by its likelihood
+//! ratio.
 
 mod estimate;
 mod exact;
@@ -22,14 +22,14 @@ pub use estimate::{Estimate, share};
 #[doc(hidden)]
 pub use study::{Approach, Sample, Study};
 
-/// How likely is it that one run goes wrong?
+/// The parameters for computing the failure probability of one run.
 #[derive(Clone, Debug)]
 pub struct Question<'a> {
-    /// What may go wrong.
+    /// The scenario.
     pub scenario: &'a Scenario,
     /// How long everything takes. Nothing but time is at work here: no process dies and no message is lost.
     pub timing: Timing,
-    /// The clients arrive one by one as a Poisson process, one in so many nanoseconds on average; `None`: all start at once.
+    /// The mean gap in nanoseconds between clients that arrive as a Poisson process. With `None`, all start at once.
     pub every: Option<u64>,
     /// The interval that is wanted: plus and minus this share of the estimate.
     pub within: f64,
@@ -37,7 +37,7 @@ pub struct Question<'a> {
     pub runs: u64,
     /// The seed of all runs.
     pub seed: u64,
-    /// Threads; they do not change the answer.
+    /// The number of threads, which does not affect the result.
     pub threads: usize,
     /// Raised from outside (Ctrl-C) to end it.
     pub stop: Arc<AtomicBool>,
@@ -45,10 +45,10 @@ pub struct Question<'a> {
     pub watched: Arc<Progress>,
 }
 
-/// How an answer was found.
+/// How a probability was computed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Method {
-    /// An exhaustive search has shown that no order of events goes wrong.
+    /// An exhaustive search has found no violation.
     Search,
     /// The scenario is a Markov chain, which was solved.
     Exact,
@@ -58,7 +58,7 @@ pub enum Method {
     RareEvents,
 }
 
-/// The probability that one run goes wrong.
+/// The probability that one run fails.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Odds {
     /// The probability. Where it is exact, the interval has no width.
@@ -83,27 +83,27 @@ impl<'a> Question<'a> {
         }
     }
 
-    /// The answer.
+    /// Computes the probability.
     ///
     /// # Errors
-    /// A sentence, when the runs say too little, when it was interrupted, or when a program breaks the rules.
+    /// If the runs are too few for an estimate, the computation was interrupted, or a client is not checkable.
     pub fn answer(&self) -> Result<Odds, String> {
         Study::of(self.clone()).answer().map(|(odds, _)| odds)
     }
 }
 
-/// Runs of so many clients in a month of 30 days, where one client arrives in `every` so many nanoseconds: each arrival begins a run with
-/// those that come after it, and n in a row hold n - 1 pairs of neighbours.
+/// The number of runs with this many clients in 30 days, if a client arrives every `every` nanoseconds on average. Each
+/// arrival starts a run with its successors, and n consecutive clients contain n - 1 adjacent pairs.
 pub fn runs_a_month(clients: usize, every: u64) -> f64 {
     (30 * DAY) as f64 / every as f64 / (clients.max(2) - 1) as f64
 }
 
-/// The probability of at least one incident, where that many are expected: their number is Poisson.
+/// The probability of at least one incident, for a Poisson distribution with this mean.
 pub fn at_least_one(expected: f64) -> f64 {
     -libm::expm1(-expected)
 }
 
-/// The central 95 % range of the number of incidents in a month, where that many are expected.
+/// The central 95 % range of the number of incidents per month, for this mean.
 pub fn usual_months(expected: f64) -> (u64, u64) {
     if expected > 500.0 {
         // The normal approximation of the Poisson distribution.

@@ -1,8 +1,8 @@
 //! How often a pause of a lock's holder (a Full GC) makes two clients hold the lock, for a session time-out.
 //!
-//! One sample is one pause of one holder, at any point of its critical section. If the session expires, a waiter is granted the lock.
-//! Two clients hold it if the first one is still in its critical section by then and has not been told that its session is over; and two
-//! write if the first one comes back and writes before it is told.
+//! A sample is one pause of one holder, at any point in its critical section. If the session expires, a waiter gets the
+//! lock. Two clients hold it if the first is then still in its critical section and has not learnt of the expiry. Two
+//! clients write if the first resumes and writes before it learns of it.
 
 use overtake_sim::time::duration::SECOND;
 use overtake_sim::time::{Distribution, Rng};
@@ -22,11 +22,11 @@ pub struct Harm {
     pub expired: Estimate,
     /// Two clients held the lock.
     pub two_holders: Estimate,
-    /// Both wrote to what the lock protects. Only fencing prevents that.
+    /// Both wrote to the protected resource. Only fencing prevents that.
     pub two_writers: Estimate,
 }
 
-/// What pauses of such lengths do, for each session time-out. Every time-out is asked the same pauses.
+/// Estimates the harm of such pauses for each session timeout, using the same samples for all.
 pub fn harm(pauses: &Distribution, timing: &Timing, timeouts: &[u64], samples: u64, seed: u64) -> Vec<Harm> {
     let of = |&timeout: &u64| {
         let timing = Timing { session_timeout: timeout, ..timing.clone() };

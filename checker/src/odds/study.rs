@@ -49,7 +49,7 @@ pub struct Study<'a> {
     pub period: Option<u64>,
     /// How many faults one run may have, of the kinds that occur.
     pub max_faults: Budget,
-    /// The number of states beyond which no exact answer is sought.
+    /// The maximum number of states for an exact result.
     pub max_states: usize,
     /// The number of steps that a run may take.
     pub max_steps: usize,
@@ -89,7 +89,7 @@ impl<'a> Study<'a> {
         Limits { threads: 1, states: Some(self.max_states), stop: self.question.stop.clone(), ..Limits::default() }
     }
 
-    /// The answer; see [`Question::answer`].
+    /// Computes the probability; see [`Question::answer`].
     pub fn answer(&self) -> Result<(Odds, Sample), String> {
         let scenario = self.scenario();
         if self.approach == Approach::Auto

@@ -26,7 +26,7 @@ pub struct Guard {
     pub at_least: usize,
 }
 
-/// What kind of statement a property makes.
+/// The kind of a property.
 #[derive(Clone)]
 pub enum Kind {
     /// An invariant, which holds in every state. The error describes the violation.
@@ -46,7 +46,7 @@ pub enum Kind {
 pub struct Property {
     /// The name in tables, traces and messages.
     pub name: &'static str,
-    /// Where the rule comes from.
+    /// The source of the rule.
     pub source: &'static str,
     /// The statement.
     pub kind: Kind,

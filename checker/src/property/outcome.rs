@@ -1,13 +1,14 @@
-//! How programs end. The first two are part of every scenario: what a program that is gone no longer does, it cannot do wrong.
+//! Properties of how programs end. Every scenario has the first two, because a failed program satisfies other
+//! properties vacuously.
 
 use overtake_sim::program::Outcome;
 use overtake_sim::world::{FAILED, PANICKED, View};
 
 use super::Property;
 
-/// No program returns an error, unless its scenario says that it may ([`may_fail`](crate::Scenario::may_fail)).
+/// No program returns an error, unless its scenario allows that with [`may_fail`](crate::Scenario::may_fail).
 ///
-/// Source: a recipe that answers an ordinary order of events with an error has not handled it.
+/// Source: a recipe that returns an error for an ordinary interleaving has not handled it.
 pub fn no_program_fails() -> Property {
     Property::always("no program fails", "the recipe's own contract", |view| {
         for client in view.clients().filter(|client| !client.may_fail()) {
@@ -39,7 +40,7 @@ pub fn no_program_panics() -> Property {
     .symmetric()
 }
 
-/// Everybody is done, somewhere. Part of every scenario that says nothing else of what must happen in it.
+/// All clients are done in some state. This is the default for a scenario without a `sometimes` property.
 pub fn everybody_is_done() -> Property {
     let done = |view: &View<'_>| view.everybody_is_done() && !view.clients().any(|client| client.is_crashed());
     Property::sometimes(EVERYBODY_IS_DONE, done).symmetric()

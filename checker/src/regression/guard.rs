@@ -25,10 +25,10 @@ pub enum Guarded {
     Searched(Box<Search>),
 }
 
-/// The search that stands in for a trace.
+/// The search that replaces a trace.
 #[derive(Debug)]
 pub struct Search {
-    /// What was searched.
+    /// The bounds of the search.
     pub bounds: String,
     /// For a pass that is not exhaustive, the further bounds within which it holds.
     pub within: Vec<String>,

@@ -1,4 +1,4 @@
-//! What a step changes, as far as it matters to people.
+//! The changes of a step that are worth showing.
 
 use std::collections::BTreeMap;
 

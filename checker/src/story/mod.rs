@@ -1,4 +1,4 @@
-//! Explains a run so that a tired engineer understands it at three in the morning.
+//! Explains a run in sentences, timelines and pages.
 
 mod changes;
 mod moment;
@@ -18,7 +18,7 @@ use crate::finding::replay::Taken;
 use moment::moments;
 use steps::sentence;
 
-/// What is said before the first of the steps that repeat.
+/// The text before the first step of a cycle.
 const REPEATS: &str = "From here on the steps repeat forever.";
 
 /// The reason for a violation as a headline: without the `_c_<1.0>-` prefixes by which clients recognise their nodes.
@@ -31,13 +31,12 @@ pub fn headline(because: &str) -> String {
     })
 }
 
-/// How a run starts, in a sentence: what the clients are at.
+/// Describes the clients' initial state in a sentence.
 pub fn opening(world: &World) -> String {
     sentence(&changes::start(&world.view(world.initial())))
 }
 
-/// The run in sentences, a text a step: what happened, and what it changed that matters. The last `cycle` steps repeat
-/// forever.
+/// Describes each step and its relevant effects in sentences. The last `cycle` steps repeat forever.
 pub fn sentences(world: &World, taken: &[Taken], cycle: usize) -> Vec<String> {
     let told = |moment: &moment::Moment<'_>| {
         let mut told = vec![sentence(&steps::step(moment))];
@@ -51,8 +50,8 @@ pub fn sentences(world: &World, taken: &[Taken], cycle: usize) -> Vec<String> {
     moments(world, taken).iter().map(told).collect()
 }
 
-/// How things stand at the end of a run, a sentence each: what every client believes, since when, and the fact that
-/// speaks for it or against it.
+/// Describes the final state: each client's belief, the step since which it has held it, and the fact that supports or
+/// contradicts it.
 pub fn standing(world: &World, taken: &[Taken]) -> Vec<String> {
     standing::standing(world, &moments(world, taken)).iter().map(|fact| sentence(fact)).collect()
 }

@@ -40,7 +40,7 @@ impl<'a> Moment<'a> {
         cycle > 0 && self.number + cycle == taken.len() + 1
     }
 
-    /// What the step made a program log, in sentences.
+    /// Describes the lines that a program logged in this step.
     pub fn logged(&self) -> Vec<String> {
         let Some(slot) = self.slot() else { return Vec::new() };
         let (was, is) = (self.before.client(slot), self.after.client(slot));
@@ -52,7 +52,7 @@ impl<'a> Moment<'a> {
         self.taken.step.kind
     }
 
-    /// The client that the step is about; `None` where it is about none.
+    /// The client of the step, or `None` for a server's step.
     pub fn slot(&self) -> Option<usize> {
         (!self.kind().is_of_servers()).then_some(self.taken.step.slot as usize)
     }
@@ -72,7 +72,7 @@ impl<'a> Moment<'a> {
         self.before.world().setup().only_stores()
     }
 
-    /// What the step put on the wire to a client.
+    /// The frames that the step sent to a client.
     pub fn new_frames(&self, slot: usize) -> Vec<Frame> {
         let (was, is) = (self.before.client(slot).incoming(), self.after.client(slot).incoming());
         let own = self.slot() == Some(slot);

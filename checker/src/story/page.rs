@@ -1,4 +1,4 @@
-//! A run as a page: one file that needs nothing else, with the timeline, the steps, what each changed, and what else could have happened.
+//! A run as a self-contained HTML page, with the timeline, the steps, their effects and their alternatives.
 
 use std::fmt::Write;
 
@@ -50,8 +50,8 @@ pub fn page_with_command(world: &World, taken: &[Taken], trace: &Trace, command:
     write(world, taken, trace, Some(command), None)
 }
 
-/// The same for the explorer: with notes on the run, each with whether it is bad news, and with links to the runs beside it. The address
-/// of a run is made of the numbers of its steps among those that were possible.
+/// The same for the explorer: with notes on the run, each with whether it is bad news, and with links to the runs
+/// beside it. The address of a run is made of the numbers of its steps among those that were possible.
 pub(crate) fn linked_page(world: &World, taken: &[Taken], trace: &Trace, notes: &[(bool, String)]) -> String {
     write(world, taken, trace, None, Some(notes))
 }

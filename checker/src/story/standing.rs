@@ -1,4 +1,4 @@
-//! How things stand at the end of a run, and since when: each belief beside the fact that it stands on, or against.
+//! The final state of a run: each client's belief, and the fact that supports or contradicts it.
 
 use std::collections::BTreeSet;
 

@@ -144,7 +144,7 @@ pub fn readers_see_groups_agree() -> Property {
     .where_marked(&["second"], 1)
 }
 
-/// What a client has read (mark `read`, joined by commas) is a subsequence of the list.
+/// The list that a client has read (the mark `read`, joined by commas) is a subsequence of this list.
 pub fn reads_in_order(expected: &'static str) -> Property {
     Property::always("the group is read in its order", SOURCE, move |view| {
         let in_order = |read: &String| {

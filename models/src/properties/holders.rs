@@ -1,4 +1,4 @@
-//! Who may hold a lock or a lease: mutual exclusion, ownership, queue order, permits.
+//! Properties of locks and leases: mutual exclusion, ownership, queue order and permits.
 
 use overtake_sim::names::{Text, slot_of};
 use overtake_sim::world::{ClientView, View};
@@ -119,8 +119,8 @@ pub fn grants_in_order_of_creation() -> Property {
 /// In Redis, memcached and hash tables, only the process that set a key's expiration deletes, overwrites or renews the
 /// key. Once a lock's key has expired, another client may hold the lock, and the former holder must not release it.
 ///
-/// Source: <https://redis.io/docs/latest/develop/clients/patterns/distributed-locks/>, which compares a random value in a script for this
-/// reason.
+/// Source: <https://redis.io/docs/latest/develop/clients/patterns/distributed-locks/>, which compares a random value in
+/// a script for this reason.
 pub fn nobody_takes_anothers_key() -> Property {
     let source = "Redis: Distributed Locks, “Correct Implementation with a Single Instance”";
     Property::always("nobody takes another's key", source, |view| {
@@ -179,9 +179,9 @@ pub(super) fn has_live_mark(view: &View<'_>, client: &ClientView<'_>, mark: &str
     client.mark(mark).is_some_and(|path| path.is_none_or(|path| is_live(view, client, path)))
 }
 
-/// Whether what the client shows is no path of a node, or the node is in the tree, and a session of the client owns it, or nobody. A client whose session is over may not know it
-/// yet; that somebody else has made such a node since is not held against the recipe. One whose session lives has taken the node of
-/// another for its own: both rely on it.
+/// Whether what the client shows is no path of a node, or the node is in the tree, and a session of the client owns it,
+/// or nobody. A client whose session is over may not know it yet; that somebody else has made such a node since is not
+/// held against the recipe. One whose session lives has taken the node of another for its own: both rely on it.
 fn is_live(view: &View<'_>, client: &ClientView<'_>, path: Text) -> bool {
     if path.parent().is_none() || !view.has_zookeeper() {
         return true;

@@ -6,7 +6,7 @@ use super::{Property, Requirement};
 
 /// Once all clients have finished, no node is left under the parent.
 ///
-/// Source: CURATOR-45, CURATOR-79 and their kind: a node that nobody knows blocks the lock until its session ends.
+/// Source: CURATOR-45, CURATOR-79 and similar bugs, in which an orphaned node blocks the lock until its session ends.
 pub fn no_orphan_node(parent: &'static str) -> Property {
     let parent = Text::new(parent);
     Property::at_rest("no node is left behind", "Netflix/curator#3, CURATOR-45, CURATOR-79", move |view| {
@@ -29,7 +29,7 @@ pub fn no_orphan_node(parent: &'static str) -> Property {
 
 /// Once all clients have finished, the server has no watch for any of them.
 ///
-/// Source: kazoo 9b0a793: creation watches pile up on names that never come back.
+/// Source: kazoo 9b0a793, in which creation watches accumulate on names that are never created again.
 pub fn no_orphan_watch() -> Property {
     Property::at_rest("no watch is left behind", "kazoo 9b0a793, Curator 8a94985c", |view| {
         if !view.everybody_is_done() {

@@ -4,7 +4,7 @@ use overtake_sim::zookeeper::ZooKeeper;
 
 use super::{Property, Requirement};
 
-/// Any two servers that say that they have applied the same transactions have the same tree.
+/// Any two servers with the same last zxid have the same tree.
 ///
 /// Source: ZOOKEEPER-2355.
 pub fn equal_zxids_equal_trees() -> Property {

@@ -6,7 +6,8 @@ use super::{Property, Requirement};
 
 /// No deadlock or lost wake-up: in every quiescent state, each client has finished or crashed.
 ///
-/// Source: “Distributed Locks with ZooKeeper”, section 2: the released lock wakes the next; lost wake-ups and deadlocks show as a wait at rest.
+/// Source: “Distributed Locks with ZooKeeper”, section 2: a release wakes the next waiter. Lost wake-ups and deadlocks
+/// appear as a wait in a quiescent state.
 pub fn nobody_waits_forever() -> Property {
     Property::at_rest("nobody waits forever", "ZooKeeper recipes: Locks, steps 4 and 5", |view| {
         let stuck: Vec<String> = view
@@ -39,7 +40,7 @@ pub fn everybody_ends() -> Property {
 
 /// No thundering herd: a release, or the end of a session, wakes at most this many clients.
 ///
-/// Source: “Distributed Locks with ZooKeeper”, section 2.3: a release is to wake the next in line and nobody else.
+/// Source: “Distributed Locks with ZooKeeper”, section 2.3: a release must wake only the next waiter.
 pub fn wake_ups_per_release_at_most(most: usize) -> Property {
     Property::at_most_notified("a release wakes no herd", "ZooKeeper recipes: Locks; kazoo 7dd4c4c", most)
 }
@@ -69,7 +70,8 @@ pub fn requests_while_blocked_at_most(most: u8) -> Property {
 
 /// A client never waits for the node of a client that works on another order (mark `order`).
 ///
-/// Source: “Distributed Locks with ZooKeeper”, section 1.2.2: `LOCK_PATH + orderId` has no separator, so all orders are one queue.
+/// Source: “Distributed Locks with ZooKeeper”, section 1.2.2: `LOCK_PATH + orderId` has no separator, so all orders are
+/// one queue.
 pub fn orders_are_independent() -> Property {
     Property::always("no order waits for another", "“Distributed Locks with ZooKeeper”, section 1.2.2", |view| {
         for client in view.clients() {

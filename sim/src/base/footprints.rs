@@ -1,4 +1,4 @@
-//! What each client has written and not taken back, in worlds that track it.
+//! The writes of each client that it has not undone, in worlds that track them.
 //!
 //! A client that takes a lock and releases it leaves no footprint. One that overwrites a value with the same value
 //! does, because that is how an update is lost.

@@ -19,7 +19,7 @@ pub struct Record {
     pub name: String,
     /// The collection of a document; otherwise the name.
     pub group: String,
-    /// What it holds.
+    /// The stored value.
     pub value: Shape,
     /// How long it stays.
     pub life: Life,
@@ -30,9 +30,9 @@ pub struct Record {
 /// How long a record stays.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Life {
-    /// Until somebody deletes it.
+    /// It lives until it is deleted.
     Lasting,
-    /// For so many more milliseconds.
+    /// It expires after this number of milliseconds.
     Expiring(i64),
     /// A node without data, which may be just a parent.
     EmptyNode {

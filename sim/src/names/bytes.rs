@@ -1,7 +1,7 @@
 //! Data that is no UTF-8, such as a counter of eight bytes.
 //!
-//! A text is made of characters. A byte that belongs to none is carried by one of the last 128 characters of the private
-//! use area, and where the data itself holds one of these, its bytes are carried so.
+//! A text consists of characters. A byte that is not valid UTF-8 is encoded as one of the last 128 characters of the
+//! private use area. If the data contains one of those characters, its bytes are encoded in the same way.
 
 use super::Text;
 use super::template::template;

@@ -1,7 +1,7 @@
 //! Strings of bytes that a server changes, cuts and compares.
 //!
-//! A [`Text`](super::Text) is cheap to copy and never forgotten. Data of a server that knows what is inside (Redis appends, counts
-//! and runs scripts) is kept as it is instead, and names are looked for when somebody visits them.
+//! A [`Text`](super::Text) is cheap to copy and never freed. Data that a server modifies (Redis appends, counts and
+//! runs scripts) is stored verbatim instead, and is scanned for ids on each visit.
 
 use std::borrow::{Borrow, Cow};
 use std::collections::{BTreeMap, BTreeSet};
@@ -63,7 +63,7 @@ fn next_name(bytes: &[u8], from: usize) -> Option<(Name, usize, usize)> {
 }
 
 impl Data {
-    /// What a program has sent.
+    /// Wraps data that a program has sent.
     pub fn from_program(bytes: &[u8]) -> Self {
         Self::replaced(bytes, 1, 0)
     }
@@ -103,7 +103,7 @@ impl Data {
         *self = bytes.into();
     }
 
-    /// As a text; what is no UTF-8 is replaced.
+    /// Converts to a text, replacing invalid UTF-8.
     pub fn text(&self) -> Cow<'_, str> {
         String::from_utf8_lossy(self)
     }

@@ -1,7 +1,7 @@
 //! Names inside texts, digit by digit.
 //!
-//! One text can come about in several ways: `n--1500000000` is the prefix `n--` with the number 1500000000 behind it, or `n-`
-//! with a negative one. What is found depends on the text alone, so that equal texts are equal.
+//! A text can be ambiguous: `n--1500000000` is the prefix `n--` and the number 1500000000, or `n-` and a negative
+//! number. The parse depends only on the text, so equal texts compare equal.
 
 use std::sync::LazyLock;
 
@@ -35,8 +35,9 @@ pub(crate) enum Form {
     Capitals,
 }
 
-/// How many looks unique ids have. They look different when a run is repeated, so that whatever a program has made of them shows: the first two have
-/// other ends, and in the others all digits are turned, each time by another number, and the order with them.
+/// How many looks unique ids have. They look different when a run is repeated, so that whatever a program has made of
+/// them shows: the first two have other ends, and in the others all digits are turned, each time by another number, and
+/// the order with them.
 pub(crate) const LOOKS: usize = 17;
 
 overtake_platform::internal_static! {
@@ -134,26 +135,26 @@ pub(super) fn parse_session(bytes: &[u8], at: usize) -> Option<(OwnerId, Radix, 
     })
 }
 
-/// How many digits stand at `at`, if they end the name of a node, in a path or in a list or document of names; 0 if not, or if they are too many
-/// for two sequence numbers.
+/// How many digits stand at `at`, if they end the name of a node, in a path or in a list or document of names; 0 if
+/// not, or if they are too many for two sequence numbers.
 fn digits(bytes: &[u8], at: usize) -> usize {
     let many = bytes[at..].iter().take(21).take_while(|b| b.is_ascii_digit()).count();
     let ends = |b: &u8| b"/,;|\"')]} \n".contains(b);
     if bytes.get(at + many).is_none_or(ends) { many } else { 0 }
 }
 
-/// Whether a number may be one that a server gives to a node: a small one, one of those that programs are told while they are checked, or one before
-/// the end of all counters. Others are times, telephone numbers and the like.
+/// Whether a number may be one that a server gives to a node: a small one, one of those that programs are told while
+/// they are checked, or one before the end of all counters. Others are times, telephone numbers and the like.
 pub(super) fn is_seq(number: i32) -> bool {
     number < 1_000_000 || (FIRST_SEQ..FIRST_SEQ + 10_000_000).contains(&number) || number > i32::MAX - 1_000_000
 }
 
-/// A sequence number at `at`, with its length, in the form in which a server writes it at the end of a path component: ten
-/// digits, or ten characters with the sign of a counter that wrapped, or eleven where that has ten digits itself. Behind
-/// one, there may be that of a child that was named after its owner's node.
+/// A sequence number at `at`, with its length, in the form in which a server writes it at the end of a path component:
+/// ten digits, or ten characters with the sign of a counter that wrapped, or eleven where that has ten digits itself.
+/// Behind one, there may be that of a child that was named after its owner's node.
 ///
-/// A hyphen is taken for a sign only behind another one, since it mostly parts the number from its prefix; and where the
-/// number is too large without it.
+/// A hyphen is taken for a sign only behind another one, since it mostly parts the number from its prefix; and where
+/// the number is too large without it.
 pub(super) fn parse_seq(bytes: &[u8], at: usize) -> Option<(i32, usize)> {
     let number = |from: usize, to: usize| ascii(&bytes[from..to]).parse::<i32>().ok();
     if bytes[at] != b'-' {

@@ -1,4 +1,4 @@
-//! What texts have in common that differ only in names: interned for the life of the process.
+//! The shared template of texts that differ only in ids, interned for the life of the process.
 
 use std::hash::{Hash, Hasher};
 use std::sync::{OnceLock, RwLock};
@@ -13,8 +13,8 @@ use super::digits::{Form, Radix};
 pub(super) enum Hole {
     Seq,
     Id(Form),
-    /// A unique id of more than 16 bits, which takes two places of owners. Only live runs draw such ids, and nobody
-    /// renames them.
+    /// A unique id of more than 16 bits, which takes two owner slots. Only live runs draw such ids, and they are never
+    /// renamed.
     WideId(Form),
     Session(Radix),
 }
@@ -107,8 +107,8 @@ pub(super) struct Template {
     parent_and_leaf: OnceLock<Option<(u32, u32)>>,
     /// Template of the text with a sequence number behind it, once it was asked for.
     pub(super) with_seq: OnceLock<u32>,
-    /// Whether ten digits behind the text are a sequence number and change nothing before them. They might where the text
-    /// ends in what can be a part of a name itself.
+    /// Whether ten digits behind the text are a sequence number and change nothing before them. They might where the
+    /// text ends in what can be a part of a name itself.
     pub(super) takes_seq: bool,
     /// Whether the pieces hold bytes that are no UTF-8.
     pub(super) binary: bool,

@@ -1,4 +1,4 @@
-//! What is in the stores, and when it expires.
+//! The contents of the stores, and their deadlines.
 
 use super::Stores;
 use super::value::short;
@@ -33,8 +33,7 @@ impl Stores {
         self.redis.iter_mut().for_each(|redis| redis.advance_to(redis.now() + millis));
     }
 
-    /// What is in the stores: a name that is the same as long as the thing is the same one, and what is there, in an order that is
-    /// the same for the same value.
+    /// Lists the stored items, each with a stable name and its value. Equal stores list them in the same order.
     pub fn contents(&self) -> Vec<(String, String)> {
         let mut contents = Vec::new();
         if let Some(dht) = &self.dht {

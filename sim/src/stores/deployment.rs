@@ -1,4 +1,4 @@
-//! What a client may know about the servers of its world. None of it changes during a run.
+//! The facts about the servers that a client may know. They are constant during a run.
 
 use std::ops::RangeInclusive;
 

@@ -1,15 +1,16 @@
-//! Queues of messages: with priorities, sessions, deferred messages and dead letters. A message is delivered at least once, and is there
-//! until it is acknowledged. The rules are those of Service Bus, which AMQP 0.9.1 and SQS share as far as they have the same things:
+//! Queues of messages: with priorities, sessions, deferred messages and dead letters. A message is delivered at least
+//! once, and is there until it is acknowledged. The rules are those of Service Bus, which AMQP 0.9.1 and SQS share as
+//! far as they have the same things:
 //!
 //! - <https://learn.microsoft.com/azure/service-bus-messaging/message-transfers-locks-settlement>
 //! - <https://learn.microsoft.com/azure/service-bus-messaging/message-sessions>
 //! - <https://learn.microsoft.com/azure/service-bus-messaging/service-bus-dead-letter-queues>
 //! - <https://learn.microsoft.com/azure/service-bus-messaging/duplicate-detection>
 //!
-//! The next message is the oldest of the highest priority among those that nobody has. One that was delivered is its receiver's until it
-//! settles it or its lock is over: then it is ready again, at its old place. That is a fault while its receiver lives, even if the lock was just
-//! renewed; once it is dead it happens in any case. What the queue knows of a delivery is its receipt: the number of that delivery, counted
-//! from 1. Only the last one is good. A message of a session is under the lock of that session.
+//! The next message is the oldest unlocked one of the highest priority. A receiver owns a delivered message until it
+//! settles it or its lock expires, which returns the message to its old position. An expiry is a fault while the
+//! receiver is alive, even right after a renewal, and always happens once it has crashed. A delivery's receipt is its
+//! number, counted from 1, and only the latest is valid. A message in a session is covered by the session's lock.
 
 use std::collections::BTreeMap;
 use std::convert::Infallible;
@@ -32,14 +33,14 @@ pub type Response = wire::Response<Text>;
 /// A message as it is delivered.
 pub type Message = wire::Message<Text>;
 
-/// What may happen inside.
+/// An internal step of the queues.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Inner {
     /// The message with this number is ready again; whether its receiver may still be at work on it.
     Redeliver(&'static str, u32, bool),
-    /// The lock on the session at this place is over; whether its receiver may still be at work in it.
+    /// The lock on the session at this index expires. The flag is set if its receiver may still be working.
     LoseSession(&'static str, u32, bool),
-    /// The time of a scheduled message has come.
+    /// A scheduled message becomes due.
     Due(&'static str, u32),
 }
 
@@ -121,7 +122,7 @@ impl Queues {
         self
     }
 
-    /// The same where a message that comes back after so many deliveries goes to the dead letters.
+    /// Moves a message to the dead letters when it returns after this number of deliveries.
     #[must_use]
     pub fn most_deliveries(mut self, queue: &'static str, most: u32) -> Self {
         self.queues.entry(queue).or_default().most_deliveries = Some(most);
@@ -140,22 +141,23 @@ impl Queues {
         kept.filter(move |(_, kept)| is_wanted(kept.place)).map(|(id, kept)| kept.message(*id))
     }
 
-    /// What is not acknowledged, by number; the receipt is that of the last delivery, 0 before the first. Dead letters are not among it.
+    /// Returns the unacknowledged messages by number, without dead letters. The receipt is that of the last delivery,
+    /// or 0 before the first.
     pub fn unacknowledged(&self, queue: &str) -> impl Iterator<Item = Message> {
         self.kept(queue, |place| place != Place::Dead)
     }
 
-    /// What nobody could handle.
+    /// Returns the dead letters.
     pub fn dead_letters(&self, queue: &str) -> impl Iterator<Item = Message> {
         self.kept(queue, |place| place == Place::Dead)
     }
 
-    /// The queues, with what is not acknowledged.
+    /// Returns the queues with their unacknowledged messages.
     pub fn queues(&self) -> impl Iterator<Item = (&'static str, Vec<Message>)> {
         self.queues.keys().map(|queue| (*queue, self.unacknowledged(queue).collect()))
     }
 
-    /// The process of that client is dead: what it has will come back some time.
+    /// Records that the client has crashed, so its messages will eventually be redelivered.
     pub fn died(&mut self, client: OwnerId) {
         for queue in self.queues.values_mut() {
             let kept = queue.kept.values_mut().map(|kept| &mut kept.holder);
@@ -179,7 +181,7 @@ impl Queues {
         self.queues.values_mut().for_each(|queue| queue.kept.retain(|_, kept| keep(&mut kept.body)));
     }
 
-    /// What a consumer could take now, in the order in which it would be taken.
+    /// Returns the messages that a consumer could receive now, in delivery order.
     pub fn ready(&self, queue: &str) -> Vec<Message> {
         let mut ready: Vec<_> = self.kept(queue, |place| place == Place::Ready).collect();
         ready.sort_by_key(|message| (std::cmp::Reverse(message.priority), message.id));

@@ -1,8 +1,8 @@
-//! The stores for data: services that answer each call by itself, in no order but that of its arrival.
+//! The data stores. Each serves calls independently, in order of arrival.
 //!
-//! Each is a plain value. A call may need several steps (a batch of reads, an update of many documents): between two of them
-//! anything may happen, so the service says what it has done so far and is asked again. What a store does by itself
-//! (an item expires, a replica catches up) is an *inner step*; some of them are faults, with a budget.
+//! A store is a plain value. A call can take several steps, such as a batch of reads or an update of many documents.
+//! Other steps can interleave, so the store returns its progress and is called again. A store's own actions, such as an
+//! expiry or a replica catching up, are *inner steps*. Some of them are faults with a budget.
 
 mod call_log;
 pub(crate) mod clock;
@@ -49,10 +49,10 @@ pub type Dht = HashTable;
 #[deprecated(note = "use `Queues`")]
 pub type Messages = Queues;
 
-/// What a service makes of a call in one step.
+/// The result of one step of a call.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Served<R, P> {
-    /// The answer.
+    /// The reply.
     Done(Result<R, StoreError>),
     /// Something is done, more is to do.
     Going(P),
@@ -110,7 +110,7 @@ pub enum Call {
     Redis(redis::Request),
 }
 
-/// What a store answers.
+/// A store's reply.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Answer {
     /// A node of the hash table.
@@ -125,7 +125,7 @@ pub enum Answer {
     Redis(redis::Response),
 }
 
-/// How far a call has come.
+/// The progress of a call.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Progress {
     /// At a node of the hash table.
@@ -136,7 +136,7 @@ pub enum Progress {
     Redis(redis::Progress),
 }
 
-/// What may happen inside a store.
+/// An internal step of a store.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Inner {
     /// The hash table.
@@ -149,7 +149,7 @@ pub enum Inner {
     Redis(u8, redis::Inner),
 }
 
-/// A search endpoint without state: results are named by what was asked. All that can go wrong is their order.
+/// A stateless search endpoint. Each result is named after its query, so only the order of replies can vary.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Search;
 
@@ -173,7 +173,8 @@ fn missing(what: &str) -> ! {
 }
 
 impl Stores {
-    /// The process of that client is dead: its transactions will be aborted, its messages come back, its connections are closed.
+    /// Records that the client has crashed. Its transactions will be aborted and its messages redelivered, and its
+    /// connections are closed.
     pub fn died(&mut self, client: OwnerId) {
         self.documents.iter_mut().for_each(|documents| documents.died(client));
         self.messages.iter_mut().for_each(|queues| queues.died(client));
@@ -293,7 +294,7 @@ impl Stores {
         varies.into()
     }
 
-    /// What may happen inside now.
+    /// Lists the enabled internal steps.
     pub fn inner(&self) -> Vec<Inner> {
         let dht = self.dht.iter().flat_map(Service::inner).map(Inner::HashTable);
         let documents = self.documents.iter().flat_map(Service::inner).map(Inner::Documents);
@@ -316,7 +317,7 @@ impl Stores {
         }
     }
 
-    /// The process whose key expires with that step because nobody renews it any more.
+    /// Returns the process whose key expires in this step because it is no longer renewed.
     pub fn left_by(&self, inner: &Inner) -> Option<OwnerId> {
         let Inner::Redis(at, inner) = inner else { return None };
         self.redis[usize::from(*at)].left_by(inner)
@@ -399,7 +400,7 @@ impl Call {
         }
     }
 
-    /// Whether it goes on when nobody waits for its answer: one that only reads, or waits for a message, does not matter then.
+    /// Whether the call still has an effect once its caller stops waiting. A read or a wait for a message has none.
     pub fn outlives_its_caller(&self) -> bool {
         match self {
             Self::HashTable(request) => !matches!(request, dht::Request::Get(..) | dht::Request::GetMany(..)),

@@ -9,8 +9,8 @@ pub struct Seized {
     pub key: Data,
     /// Whose it was.
     pub from: OwnerId,
-    /// Who has done it.
+    /// The client that took the key.
     pub by: OwnerId,
-    /// What was done to it.
+    /// How it took the key.
     pub how: &'static str,
 }

@@ -14,7 +14,7 @@ impl VisitIds for Value {
     }
 }
 
-/// What programs hold, brought into the simulator.
+/// Converts a program's value to the simulator's representation.
 ///
 /// # Panics
 /// When the name of a field holds an id or a sequence number: fields are not renamed, so two clients would share it.
@@ -30,7 +30,7 @@ pub fn inside<V: Texts<String>>(value: V) -> V::With<Text> {
     value.exchange(&mut Exchange { text: &mut |text: String| Text::new(&text), field: &mut field })
 }
 
-/// What the simulator holds, as programs see it.
+/// Converts the simulator's value to the one that programs see.
 pub fn outside<V: Texts<Text>>(value: V) -> V::With<String> {
     value.map(&mut |text| text.full())
 }

@@ -1,7 +1,7 @@
-//! Distributions of lengths of time, with a text form, drawn alike on every machine.
+//! Distributions of durations. They have a text form, and give the same samples on every machine.
 //!
-//! Only +, -, ×, ÷ of the processor are used, which IEEE 754 fixes to the bit, and `libm` for the rest, which is made of
-//! them: the logarithm of a system's own library differs from machine to machine in the last digit.
+//! Sampling uses only the four basic operations, which IEEE 754 defines exactly, and `libm`, which is built on them. A
+//! system's own logarithm can differ between machines in the last digit.
 
 use std::fmt;
 use std::str::FromStr;
@@ -79,8 +79,8 @@ fn positive(rng: &mut Rng) -> f64 {
     1.0 - rng.unit()
 }
 
-/// A draw of the standard normal distribution (Box and Muller 1958). The second of the pair is thrown away, so that each
-/// draw takes two numbers from the generator whatever came before.
+/// A draw of the standard normal distribution (Box and Muller 1958). The second of the pair is thrown away, so that
+/// each draw takes two numbers from the generator whatever came before.
 fn normal(rng: &mut Rng) -> f64 {
     let radius = libm::sqrt(-2.0 * libm::log(positive(rng)));
     radius * libm::cos(std::f64::consts::TAU * rng.unit())

@@ -1,8 +1,8 @@
 //! The generator of pseudo-random numbers behind every simulated run.
 //!
-//! xoshiro256** 1.0 (Blackman and Vigna, <https://prng.di.unimi.it/xoshiro256starstar.c>), its four words of state filled
-//! by SplitMix64 (<https://prng.di.unimi.it/splitmix64.c>) from one seed. It must never change: a seed that is written in a
-//! trace has to find the same run again, on every machine.
+//! xoshiro256** 1.0 (Blackman and Vigna, <https://prng.di.unimi.it/xoshiro256starstar.c>), its four words of state
+//! filled by SplitMix64 (<https://prng.di.unimi.it/splitmix64.c>) from one seed. It must never change: a seed that is
+//! written in a trace has to find the same run again, on every machine.
 
 /// The odd number next to 2⁶⁴ divided by the golden ratio, the increment of SplitMix64.
 const GOLDEN: u64 = 0x9E37_79B9_7F4A_7C15;
@@ -43,8 +43,8 @@ impl Rng {
         Self { seed, state }
     }
 
-    /// Another generator. It depends only on this one's seed and the number of the stream, not on what was drawn so far, so
-    /// drawing from one stream does not disturb another.
+    /// Derives an independent generator. It depends only on the seed and the stream number, so drawing from one stream
+    /// does not affect another.
     pub const fn fork(&self, stream: u64) -> Self {
         Self::new(mix(self.seed ^ mix(stream.wrapping_add(GOLDEN))))
     }
@@ -94,7 +94,7 @@ impl Rng {
         (self.next_u64() >> 11) as f64 * (1.0 / (1u64 << 53) as f64)
     }
 
-    /// Whether something of that probability happens. Nothing is drawn where the answer is certain.
+    /// Returns `true` with this probability. Draws no number if the result is certain.
     #[inline]
     pub const fn chance(&mut self, probability: f64) -> bool {
         probability >= 1.0 || probability > 0.0 && self.unit() < probability

@@ -1,18 +1,17 @@
 //! ZooKeeper 3.8 with one server, as a plain deterministic value.
 //!
-//! [`ZooKeeper`] holds the tree, the sessions and the watch tables of one standalone server. A request
-//! is applied at once and as a whole, so the write pipeline of the real server (where a request is judged
-//! against changes that are still on their way) is seen only inside a multi. Nothing in here knows about
-//! connections as streams: the caller carries replies and [`Notification`]s to the clients, notifications
-//! in front of the reply of the request that caused them.
+//! [`ZooKeeper`] holds the tree, sessions and watch tables of one standalone server. It applies each request
+//! immediately and atomically. The real server's write pipeline, which validates a request against pending changes, is
+//! therefore visible only inside a multi. This module does not model connections as streams. The caller delivers
+//! replies and [`Notification`]s, with each notification before the reply to the request that caused it.
 //!
-//! The value is canonical: two servers with equal contents are equal and hash alike, whatever their
-//! histories. What a client can see never depends on the order in which the process met the texts.
+//! The value is canonical: two servers with equal contents are equal and have the same hash, whatever their histories.
+//! A client's view never depends on the order in which the process interned the texts.
 //!
 //! Deviations from a real server, all on purpose:
-//! - the server's own nodes (`/zookeeper` and what is below) are not in the tree until
-//!   [`ZooKeeper::seed_system_nodes`] adds them: reads answer `NoNode` and
-//!   `/` does not list them. Creating `/zookeeper` answers `NodeExists`, deleting one of them `BadArguments`;
+//! - the server's own nodes (`/zookeeper` and below) are missing until [`ZooKeeper::seed_system_nodes`] adds them:
+//!   reads return `NoNode`, and `/` does not list them. Creating `/zookeeper` returns `NodeExists`, and deleting one of
+//!   them `BadArguments`;
 //! - permissions are those of everybody, set from outside with [`ZooKeeper::set_permissions`]; as in
 //!   3.8.0, `exists` and events need no permission;
 //! - there are no quotas, TTL nodes, times or digests.
@@ -48,12 +47,11 @@ use sessions::Session;
 use tree::Node;
 use watches::Watch;
 
-/// What the server keeps track of.
+/// The server's configuration.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub struct Config {
-    /// Whether transactions are numbered. Without it every zxid is 0 everywhere, which makes more
-    /// servers equal; meant for worlds in which nobody can observe a zxid. A reconnect that would have
-    /// to compare zxids panics then.
+    /// Whether transactions are numbered. Otherwise every zxid is 0, which makes more states equal. Turn it off only if
+    /// no client can observe a zxid, because a reconnect that has to compare zxids then panics.
     pub track_zxids: bool,
 }
 
@@ -110,16 +108,15 @@ impl ZooKeeper {
         self.config.track_zxids
     }
 
-    /// The same tree and sessions, without connections and watches: what another server has when it has applied all
-    /// of it.
+    /// Returns a copy of the tree and the sessions without connections and watches, as an up-to-date replica has them.
     pub fn replica(&self) -> Self {
         let mut replica = self.clone();
         replica.restart();
         replica
     }
 
-    /// The process starts again from its log: no connections, no watches, and every session with a fresh time-out, so
-    /// that none is closing any more.
+    /// Restarts the server from its log. Connections and watches are lost, and every session gets a fresh timeout, so
+    /// none is closing any more.
     pub fn restart(&mut self) {
         self.watches.clear();
         for session in &mut self.sessions {

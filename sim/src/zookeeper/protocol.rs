@@ -1,4 +1,4 @@
-//! What goes over the wire between a client and ZooKeeper, with names kept apart.
+//! The messages between a client and ZooKeeper, with their ids tracked separately.
 
 use overtake_recipes::{AddWatchMode, CreateMode, EventKind, Op, OpResult, ZkError};
 
@@ -29,7 +29,7 @@ pub struct Stat {
 }
 
 impl Stat {
-    /// As programs see it, with zxids as `zxid` tells them.
+    /// Converts to the form that programs see, mapping zxids with `zxid`.
     pub fn outside(self, mut zxid: impl FnMut(u32) -> i64) -> overtake_recipes::Stat {
         overtake_recipes::Stat {
             czxid: zxid(self.czxid),
@@ -113,9 +113,9 @@ impl From<Op> for Write {
 pub enum Request {
     /// A single write.
     Write(Write),
-    /// `create2`: a create that is answered with the Stat of the new node, too.
+    /// `create2`: a create that also returns the new node's Stat.
     Create2(Write),
-    /// All or none.
+    /// An atomic sequence of operations.
     Multi(Vec<Write>),
     /// `exists`, perhaps with a watch.
     Exists {
@@ -138,7 +138,7 @@ pub enum Request {
         /// Set a watch.
         watch: bool,
     },
-    /// `getChildren2`: the same, answered with the Stat of the node, too.
+    /// `getChildren2`: also returns the node's Stat.
     GetChildren2 {
         /// Path.
         path: Text,
@@ -159,13 +159,13 @@ pub enum Request {
         /// Path.
         path: Text,
     },
-    /// Opens a session. Sent by a client that has none; the session's id travels with the request.
+    /// Opens a session for a client that has none. The request carries the session's id.
     OpenSession,
     /// Closes the session.
     CloseSession,
 }
 
-/// A successful answer.
+/// A successful reply.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Response {
     /// The path of the created node.
@@ -186,15 +186,15 @@ pub enum Response {
     Children2(Vec<Text>, Stat),
     /// Results of a multi that succeeded.
     Multi(Vec<MultiResult>),
-    /// The errors of a multi that failed, by its members, as libraries are told them.
+    /// The error of each operation of a failed multi, as libraries receive them.
     Refused(Vec<Option<ZkError>>),
     /// A session was opened.
     Opened(OwnerId),
 }
 
 impl Response {
-    /// Makes it the answer of a server that happens to list the children in another order: 1 is the other way round. A real server lists them in
-    /// any, so a program must do the same with each.
+    /// Permutes the list of children; 1 reverses it. A real server lists them in any order, so a program must not
+    /// depend on it.
     ///
     /// ```
     /// use overtake_sim::{names::Text, zookeeper::Response};
@@ -222,7 +222,7 @@ pub enum MultiResult {
 }
 
 impl MultiResult {
-    /// As programs see it, with Stats as `stat` tells them.
+    /// Converts to the form that programs see, mapping Stats with `stat`.
     pub fn outside(self, stat: impl FnOnce(Stat) -> overtake_recipes::Stat) -> OpResult {
         match self {
             Self::Created(path) => OpResult::Created(path.full()),
@@ -232,30 +232,30 @@ impl MultiResult {
     }
 }
 
-/// An unsuccessful answer.
+/// An error reply.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Failure {
     /// The code (for a multi: of the member that failed).
     pub error: ZkError,
-    /// For a multi: the code of each member; `None` stands for OK, the members in front.
+    /// For a multi, the code of each operation. `None` means OK, for the operations before the failed one.
     pub members: Vec<Option<ZkError>>,
 }
 
-/// A server's answer to a request.
+/// A server's reply to a request.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Reply {
     /// The zxid in the header: the last one that this server had applied. 0 where not tracked.
     pub zxid: u32,
-    /// The answer.
+    /// The result.
     pub result: Result<Response, Failure>,
 }
 
 /// A watch that fires, on its way to a session.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct Notification {
-    /// Whose connection it goes to.
+    /// The session that receives it.
     pub session: OwnerId,
-    /// What happened.
+    /// The kind of event.
     pub kind: EventKind,
     /// To which node.
     pub path: Text,
@@ -306,13 +306,13 @@ impl VisitIds for Write {
 }
 
 impl Request {
-    /// Whether it goes through the leader: it costs a zxid, or (`sync`) waits for those that others cost.
+    /// Whether the request goes through the leader, because it uses a zxid or, like `sync`, waits for earlier ones.
     pub fn is_write(&self) -> bool {
         use Request::{CloseSession, Create2, Multi, OpenSession, Sync, Write};
         matches!(self, Write(_) | Create2(_) | Multi(_) | Sync | OpenSession | CloseSession)
     }
 
-    /// The watch that it leaves with the client when it is answered so (`exists` also on a missing node).
+    /// Returns the watch that the client registers after this reply. `exists` also registers one on a missing node.
     pub fn leaves_watch(&self, answer: &Response) -> Option<(WatchTable, Text)> {
         match self {
             Request::Exists { path, watch: true } if *answer == Response::Exists(None) => {

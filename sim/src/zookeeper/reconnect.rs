@@ -10,28 +10,26 @@ use crate::names::{OwnerId, Text};
 /// Why a server does not take a reconnecting client.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Refused {
-    /// The session is closing, closed, expired, or never was: the answer has timeout 0 and id 0, and
-    /// the client takes its session for expired.
+    /// The session is closing, closed, expired or unknown. The reply has timeout 0 and id 0, and the client treats the
+    /// session as expired.
     SessionOver,
-    /// The client has seen later transactions than this server: the socket is closed without an answer
-    /// and the client tries another server.
+    /// The client has seen later transactions than this server. The socket is closed without a reply, and the client
+    /// tries another server.
     ClientAhead,
 }
 
 impl ZooKeeper {
-    /// A connect request that names the session reaches the server: an older connection of the session
-    /// is closed at once, before anything else is checked, the password included. Answers
-    /// whether there was one; its client is to be told that the connection is gone.
+    /// Closes a session's older connection, as a connect request does before any check, even of the password. Returns
+    /// whether there was one, in which case its client must be notified.
     pub fn take_over(&mut self, session: OwnerId) -> bool {
         let older = self.is_connected(session);
         self.disconnect(session);
         older
     }
 
-    /// Reconnects the session and replays the client's watch tables with the zxid of the last reply that
-    /// the client has seen. Events of changes that were missed go to `out`, which come
-    /// before the answer; what has not happened is armed again. An empty list is a client that sends no
-    /// `setWatches`.
+    /// Reconnects the session and restores the client's watches, given the zxid of its last reply. Events for missed
+    /// changes go to `out` and precede the reply; the other watches are set again. An empty list models a client that
+    /// sends no `setWatches`.
     ///
     /// The tables are gone through in the order of [`WatchTable`], the paths of a table in the order
     /// given. An older connection is [taken over](Self::take_over).

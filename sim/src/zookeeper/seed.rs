@@ -6,7 +6,7 @@ use super::ZooKeeper;
 use super::tree::{Kind, Node};
 use crate::names::Text;
 
-/// What everybody may do with a node, as bits.
+/// The permission bits that apply to all clients.
 pub mod permissions {
     /// Read the data and list the children.
     pub const READ: u8 = 1;
@@ -18,7 +18,7 @@ pub mod permissions {
     pub const DELETE: u8 = 8;
     /// Change the permissions.
     pub const ADMIN: u8 = 16;
-    /// All of them, as every node has them that was not told otherwise.
+    /// All permissions, which is the default.
     pub const ALL: u8 = 31;
 }
 
@@ -81,7 +81,7 @@ impl ZooKeeper {
         self.nodes[at].version = value;
     }
 
-    /// Sets what everybody may do with a node.
+    /// Sets a node's permissions for all clients.
     ///
     /// # Panics
     /// When there is no such node.

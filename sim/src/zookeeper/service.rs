@@ -8,12 +8,11 @@ use super::{ZooKeeper, order, permissions};
 use crate::names::{OwnerId, Text};
 
 impl ZooKeeper {
-    /// Serves one request of the session, as a whole. The events that it causes are pushed to `out`;
-    /// those for the session's own connection come before the reply.
+    /// Serves one request of the session atomically, and pushes the resulting events to `out`. Those for the session's
+    /// own connection precede the reply.
     ///
-    /// A session that is closing or gone is answered `SessionExpired`, without any effect. A
-    /// session that is alive but not connected is one whose request got through before the connection
-    /// broke: the request takes effect, but no watch can be set.
+    /// A request of a closing or ended session fails with `SessionExpired` and has no effect. If the session is alive
+    /// but disconnected, the request arrived before the connection broke, so it takes effect but cannot set a watch.
     ///
     /// # Panics
     /// On [`Request::OpenSession`] of a session that there is.
@@ -29,13 +28,13 @@ impl ZooKeeper {
         Reply { zxid: self.last_zxid, result }
     }
 
-    /// As [`apply`](Self::apply), for a session that is over and whose end a faulty server has not noticed (ZOOKEEPER-1208).
+    /// Like [`apply`](Self::apply), for a faulty server that has not noticed the session's end (ZOOKEEPER-1208).
     pub fn apply_unchecked(&mut self, session: OwnerId, request: &Request, out: &mut Vec<Notification>) -> Reply {
         let result = self.serve(session, request, out);
         Reply { zxid: self.last_zxid, result }
     }
 
-    /// The answer to a write of a session that another server has; no Java client is ever told so.
+    /// The reply to a write of a session that has moved to another server. A Java client never receives it.
     pub fn moved(&self) -> Reply {
         Reply { zxid: self.last_zxid, result: Err(single(ZkError::SessionMoved)) }
     }

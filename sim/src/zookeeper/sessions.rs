@@ -1,4 +1,4 @@
-//! Sessions: opening, the three stages of their end, and what goes with them.
+//! Sessions: opening, the three stages of their end, and their cleanup.
 
 use super::protocol::Notification;
 use super::tree::Kind;
@@ -23,8 +23,7 @@ impl ZooKeeper {
         self.sessions.iter_mut().find(|s| s.id == id)
     }
 
-    /// Opens a session, connected, under an id that the caller picks. Costs one zxid, which is
-    /// answered.
+    /// Opens a connected session with the given id. Returns the zxid that this uses.
     ///
     /// # Panics
     /// When there is such a session.
@@ -71,10 +70,10 @@ impl ZooKeeper {
         }
     }
 
-    /// Last stage of an expiry: the closeSession transaction. The session is removed and all its
-    /// ephemeral nodes go with **one** zxid, in the order of their sequence numbers unless told
-    /// [otherwise](Self::set_order_of_ends), each firing its watches. Nothing is delivered to the session itself, whose connection is closed in
-    /// the same step. Does nothing to a session that is gone.
+    /// Applies the closeSession transaction, the last stage of an expiry. It removes the session and all its ephemeral
+    /// nodes with **one** zxid. The nodes fire their watches in the order of their sequence numbers, unless [another
+    /// order](Self::set_order_of_ends) is set. The session itself gets no events, because its connection closes in the
+    /// same step. Does nothing if the session is gone.
     pub fn apply_close(&mut self, session: OwnerId, out: &mut Vec<Notification>) {
         if self.is_known(session) {
             self.forget_watches(session);
@@ -103,7 +102,8 @@ impl ZooKeeper {
         self.order_of_ends.0 = order;
     }
 
-    /// In how many orders the nodes of a session go when it ends: one, if no other session could tell from its events.
+    /// Returns the number of orders in which an ending session's nodes can be deleted, or 1 if no other session can
+    /// observe the order.
     pub fn orders_of_end(&self, session: OwnerId) -> u8 {
         let owned = self.nodes.iter().filter(|node| node.kind == Kind::Ephemeral(session)).count();
         if owned < 2 || self.watches.is_empty() {

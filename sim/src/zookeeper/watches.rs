@@ -88,9 +88,8 @@ impl VisitIds for Watch {
 }
 
 impl ZooKeeper {
-    /// The watches that the server holds, by session. A persistent watch is listed once although it
-    /// stands in both tables; a one-shot watch of the data table is an `Exist` watch while its node is
-    /// missing.
+    /// Returns the server's watches by session. A persistent watch is listed once, although it is in both tables. A
+    /// one-shot data watch is an `Exist` watch while its node is missing.
     pub fn watches(&self) -> impl Iterator<Item = (OwnerId, WatchTable, Text)> + '_ {
         self.watches.iter().filter_map(|watch| {
             let table = match (watch.mode, watch.table) {

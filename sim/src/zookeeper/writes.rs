@@ -174,7 +174,7 @@ impl ZooKeeper {
         self.fire_deleted(path, parent_path, out);
     }
 
-    /// The containers that the sweeper would take now: had a child, have none. Ordered as siblings
+    /// Returns the containers that can be swept, because their last child was deleted, in the order in which siblings
     /// are listed.
     pub fn sweepable(&self) -> Vec<Text> {
         let mut paths: Vec<Text> = self.nodes.iter().filter(|node| node.is_sweepable()).map(|node| node.path).collect();
@@ -182,8 +182,8 @@ impl ZooKeeper {
         paths
     }
 
-    /// The sweeper comes by a container: an ordinary delete with a zxid of its own. Answers
-    /// whether the node was one to sweep; nothing happens otherwise.
+    /// Sweeps a container, as an ordinary delete with its own zxid. Returns `false` and does nothing if the node cannot
+    /// be swept.
     pub fn sweep_container(&mut self, path: Text, out: &mut Vec<Notification>) -> bool {
         match self.find(path) {
             Some(at) if self.nodes[at].is_sweepable() => {
@@ -200,8 +200,8 @@ thread_local! {
     static COUNTER_DELETED: Cell<bool> = const { Cell::new(false) };
 }
 
-/// Whether, since this thread asked last, a node was deleted under which there were sequential ones. If it is created again, its counter begins
-/// anew, and old names come again.
+/// Whether, since this thread asked last, a node was deleted under which there were sequential ones. If it is created
+/// again, its counter begins anew, and old names come again.
 pub(crate) fn counter_was_deleted() -> bool {
     COUNTER_DELETED.take()
 }

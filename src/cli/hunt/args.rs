@@ -9,10 +9,10 @@ use overtake_checker::hunt::{Sampling, Shard, Strategy};
 use crate::cli::screen::quoted;
 use crate::cli::units::{size, time, time_text};
 
-/// How long to hunt when nothing says so.
+/// The default duration of a hunt.
 const DEFAULT_TIME: Duration = Duration::from_secs(60);
 
-/// How to hunt, and until when.
+/// The options and limits of a hunt.
 #[derive(Clone, Debug, Args)]
 #[command(next_help_heading = "Hunt")]
 pub(in crate::cli) struct Hunting {
@@ -34,19 +34,19 @@ pub(in crate::cli) struct Hunting {
     /// Do only every Nth run, as shard I of N, to split a hunt over several machines (see merge)
     #[arg(long, value_name = "I/N")]
     pub shard: Option<Shard>,
-    /// What picks the steps of a run
+    /// The strategy that picks the steps of a run
     #[arg(long, value_enum, default_value_t = Search::Random)]
     pub search: Search,
     /// For --search pct: the number of ordering constraints that a bug may need
     #[arg(long, value_name = "D", default_value_t = 3, value_parser = clap::value_parser!(u8).range(1..=20))]
     pub depth: u8,
-    /// Limit of steps per run
+    /// Maximum number of steps per run
     #[arg(long, value_name = "N", default_value_t = 1000, value_parser = clap::value_parser!(u32).range(1..=1_000_000))]
     pub steps: u32,
     /// Memory for the caches of all threads; does not change the results
     #[arg(long, value_name = "SIZE", default_value = "2GiB", value_parser = size)]
     pub memory: usize,
-    /// Keep findings as they were found
+    /// Do not shrink counterexamples
     #[arg(long)]
     pub no_shrink: bool,
     /// Has no effect
@@ -97,7 +97,7 @@ impl Hunting {
         }
     }
 
-    /// The flags that say which runs are done and where they are stored.
+    /// The flags that select the runs and their folder.
     pub(super) fn session_flags(&self) -> String {
         let flags = [
             (self.from > 0).then(|| format!(" --from {}", self.from)),

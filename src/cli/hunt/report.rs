@@ -60,7 +60,7 @@ pub(super) fn note_migration(progress: &Progress) {
     }
 }
 
-/// The answer first: what goes wrong, or what it is worth that nothing did.
+/// Prints the violations, or else the confidence bound of the passing runs.
 pub(super) fn print(line: &CommandLine, progress: &Progress, findings: &BTreeMap<String, Finding>) -> Outcome<()> {
     let Progress { scenario: name, tally, .. } = progress;
     let runs = grouped(tally.runs as usize);

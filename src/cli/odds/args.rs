@@ -14,7 +14,7 @@ use crate::cli::exit::{Failure, Outcome};
 use crate::cli::screen::{notice, quoted};
 use crate::cli::units::value_name;
 
-/// What to ask.
+/// The question and its parameters.
 #[derive(Clone, Debug, Args)]
 #[command(next_help_heading = "Odds", group = ArgGroup::new("frequency").args(["every", "per"]))]
 pub(in crate::cli) struct Asking {
@@ -50,19 +50,19 @@ pub(in crate::cli) struct Asking {
     /// How to find the probability
     #[arg(long, value_enum, default_value_t = How::Auto)]
     pub method: How,
-    /// Limit of states for an exact answer
+    /// Maximum number of states for an exact result
     #[arg(long, value_name = "N", default_value_t = 300_000)]
     pub states: usize,
     /// Precision of an estimate, in percent
     #[arg(long, value_name = "PERCENT", default_value_t = 10.0, value_parser = percent)]
     pub within: f64,
-    /// Limit of simulated runs
+    /// Maximum number of simulated runs
     #[arg(long, value_name = "N", default_value_t = 10_000_000)]
     pub runs: u64,
     /// Seed; the same seed gives the same runs
     #[arg(long, value_name = "N", default_value_t = 1)]
     pub seed: u64,
-    /// Number of threads; does not change the answer [default: one per core]
+    /// Number of threads; does not change the result [default: one per core]
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..))]
     pub threads: Option<u16>,
     /// Instead of a scenario: the probability that one run fails, to compute the incidents per month
@@ -72,7 +72,7 @@ pub(in crate::cli) struct Asking {
     /// Instead of a scenario: how often a pause (Full GC) of this length leaves two clients holding one lock
     #[arg(long, value_name = "DISTRIBUTION", conflicts_with_all = ["name", "service", "time"])]
     pub pauses: Option<Distribution>,
-    /// The arithmetic of the slide on Murphy's law
+    /// Check the worked example on Murphy's law in Marco Schumacher's talk "Race conditions in distributed systems"
     #[arg(long, hide = true, conflicts_with_all = ["chance", "pauses"])]
     pub slide: bool,
     /// Print JSON
@@ -180,7 +180,7 @@ impl Asking {
         Ok((study, in_effect))
     }
 
-    /// The flags that decide the answer.
+    /// The flags that determine the result.
     pub(super) fn flags(&self) -> String {
         let mut flags = Vec::new();
         flags.extend(self.every.map(|every| format!("--every {}", duration::text(every))));

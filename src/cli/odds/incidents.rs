@@ -46,7 +46,7 @@ impl Traffic {
     }
 }
 
-/// A number as a person reads it.
+/// Formats a number for reading.
 pub(super) fn number(x: f64) -> String {
     match x {
         0.0 => "0".into(),

@@ -1,4 +1,4 @@
-//! `odds`: how likely one run goes wrong, and how many incidents a month that makes.
+//! `odds`: the probability that one run fails, and the resulting incidents per month.
 
 mod args;
 mod incidents;

@@ -1,4 +1,4 @@
-//! `replay`: traces, step by step, and whether they still violate what they say.
+//! `replay`: replays traces, and checks that they still violate their properties.
 
 #[cfg(all(feature = "process", target_os = "linux", target_arch = "x86_64", target_env = "gnu"))]
 mod real;
@@ -31,7 +31,7 @@ use super::{CommandLine, junit, screen, stored, units};
 use report::Report;
 pub(super) use report::stale_sentence;
 
-/// How to replay, as it is typed.
+/// The arguments of `replay`.
 #[derive(Debug, clap::Args)]
 pub(super) struct Replaying {
     /// Trace files
@@ -43,18 +43,17 @@ pub(super) struct Replaying {
     /// Write an HTML page next to each trace, to read or to attach to a bug report
     #[arg(long)]
     html: bool,
-    /// Write a JUnit report, too
+    /// Also write a JUnit report
     #[arg(long, value_name = "FILE")]
     junit: Option<PathBuf>,
     /// Print JSON
     #[arg(long)]
     json: bool,
-    /// As a regression test: fail while the bug is there. A trace that no longer shows it passes only if a search
-    /// within its bounds proves the scenario
+    /// Run as a regression test that fails while the bug exists. A trace that no longer shows it passes only if a
+    /// search within its bounds proves the scenario
     #[arg(long)]
     guard: bool,
-    /// Also force the steps on throw-away real servers from PATH, and compare what they answer. For scenarios of
-    /// commands
+    /// Also force the steps on throw-away real servers from PATH, and compare their replies. For scenarios of commands
     #[arg(long, conflicts_with_all = ["guard", "go_on"])]
     real: bool,
     /// For traces of threads: where a step is no longer possible, continue with any other
@@ -66,13 +65,13 @@ pub(super) struct Replaying {
     /// Time limit for each search of a scenario by --guard [default: none]
     #[arg(long, value_name = "TIME", value_parser = units::time, requires = "guard")]
     time: Option<Duration>,
-    /// Limit of executions for each search of a thread program by --guard
+    /// Maximum number of executions in each search of a threaded program by --guard
     #[arg(long, value_name = "N", default_value_t = Limits::default().executions, requires = "guard")]
     executions: u64,
 }
 
 impl Replaying {
-    /// Whether the steps are printed. Of several traces, one line each says enough.
+    /// Whether the steps are printed. With several traces, each gets one line by default.
     fn explains(&self) -> bool {
         !self.json && (self.verbose || self.files.len() == 1)
     }

@@ -26,7 +26,7 @@ pub(super) struct Report {
     real: Option<Value>,
 }
 
-/// What `--real` has found.
+/// The result of `--real`.
 pub(super) struct Real {
     pub exit: Exit,
     pub sentence: String,

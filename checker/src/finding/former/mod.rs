@@ -8,7 +8,7 @@ use super::trace::{Trace, excerpt};
 const SCENARIOS: &str = include_str!("scenarios.txt");
 const PROPERTIES: &str = include_str!("properties.txt");
 
-/// What became of a scenario.
+/// What happened to a former scenario.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Fate {
     /// It has this name today.
@@ -39,7 +39,7 @@ impl Former {
         }
     }
 
-    /// Says what became of it.
+    /// Describes what happened to the scenario.
     pub fn notice(&self) -> String {
         let fate = match self.fate {
             Fate::Renamed(name) => format!("is now called {name:?}"),

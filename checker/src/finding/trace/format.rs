@@ -12,12 +12,12 @@ pub(super) const STEPS: &str = "steps:";
 /// The heading of the cycle.
 pub(super) const FOR_EVER: &str = "for ever:";
 
-/// A finding: what to run, the steps, and what they violate.
+/// A counterexample: the scenario, the steps, and the property that they violate.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Trace {
     /// A one-line summary.
     pub title: String,
-    /// Where the scenario comes from.
+    /// The source of the scenario.
     pub source: String,
     /// Name of the scenario.
     pub scenario: String,

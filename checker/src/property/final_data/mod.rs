@@ -1,4 +1,4 @@
-//! Properties of the data that the clients leave. They run programs, so each world has its own judges.
+//! Properties of the final data. They run programs, so each world has its own evaluators.
 
 mod check;
 mod compare;
@@ -43,7 +43,7 @@ impl Judges {
         [CHECK_PASSES, SERIALIZABLE].contains(&property.name) && world.attachment().is_some_and(is_idle)
     }
 
-    /// What the comparisons with serial orders have left out.
+    /// The data that the comparisons with serial orders have ignored.
     pub fn left_out(world: &World) -> Vec<String> {
         let serial = world.attachment::<Self>().and_then(|judges| judges.serial.as_ref());
         serial.map_or_else(Vec::new, |serial| serial.lock().unwrap_or_else(PoisonError::into_inner).left_out())

@@ -1,4 +1,4 @@
-//! Runs clients one after another, and remembers what each sequence leaves.
+//! Runs clients serially, and caches the final data of each sequence.
 
 use overtake_sim::program::ProgramError;
 use overtake_sim::world::{Ending, Ignored, ServerData, Solo};
@@ -15,7 +15,7 @@ const PATIENCE: u32 = 128;
 pub(super) enum Turn {
     /// The client at this slot runs to its end.
     Run(usize),
-    /// Time passes until so many milliseconds after the start.
+    /// Time passes until this number of milliseconds after the start.
     WaitUntil(u64),
 }
 
@@ -40,7 +40,7 @@ impl Orders {
         orders
     }
 
-    /// What the turns leave; `None` if a client does not end.
+    /// Returns the final data of the turns, or `None` if a client does not end.
     pub fn outcome(&mut self, turns: &[Turn]) -> Result<Option<&Contents>, ProgramError> {
         let mut at = 0;
         for &turn in turns {

@@ -51,9 +51,9 @@ impl Shrunk {
     }
 }
 
-/// Shrinks the finding of a trace. `scenario` is the one that the trace names, with the trace's bounds. `repair` is the
-/// scenario with the repaired program, if any. It must still hold with the reduced number of clients, because a program
-/// may rely on that number: a barrier for two waits forever with one client, whatever else is wrong with it.
+/// Shrinks a trace. `scenario` is the one that the trace names, with the trace's bounds. `repair` is the scenario with
+/// the fixed program, if any. It must still hold with the reduced number of clients, because a program may rely on that
+/// number: a barrier for two always waits forever with one client.
 ///
 /// # Errors
 /// If the steps cannot be taken, if they do not violate the property, or if a program is not checkable.

@@ -1,4 +1,4 @@
-//! What kind of reason a violation has.
+//! Classifies the reason for a violation.
 
 use std::sync::Arc;
 

@@ -1,4 +1,4 @@
-//! What a timeline shows of the shared clock: a lane of times, and the clients' late starts, pauses and polls.
+//! The shared clock in a timeline: a lane of times, and the clients' late starts, pauses and polls.
 
 use overtake_sim::world::{Action, seconds};
 

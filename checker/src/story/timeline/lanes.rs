@@ -1,4 +1,4 @@
-//! The lanes of a timeline, each by itself: what a client believes, whose the lock is, what is stored.
+//! The lanes of a timeline: a client's beliefs, the lock's owner, and the stored data.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -11,7 +11,8 @@ use super::super::changes::{blocked_on, owner_name};
 use super::super::moment::Moment;
 use super::{Bar, Lane, Note, Tone, ZOOKEEPER, clock};
 
-/// From when to when something stays the same, where there is something. The second is the first moment at which it is no longer so.
+/// From when to when something stays the same, where there is something. The second is the first moment at which it is
+/// no longer so.
 pub(super) fn spans<T: PartialEq>(values: impl Iterator<Item = Option<T>>) -> Vec<(usize, usize, T)> {
     let mut spans: Vec<(usize, usize, T)> = Vec::new();
     for (at, value) in values.enumerate() {
@@ -209,8 +210,8 @@ pub(super) fn trees(views: &[View<'_>]) -> Vec<BTreeMap<String, String>> {
     views.iter().map(tree).collect()
 }
 
-/// Lanes that say what is stored: one for each thing that changes, so many at most. What the finding speaks of comes first, then what
-/// changes most.
+/// Lanes that say what is stored: one for each thing that changes, so many at most. What the finding speaks of comes
+/// first, then what changes most.
 pub(super) fn content_lanes(contents: &[BTreeMap<String, String>], because: &str, most: usize) -> Vec<Lane> {
     let mut names: Vec<&String> = contents.iter().flat_map(BTreeMap::keys).collect();
     names.sort();

@@ -1,5 +1,5 @@
-//! The timeline of a finding: a lane for each client, for ZooKeeper and for what the lock protects, or the data; bars for what a client
-//! believes and for whose the lock is, or what is stored; arrows from the moment of sending to that of taking effect; the moment of violation.
+//! The timeline of a counterexample. It has lanes for the clients, ZooKeeper and the data. Bars show a client's
+//! beliefs, the lock's owner and stored values. Arrows lead from the sending of a request to its effect.
 //!
 //! One drawing, printed as [text](Timeline::text) and as [SVG](Timeline::svg).
 
@@ -23,11 +23,11 @@ const WIDEST: usize = 4;
 /// A run as a drawing. Moments are numbers of steps; 0 is the start.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Timeline {
-    /// What it shows.
+    /// The title.
     pub title: String,
-    /// What is violated in the end, in a sentence.
+    /// The violation, in a sentence.
     pub because: String,
-    /// What repairs it.
+    /// The fix.
     pub repair: Option<String>,
     lanes: Vec<Lane>,
     /// How many of the lanes are those of clients.
@@ -100,7 +100,7 @@ impl Arrow {
 }
 
 impl Timeline {
-    /// The timeline of a run whose last `cycle` steps repeat forever, and whose end violates something, as `because` says.
+    /// Builds the timeline of a run whose last `cycle` steps repeat forever. `because` describes its violation.
     pub fn new(world: &World, taken: &[Taken], cycle: usize, because: &str) -> Self {
         let moments = moments(world, taken);
         let views = states(world, taken);
@@ -161,7 +161,7 @@ impl Timeline {
         documents.fold(text, |text, document| text.replace(document, "{…}"))
     }
 
-    /// The timeline of threads, of which each step is `thread: what it does`, as in their traces.
+    /// Builds the timeline of threads from steps of the form `thread: operation`, as in their traces.
     pub fn of_threads(steps: &[String], because: &str) -> Self {
         let mut timeline = Self { because: because.into(), last: steps.len(), ..Self::default() };
         for (at, step) in steps.iter().enumerate() {
@@ -223,8 +223,8 @@ impl Timeline {
         lanes.clone().find(changes).or_else(|| lanes.find(is_named))
     }
 
-    /// What is sent, from when to when. Requests to ZooKeeper are drawn where they are about a node that has a lane, and where something else
-    /// happens in between.
+    /// What is sent, from when to when. Requests to ZooKeeper are drawn where they are about a node that has a lane,
+    /// and where something else happens in between.
     fn arrows(&mut self, moments: &[Moment<'_>]) {
         let zookeeper = self.lanes.iter().position(|lane| lane.name == ZOOKEEPER).unwrap_or_default();
         let store = (self.clients..self.lanes.len()).find(|lane| *lane != zookeeper).unwrap_or_default();
@@ -325,8 +325,8 @@ impl Lane {
     }
 }
 
-/// `{…, amount: 2}`: the fields of a document that are new, if it has the same fields as before, and some are as they were. `+ b − a`: what has
-/// come into a list, and gone from it.
+/// `{…, amount: 2}`: the fields of a document that are new, if it has the same fields as before, and some are as they
+/// were. `+ b − a`: what has come into a list, and gone from it.
 fn changed(before: &str, now: &str) -> Option<String> {
     fn items(list: &str) -> Option<(Vec<&str>, &str)> {
         let (items, rest) = list.strip_prefix('[')?.split_once(']')?;

@@ -10,7 +10,7 @@ use super::{Bar, Timeline, head};
 const MARGIN: usize = 6;
 
 impl Timeline {
-    /// The drawing within so many columns.
+    /// Renders the timeline within this number of columns.
     pub fn text(&self, width: usize) -> String {
         let each = ((width - MARGIN) / self.lanes.len().max(1)).max(10);
         let heads: Vec<_> = self.lanes.iter().map(head).collect();

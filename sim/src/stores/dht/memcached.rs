@@ -11,7 +11,7 @@ const FLAGS: &str = "memcached_flags";
 const PLACEHOLDER: &str = "memcached_placeholder";
 const DATA: &str = "data";
 
-/// Whether memcached has room for an item with a key and data of these lengths.
+/// Whether an item with a key and data of these lengths is within memcached's size limit.
 pub fn fits(key: usize, flags: u32, data: usize) -> bool {
     let header = if flags == 0 { 59 } else { 63 };
     header + key + data <= MAX_ITEM_SIZE

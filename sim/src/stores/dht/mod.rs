@@ -1,8 +1,7 @@
 //! A distributed hash table: nodes that know nothing of each other, and clients that know where a key belongs.
 //!
-//! An item that expires is dropped in a step of its own: the lazy expiry of a real server, which drops it when somebody looks, cannot
-//! be told from that. A node that is lost answers no call and keeps what it has; one that starts again has nothing, and its versions
-//! start again.
+//! An item expires in a step of its own, which is indistinguishable from a real server's lazy expiry. A lost node does
+//! not reply and keeps its data. A restarted node is empty, and its versions restart.
 
 mod deadlines;
 mod handover;
@@ -38,11 +37,11 @@ pub type Request = wire::Request<Text>;
 /// A response.
 pub type Response = wire::Response<Text>;
 
-/// What a batch of reads has read so far.
+/// The items that a batch has read so far.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Progress(Vec<Option<wire::Item<Text>>>);
 
-/// What may happen inside.
+/// An internal step of the table.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Inner {
     /// An item with an expiration expires.
@@ -51,7 +50,7 @@ pub enum Inner {
     IsEvicted(Node, Text),
     /// A node is lost.
     IsLost(Node),
-    /// A lost node comes back with what it had.
+    /// A lost node returns with its old data.
     ComesBack(Node),
     /// A node starts again, empty.
     StartsAgain(Node),
@@ -104,7 +103,8 @@ impl HashTable {
         Self::new(nodes, Rules::SEED)
     }
 
-    /// Memcached: UPDATE is `cas`, which replaces the expiration; append and increment keep it; numbers do not fall below 0.
+    /// Memcached: UPDATE is `cas`, which replaces the expiration; append and increment keep it; numbers do not fall
+    /// below 0.
     ///
     /// # Panics
     /// When there is no node, or more than [`ring::MOST_NODES`].
@@ -145,12 +145,13 @@ impl HashTable {
         self
     }
 
-    /// Clients hash keys again over the nodes that are there, each from when it learns of it. Otherwise they keep the ring.
+    /// Clients hash keys again over the nodes that are there, each from when it learns of it. Otherwise they keep the
+    /// ring.
     pub fn rehashing(self) -> Self {
         self.ruled(|rules| rules.rehashes = true)
     }
 
-    /// Where versions come from.
+    /// Sets how versions are assigned.
     pub fn versions(self, versions: Versions) -> Self {
         self.ruled(|rules| rules.versions = versions)
     }
@@ -170,7 +171,7 @@ impl HashTable {
         self.rules.counts
     }
 
-    /// Keys that begin with `prefix` belong to that node, without hashing. To be said before the contents.
+    /// Assigns keys that start with `prefix` to this node, without hashing. Call it before adding items.
     ///
     /// # Panics
     /// When something is stored already.
@@ -185,7 +186,7 @@ impl HashTable {
         self.stored(key, data.into(), Expiration::Never)
     }
 
-    /// Stores an item that expires some time (after an hour, for those who look at the clock).
+    /// Stores an item that expires. Under a clock, its time to live is one hour.
     pub fn with_expiring(self, key: &str, data: impl Into<plain::Value>) -> Self {
         self.stored(key, data.into(), Expiration::After(Duration::from_secs(3600)))
     }
@@ -205,7 +206,7 @@ impl HashTable {
         if self.rules.rehashes && left != 0 { left } else { all }
     }
 
-    /// Whether there is another ring when nodes come and go.
+    /// Whether the ring changes when a node leaves or returns.
     pub fn ring_changes(&self) -> bool {
         self.rules.rehashes && self.nodes.len() > 1
     }

@@ -1,4 +1,4 @@
-//! One node: a map with a counter of versions, and what each operation does to it.
+//! One node: a map with a version counter, and its operations.
 
 use std::cmp::Ordering;
 
@@ -20,7 +20,7 @@ use crate::stores::unsupported::Unsupported;
 pub struct Item {
     /// Its key.
     pub key: Text,
-    /// What is stored.
+    /// The stored value.
     pub data: Value,
     /// Its version.
     pub version: u64,

@@ -27,10 +27,11 @@ impl Ring {
         self
     }
 
-    /// The node that owns a key by a ring. With one node in the ring nothing is hashed, so that names inside of keys stay opaque.
+    /// The node that owns a key by a ring. With one node in the ring nothing is hashed, so that names inside of keys
+    /// stay opaque.
     ///
     /// # Panics
-    /// When the key would be hashed and holds a name: hashes tell names apart that a renaming makes one.
+    /// If the key would be hashed and contains an id, because a hash distinguishes ids that renaming treats as equal.
     pub fn owner(&self, version: RingVersion, key: &str) -> Node {
         if version.count_ones() <= 1 {
             return Node(if version == 0 { 0 } else { version.trailing_zeros() as u8 });
@@ -79,8 +80,8 @@ pub fn hash(key: &str) -> u32 {
     u32::from_le_bytes([digest[0], digest[1], digest[2], digest[3]])
 }
 
-/// The points of all nodes, sorted. A ring of some of them is this one without the others' points: that a node leaves moves no key
-/// of another.
+/// The points of all nodes, sorted. A ring of some of them is this one without the others' points: that a node leaves
+/// moves no key of another.
 fn points() -> &'static [(u32, u8)] {
     overtake_platform::internal_static! {
         static POINTS: OnceLock<Vec<(u32, u8)>> = OnceLock::new();

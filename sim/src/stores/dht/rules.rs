@@ -1,4 +1,4 @@
-//! What tables differ in.
+//! The behaviour in which hash tables differ.
 
 use overtake_recipes::client::stores::dht::Expiration;
 
@@ -11,20 +11,20 @@ pub(super) struct Rules {
     pub floor: bool,
     /// Longest key, in bytes.
     pub longest_key: usize,
-    /// Clients change the ring when a node is lost or comes back.
+    /// Clients change the ring when a node is lost or returns.
     pub rehashes: bool,
-    /// Where versions come from.
+    /// How versions are assigned.
     pub versions: Versions,
     /// Calls are counted by client.
     pub counts: bool,
 }
 
-/// Where the version of a stored item comes from.
+/// How a stored item's version is assigned.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Versions {
     /// One counter for each life of a node (memcached, M33, M44).
     OfNode,
-    /// A counter for each life of a node, of so many values: then it starts again at 1.
+    /// A counter per node that wraps to 1 after this number of values, and resets on a restart.
     Below(u64),
 }
 

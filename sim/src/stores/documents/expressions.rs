@@ -30,7 +30,7 @@ const UNITS: [(&str, i64); 6] = [
     ("millisecond", 1),
 ];
 
-/// Refuses what is not known here.
+/// Rejects unsupported expressions.
 pub fn check<T: Display>(expression: &Of<T>) -> std::result::Result<(), Refused> {
     check_in(expression, &["ROOT", "CURRENT", "NOW", "REMOVE"])
 }
@@ -98,7 +98,7 @@ pub fn is_true(value: Option<&Value>) -> bool {
     }
 }
 
-/// What the expression comes to for the document.
+/// Evaluates the expression for the document.
 pub fn value(expression: &Value, document: &Value, now: i64) -> Result {
     evaluate(expression, document, &[("ROOT", document), ("CURRENT", document), ("NOW", &Value::Date(now))])
 }

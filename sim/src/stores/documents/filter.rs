@@ -116,8 +116,8 @@ fn any_element(document: &Value, path: &str, filter: &Filter) -> bool {
     lists.flatten().any(such)
 }
 
-/// Whether the server cannot read the operation's filter: an equality with an operator in it (`{guid: {$in: …}}` with no list behind
-/// `$in` is one), or an *and* or *or* of nothing.
+/// Whether the server cannot read the operation's filter: an equality with an operator in it (`{guid: {$in: …}}` with
+/// no list behind `$in` is one), or an *and* or *or* of nothing.
 pub(super) fn is_malformed(op: &Op<Text>) -> bool {
     // An upsert could make no document of an expression.
     fn bad(filter: &Filter, upserts: bool) -> bool {
@@ -307,8 +307,8 @@ fn order_texts(a: Text, b: Text) -> Ordering {
     a.full().cmp(&b.full())
 }
 
-/// The fields that the filter holds to one value: equalities, alone or all of an *and*. A choice from one counts. The flag says
-/// whether there is nothing else in the filter.
+/// Returns the fields that the filter fixes to one value, by an equality alone or within an `$and`. An `$in` with one
+/// value counts. The flag is set if the filter has no other condition.
 pub fn equalities(filter: &Filter) -> (Vec<(Field, Value)>, bool) {
     match filter {
         Filter::Eq(field, value) => (vec![(field.clone(), value.clone())], true),

@@ -1,5 +1,4 @@
-//! Keys of documents: what a unique index holds, and by what they are sorted. Where a list stands under a field, or on the way to it, there is a
-//! key for each element.
+//! The keys of documents for unique indexes and sorting. A list in a field or on its path yields one key per element.
 
 use std::cmp::Ordering;
 
@@ -112,7 +111,7 @@ impl Index {
         Value::Doc(key.collect())
     }
 
-    /// Whether a search goes along the index: the filter asks for the first of its fields.
+    /// Whether a query uses the index, because its filter names the index's first field.
     pub fn leads(&self, filter: &Filter) -> bool {
         match filter {
             Filter::Not(filter) => self.leads(filter),
@@ -127,7 +126,8 @@ impl Index {
 /// A value for each field: what is missing is null, an empty list is `None`, which is less.
 pub(super) type Key<'a> = Vec<Option<&'a Value>>;
 
-/// How far a field has been followed: what stands there, and the rest of its path. An empty rest still looks into a list, none does not.
+/// How far a field has been followed: what stands there, and the rest of its path. An empty rest still looks into a
+/// list, none does not.
 #[derive(Clone, Copy)]
 struct Part<'a> {
     at: Option<&'a Value>,
@@ -222,7 +222,8 @@ fn same_key(a: &Key<'_>, b: &Key<'_>) -> bool {
     })
 }
 
-/// Sorts. A list counts by its least element, or by its greatest if the order is descending; equal ones stay in the order of their making.
+/// Sorts. A list counts by its least element, or by its greatest if the order is descending; equal ones stay in the
+/// order of their making.
 ///
 /// # Errors
 /// As [`keys`].

@@ -51,7 +51,7 @@ fn all<T>(mut filters: Vec<Filter<T>>) -> Filter<T> {
     }
 }
 
-/// The filter that a document stands for.
+/// Parses a filter document.
 ///
 /// ```
 /// use overtake_recipes::client::stores::{doc, documents::{Filter, gt}};
@@ -60,7 +60,7 @@ fn all<T>(mut filters: Vec<Filter<T>>) -> Filter<T> {
 /// ```
 ///
 /// # Errors
-/// Where the simulated server does not know what it asks for, or no server would.
+/// If the filter is invalid, or the simulated server does not support it.
 pub fn filter<T: Display>(value: Value<T>) -> Read<Filter<T>> {
     let mut filters = Vec::new();
     for (field, value) in doc(value)? {
@@ -169,10 +169,10 @@ fn element<T: Display>(value: Value<T>) -> Read<Filter<T>> {
     if of_itself { one("".into(), value).map(all) } else { filter(value) }
 }
 
-/// The changes that a document of operators stands for, or a list of stages.
+/// Parses an update: a document of operators, or a list of stages.
 ///
 /// # Errors
-/// Where the simulated server does not know what it asks for, or no server would.
+/// If the update is invalid, or the simulated server does not support it.
 pub fn changes<T: Display>(value: Value<T>) -> Read<Vec<Change<T>>> {
     let mut all = Vec::new();
     if let Value::List(stages) = value {

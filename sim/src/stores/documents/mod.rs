@@ -1,10 +1,11 @@
-//! A document store with MongoDB's semantics: a write to one document is atomic, one to many is not, and an upsert
-//! without a unique index looks first and inserts in a second step.
+//! A document store with MongoDB's semantics. A write to one document is atomic, and a write to many is not. An upsert
+//! without a unique index searches in one step and inserts in another.
 //!
-//! A step of a call looks at the newest documents and writes at once, so a filter is always judged against what is changed. That is
-//! nearly what the server's re-evaluation comes to. Not quite: a server whose candidate no longer matches goes on behind it,
-//! so it may miss a document before it that has come to match since, and match none although one did at every moment.
-//! [`Documents::looks_first`] takes the two steps apart and has these outcomes too.
+//! Each step of a call reads the latest documents and writes atomically, so the filter always matches the document that
+//! is changed. A real server re-evaluates the filter, with one difference: if its candidate no longer matches, it
+//! continues after that document. It can thus miss an earlier document that has since started to match, and match
+//! nothing although some document matched at every moment. [`Documents::looks_first`] splits the step to include those
+//! outcomes.
 
 mod catalog;
 pub(super) mod describe;
@@ -136,7 +137,7 @@ fn object_id(number: i64) -> Value {
     Value::Id(Text::new(&format!("3b9aca00d0c0d0c0d0{number:06x}")))
 }
 
-/// How far a call has come.
+/// The progress of a call.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Progress {
     /// In which life of the server.
@@ -153,20 +154,20 @@ impl Progress {
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 enum At {
-    /// The transaction has fixed what it sees; the call waits for a row before it does anything.
-    /// Or the first read of the secondary has arrived.
+    /// The transaction has taken its snapshot, and the call waits for a row. Also used once the secondary's first read
+    /// has arrived.
     Begun,
     /// The upsert has looked and found nothing.
     Absent,
-    /// The look has found that one, behind those that have been passed.
+    /// The search has found this document, after skipping the others.
     Found(Value, Vec<Value>),
     /// Some of many are done; those that have been passed are not looked at again.
     Many { passed: Vec<Value>, matched: u32, modified: u32 },
-    /// All is done; the answer waits until the replica has that many entries.
+    /// The call is complete, and its reply waits until the replica has this number of entries.
     Replicating(u32, Result<Response, StoreError>),
 }
 
-/// What may happen inside.
+/// An internal step of the store.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Inner {
     /// The replica applies the oldest write that it lacks.
@@ -190,7 +191,7 @@ enum Halt {
     Waits((OwnerId, u8)),
     /// A unique index holds the values already.
     Clash(Detail<Text>),
-    /// An error that only the protocol tells apart from other bad requests.
+    /// An error that only the wire protocol distinguishes from other bad requests.
     Code(Code),
     /// Anything else.
     Error(StoreError),
@@ -271,8 +272,8 @@ impl Documents {
         self
     }
 
-    /// Writes to one document find it in one step and change it in another, in which the filter is judged again. So do
-    /// those of transactions that read what is committed by now; a snapshot does not change in between.
+    /// Splits a write to one document into a step that finds it and a step that rechecks the filter and changes it.
+    /// This also applies to read-committed transactions, but not to snapshots, which cannot change in between.
     #[must_use]
     pub fn looks_first(mut self) -> Self {
         self.settings.looks_first = true;
@@ -286,16 +287,17 @@ impl Documents {
         self
     }
 
-    /// A replica that applies the writes one by one, some time later. Reads may go there, and it takes over when the server stops.
+    /// A replica that applies the writes one by one, some time later. Reads may go there, and it takes over when the
+    /// server stops.
     #[must_use]
     pub fn with_replica(mut self) -> Self {
         self.replica = Some(Replica { data: self.data.clone(), ..Replica::default() });
         self
     }
 
-    /// Writes are answered once the replica has all that is written by then, and reads outside of transactions see only what it
-    /// has: nothing of that is ever rolled back. A write without effect, one that fails, and one that is sent again wait as well,
-    /// since what they are answered tells of writes before them.
+    /// Acknowledges a write only once the replica has all earlier writes, and limits reads outside transactions to the
+    /// replica's data, which is never rolled back. Writes that fail, have no effect or are retried also wait, because
+    /// their replies reveal earlier writes.
     ///
     /// For production code this is the default of the cluster: a read or write concern in a command overrides it.
     #[must_use]
@@ -304,8 +306,9 @@ impl Documents {
         self
     }
 
-    /// As production code expects it: the server's clock is that of the machines, and documents that are made without an `_id` get an
-    /// `ObjectId`. So do those that are there: give each document of a collection its `_id`, or none.
+    /// Configures the store for production code: it uses the clients' clock, and generates an `ObjectId` for a document
+    /// without an `_id`. That includes the initial documents, so give either all documents of a collection an `_id` or
+    /// none.
     #[must_use]
     pub fn for_machines(mut self) -> Self {
         self.settings.for_machines = true;

@@ -12,14 +12,14 @@ use super::Request;
 
 const SEPARATOR: char = '\0';
 
-/// Which writes a read may see, or who must have a write before it is acknowledged.
+/// A read concern or a write concern.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Concern {
     /// Read concern `local`, write concern `w: 1`.
     Local,
     /// Read or write concern `majority`.
     Majority,
-    /// A read of the primary that returns once a majority has what it saw.
+    /// A read of the primary that returns once a majority has the data that it read.
     Linearizable,
 }
 
@@ -55,10 +55,11 @@ pub enum Hint {
     Key(String),
 }
 
-/// What the store needs to know of a `txnNumber`.
+/// The part of a `txnNumber` that the store needs.
 ///
-/// A counter would make every round of a polling loop a new state. While all calls are answered, an alternating bit
-/// tells a retry from the next write. The epoch grows only when a call of an earlier turn may still be in flight.
+/// A counter would make every round of a polling loop a new state. While all calls get replies, an alternating bit
+/// distinguishes a retry from the next write. The epoch grows only when a call of an earlier turn may still be in
+/// flight.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Turn {
     /// The session, among those of its client.
@@ -83,7 +84,7 @@ pub struct Options {
     pub majority_times_out: bool,
     /// The turn of a retryable write or of the start of a transaction. `Request::operation` numbers its statements.
     pub turn: Option<Turn>,
-    /// The catalog command that the request stands for.
+    /// The catalog command that the request encodes.
     pub catalog: Option<Catalog>,
     /// The index to scan.
     pub hint: Option<Hint>,

@@ -1,4 +1,4 @@
-//! What the stages of an aggregation make of documents.
+//! The stages of an aggregation pipeline.
 
 use overtake_recipes::StoreError;
 use overtake_recipes::client::stores::documents::Sort;
@@ -16,7 +16,7 @@ type Result<T> = std::result::Result<T, StoreError>;
 
 const BAD: StoreError = StoreError::BadRequest;
 
-/// The order that a document such as `{price: -1, name: 1}` asks for.
+/// Parses a sort specification such as `{price: -1, name: 1}`.
 pub fn sorting<T>(by: &Doc<T>) -> Option<Sort> {
     let field = |(field, way): (&Field, &Of<T>)| match way.as_int()? {
         1 => Some((field.clone(), false)),

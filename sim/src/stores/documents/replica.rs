@@ -1,4 +1,4 @@
-//! The replica: it applies what the server has committed, one entry after the other, and takes over when the server stops.
+//! The replica, which applies the primary's commits one at a time and takes over when the primary fails.
 
 use overtake_recipes::client::stores::documents::Op;
 
@@ -19,9 +19,9 @@ pub(super) struct Entry {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(super) struct Replica {
     pub data: Data,
-    /// What it has not applied yet.
+    /// The entries that it has not applied yet.
     pub log: Vec<Entry>,
-    /// How many entries there were, where answers wait for them.
+    /// The number of entries written, if replies wait for replication.
     pub written: u32,
     /// Present once production code uses the store.
     pub secondary: Option<Secondary>,
@@ -131,8 +131,8 @@ impl Documents {
         }
     }
 
-    /// The server stops. Transactions are gone and calls end where they are. What a replica has not applied is rolled back: it is
-    /// the server from now on. Numbers of documents are not drawn twice.
+    /// The server stops. Transactions are gone and calls end where they are. What a replica has not applied is rolled
+    /// back: it is the server from now on. Numbers of documents are not drawn twice.
     pub(super) fn stop(&mut self) {
         self.open.clear();
         self.read_only.clear();

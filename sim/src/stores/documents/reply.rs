@@ -1,4 +1,4 @@
-//! What MongoDB's protocol reports beyond a [`Response`].
+//! The details that MongoDB's protocol reports in addition to a [`Response`].
 //!
 //! `Response` and `StoreError` cannot gain variants without breaking their users, so a reply with details travels as a
 //! list of values behind a marker that no BSON document can contain. Only this module knows that encoding.
@@ -82,7 +82,7 @@ pub enum Detail<T = String> {
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 #[non_exhaustive]
 pub struct Reply<T = String> {
-    /// What a caller without the protocol gets.
+    /// The result for a caller that does not use the wire protocol.
     pub result: Result<Response<T>, StoreError>,
     /// More about it.
     pub detail: Option<Detail<T>>,

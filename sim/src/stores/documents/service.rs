@@ -1,4 +1,4 @@
-//! One step of a call, and what happens inside.
+//! The steps of a call, and the store's internal steps.
 
 use overtake_recipes::StoreError;
 use overtake_recipes::client::stores::Texts;
@@ -100,8 +100,8 @@ impl Documents {
         }
     }
 
-    /// Takes over what the transaction sees whose first operation has to wait: it looked before it waited, so what the other
-    /// transaction commits comes after. Answers whether there was such a one.
+    /// Takes over what the transaction sees whose first operation has to wait: it looked before it waited, so what the
+    /// other transaction commits comes after. Answers whether there was such a one.
     fn keeps_snapshot(&mut self, next: &Self) -> bool {
         let mut kept = false;
         for (open, next) in self.open.iter_mut().zip(&next.open) {

@@ -1,4 +1,4 @@
-//! Transactions: what they see, what they lock, and how they end.
+//! Transactions: snapshots, locks, commits and aborts.
 
 use overtake_recipes::StoreError;
 use overtake_recipes::client::stores::Isolation;
@@ -20,18 +20,19 @@ pub(super) struct Transaction {
     isolation: Isolation,
     /// Its process is dead.
     pub orphan: bool,
-    /// What it sees: all that was committed at its first operation, unless it reads what is committed by now.
+    /// The data that was committed at its first operation. Unused under read committed.
     pub snapshot: Option<Data>,
     /// Rows that others have changed since then.
     pub changed: Vec<Row>,
-    /// What it has written, in the order of the first writes.
+    /// Its writes, ordered by the first write to each row.
     pub writes: Vec<Write>,
     /// Rows that it has locked without writing them.
     pub locks: Vec<Row>,
     /// The unique keys that it has added, and those that others have committed since its snapshot.
     pub claims: Vec<Claim>,
     pub claimed_by_others: Vec<Claim>,
-    /// Serialisable: what it has looked for, and the documents that others have written since its beginning, as they were and are.
+    /// For serialisable transactions: its queries, and the old and new versions of documents that others have written
+    /// since it began.
     pub looked: Vec<(&'static str, Filter)>,
     pub others: Vec<(&'static str, Value)>,
     /// Serialisable: something that it has looked for has changed.
@@ -39,7 +40,7 @@ pub(super) struct Transaction {
 }
 
 impl Transaction {
-    /// What it has made of a row.
+    /// Returns the transaction's own version of a row.
     pub fn written(&self, collection: &str, id: &Value) -> Option<&Write> {
         self.writes.iter().find(|write| write.collection == collection && write.id == *id)
     }
@@ -168,7 +169,8 @@ impl Documents {
         if changed { Err(StoreError::WriteConflict.into()) } else { Ok(()) }
     }
 
-    /// What a row means that another transaction has written: waiting for its end, or the end of this one (first writer wins).
+    /// What a row means that another transaction has written: waiting for its end, or the end of this one (first writer
+    /// wins).
     pub(super) fn held(&self, by: Option<usize>, holder: (OwnerId, u8)) -> Halt {
         match by.map(|at| self.open[at].isolation) {
             None | Some(Isolation::ReadCommitted) => Halt::Waits(holder),

@@ -1,4 +1,4 @@
-//! Insert when none is found.
+//! Upserts.
 
 use overtake_recipes::StoreError;
 use overtake_recipes::client::stores::{Doc, Field};
@@ -8,8 +8,8 @@ use super::filter::{Filter, equalities};
 use super::update_operators::{self, overlap};
 use super::{Index, What, positional};
 
-/// The document that is made: the filter's equalities, then the changes; or the replacement with the filter's `_id`. Of two equalities that
-/// lead to one place the server does not know which to take, so it refuses them.
+/// The document that is made: the filter's equalities, then the changes; or the replacement with the filter's `_id`. Of
+/// two equalities that lead to one place the server does not know which to take, so it refuses them.
 pub(super) fn document(filter: &Filter, what: &What<'_>, now: i64) -> Result<Value, StoreError> {
     let (fields, _) = equalities(filter);
     match what {
@@ -34,8 +34,8 @@ pub(super) fn document(filter: &Filter, what: &What<'_>, now: i64) -> Result<Val
     }
 }
 
-/// Whether the server starts over when the insert clashes in that index, so that the upsert becomes an update: the filter is
-/// equalities on exactly the index's fields, and the change leaves these alone.
+/// Whether the server starts over when the insert clashes in that index, so that the upsert becomes an update: the
+/// filter is equalities on exactly the index's fields, and the change leaves these alone.
 pub(super) fn starts_over(index: &Index, filter: &Filter, what: &What<'_>) -> bool {
     let (fields, only) = equalities(filter);
     let indexed = index.fields();

@@ -1,4 +1,4 @@
-//! What a connection asks about itself: its greeting, its name, its database.
+//! The commands about a connection: its handshake, name and database.
 
 use std::collections::BTreeSet;
 

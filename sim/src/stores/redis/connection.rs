@@ -1,4 +1,4 @@
-//! What a server knows of a connection: what it has subscribed to, its transaction, keys that are watched for it, what it waits for.
+//! The server's state of a connection: subscriptions, transaction, watched keys and blocking command.
 
 use std::collections::BTreeSet;
 
@@ -38,12 +38,12 @@ pub struct Connection {
     pub(super) is_ahead: bool,
 }
 
-/// What `CLIENT INFO` tells.
+/// The fields of `CLIENT INFO`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct About {
     /// Its number, from 1.
     pub id: i64,
-    /// Where it comes from.
+    /// The client's address.
     pub address: String,
     /// Where it has connected to.
     pub local: String,
@@ -206,13 +206,14 @@ impl Redis {
         Some(&mut self.connections[at])
     }
 
-    /// Tells what a connection is, so that it is listed.
+    /// Registers a connection, so that it is listed.
     pub fn introduce(&mut self, of: ConnectionId, about: About) {
         let at = self.connect(of);
         self.connections[at].about = Some(Box::new(about));
     }
 
-    /// Takes a command that a connection has sent; `None` while it has to wait. [`answer`](Self::answer) is the reply then.
+    /// Executes a connection's command. Returns `None` if it blocks, and [`answer`](Self::answer) then provides the
+    /// reply.
     pub fn command(&mut self, of: ConnectionId, command: &[Data]) -> Option<Reply> {
         let me = self.connect(of);
         self.transient.unsupported = None;
@@ -280,7 +281,7 @@ impl Redis {
         (spec.run)(&mut Turn { redis: self, me, words: command, within: Within::Nothing, ready: None })
     }
 
-    /// Whether a command of the connection concerns nobody else, and no data.
+    /// Whether the command affects neither data nor other connections.
     pub fn is_aside(&mut self, of: ConnectionId, command: &[Data]) -> bool {
         let is_free = self.connection(of).is_none_or(|connection| connection.is_free());
         is_free && table::find(command).is_none_or(|spec| spec.is & ASIDE != 0)
@@ -291,13 +292,13 @@ impl Redis {
         table::find(command).is_some() || command.len() == 1 && table::is_container(&command[0])
     }
 
-    /// Whether the command may have to wait for what others do.
+    /// Whether the command can block.
     pub fn may_wait(command: &[Data]) -> bool {
         let blocks = || !is(&command[0][..1], "X") || command.iter().any(|word| is(word, "BLOCK"));
         table::find(command).is_some_and(|spec| spec.is & WAITS != 0) && blocks()
     }
 
-    /// Whether the server keeps something of the connection that has sent the command, once it is answered.
+    /// Whether the command leaves connection state on the server after its reply.
     pub fn leaves_a_trace(command: &[Data]) -> bool {
         let trace =
             |name: &str| ["multi", "watch", "select", "hello", "reset"].contains(&name) || name.ends_with("subscribe");
@@ -352,14 +353,14 @@ impl Redis {
         self.waited(of, reply);
     }
 
-    /// What was sent to the connection without being asked for.
+    /// Returns the messages that were pushed to the connection.
     pub fn pushed(&mut self, of: ConnectionId) -> Vec<Reply> {
         let pushed = self.connection(of).map(|connection| std::mem::take(&mut connection.pushed));
         self.forget_plain(of);
         pushed.unwrap_or_default()
     }
 
-    /// The connections that somebody wants to be closed.
+    /// Returns the connections that were killed.
     pub fn killed(&mut self) -> Vec<ConnectionId> {
         std::mem::take(&mut self.killed)
     }
@@ -396,7 +397,7 @@ impl Redis {
         self.ended(client);
     }
 
-    /// The process of that client has come to its end: nobody renews its keys.
+    /// Records that the client's process has ended, so its keys are no longer renewed.
     pub fn ended(&mut self, client: OwnerId) {
         self.dead.push(client);
     }

@@ -215,7 +215,7 @@ impl<'a> Scan<'a> {
         Ok(scan)
     }
 
-    /// A step through what a key holds.
+    /// One step of a scan over a key's elements.
     pub fn of_key<K: Kind>(turn: &Turn<'_>, items: fn(&K) -> Told<'_>) -> Done {
         let cursor = cursor(&turn.words[2])?;
         let (next, found) = match turn.read::<K>(turn.key())? {

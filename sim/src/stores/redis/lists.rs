@@ -1,4 +1,4 @@
-//! Lists, and those who wait for them.
+//! List commands, including the blocking ones.
 
 use std::collections::VecDeque;
 

@@ -1,8 +1,8 @@
 //! A Redis server: each command takes effect as a whole, and nothing else does.
 //!
-//! Real clients speak to it by its own protocol (`host/`). What one connection sends at once arrives at once; between two of its commands
-//! those of others may come. A key expires in a step of its own. Without the shared clock that step, and the
-//! timeout of a blocking command, can come at any moment.
+//! Real clients use its wire protocol (`host/`). Commands that a connection sends together arrive together, but other
+//! connections' commands can run between them. A key expires in a step of its own. Without the shared clock, that step
+//! and the timeout of a blocking command can occur at any moment.
 
 mod bits;
 mod client;
@@ -124,14 +124,14 @@ impl Redis {
         self
     }
 
-    /// The same, but what it draws at random (`SPOP`, `RANDOMKEY`) is another each time.
+    /// Seeds the random choices of commands such as `SPOP` and `RANDOMKEY`, so that they vary between calls.
     #[must_use]
     pub fn with_seed(mut self, seed: u64) -> Self {
         self.seed = seed | 1 << 63;
         self
     }
 
-    /// Does what a client would have done that sends nothing else.
+    /// Executes a command as a client that sends nothing else.
     pub fn execute(&mut self, command: &[&str]) -> Reply {
         let command: Command = command.iter().map(|word| Data::from(*word)).collect();
         let of = (OwnerId::MAX, 0);
@@ -140,7 +140,7 @@ impl Redis {
         reply
     }
 
-    /// What the last request has taken from another process.
+    /// Returns the key that the last request took from another process.
     pub fn seized(&self) -> Option<&Seized> {
         self.seized.as_ref()
     }
@@ -154,7 +154,7 @@ impl Redis {
         }
     }
 
-    /// What the server would answer now, for properties: it stays as it is.
+    /// Evaluates a command without changing the server, for use in properties.
     ///
     /// ```
     /// use overtake_sim::stores::{Redis, redis::Reply};
@@ -171,7 +171,7 @@ impl Redis {
         self.clone().execute(command)
     }
 
-    /// All keys with what they hold, and the number of their database.
+    /// Returns all keys with their values and database numbers.
     pub fn items(&self) -> impl Iterator<Item = (usize, &Data, &Item)> {
         let databases = self.databases.iter().enumerate();
         databases.flat_map(|(db, items)| items.iter().map(move |(key, item)| (db, key, item)))
@@ -182,7 +182,7 @@ impl Redis {
         self.now
     }
 
-    /// Lets time pass: keys expire, and those who have waited for long enough are told that nothing came.
+    /// Advances the clock, which expires keys and times out blocking commands.
     pub fn advance_to(&mut self, now: i64) {
         self.now = now;
         self.expire_due_keys();

@@ -1,4 +1,4 @@
-//! Messages to those who have subscribed, and events of keys, which are messages, too.
+//! Publish and subscribe, including keyspace notifications.
 
 use std::collections::BTreeMap;
 

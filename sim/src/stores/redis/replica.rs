@@ -1,7 +1,7 @@
-//! A replica that gets what the master writes after the master has answered, and takes over when the master fails.
+//! An asynchronous replica, which takes over when the master fails.
 //!
-//! That it has got nothing since some moment matters only when it takes over. So the moment is a step of its own, the fault, and what the
-//! replica has is kept from there on.
+//! Replication lag matters only in a failover. The fault is therefore a step in which the replica falls behind, and its
+//! data is kept from that step on.
 
 use std::collections::BTreeMap;
 
@@ -15,7 +15,7 @@ pub(super) type Databases = [BTreeMap<Data, Item>; DATABASES];
 /// The replica of a server.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(super) enum Replica {
-    /// There is none, or it never has to take over.
+    /// There is no replica, or it never takes over.
     #[default]
     None,
     /// It has all that the master has.
@@ -25,8 +25,8 @@ pub(super) enum Replica {
 }
 
 impl Redis {
-    /// The same with a replica: as a fault of the kind [`NodeLoss`](crate::base::fault::Fault::NodeLoss) it falls behind, and the master fails.
-    /// What was written in between is lost, whether it was answered or not.
+    /// Adds a replica. In a [`NodeLoss`](crate::base::fault::Fault::NodeLoss) fault, it falls behind and the master
+    /// then fails. The writes in between are lost, even if they were acknowledged.
     #[must_use]
     pub fn with_replica(mut self) -> Self {
         self.replica = Replica::Follows;
@@ -48,9 +48,8 @@ impl Redis {
         self.replica = Replica::Lags(Box::new(self.databases.clone()));
     }
 
-    /// The replica takes over, and is followed by another one. All connections were the master's, as were scripts, and settings that were changed
-    /// while it ran.
-    /// `loses`: it has not got the rest before the master failed.
+    /// The replica takes over, and is followed by another one. All connections were the master's, as were scripts, and
+    /// settings that were changed while it ran. `loses`: it has not got the rest before the master failed.
     pub(super) fn fails_over(&mut self, loses: bool) {
         match std::mem::replace(&mut self.replica, Replica::Follows) {
             Replica::Lags(databases) if loses => self.databases = *databases,
@@ -75,8 +74,8 @@ impl Redis {
     }
 }
 
-/// `WAIT`: how many replicas have what was written before the connection's last command, be it one that reads. (From version 7.2 on only what the
-/// connection has written itself.)
+/// `WAIT`: how many replicas have what was written before the connection's last command, be it one that reads. (From
+/// version 7.2 on only what the connection has written itself.)
 pub(super) fn wait(turn: &mut Turn<'_>) -> Done {
     let (wanted, millis) = (positive(&turn.words[1])?, positive(&turn.words[2])?);
     if turn.is_on_port() && !turn.redis.has_replica() {

@@ -1,4 +1,4 @@
-//! What a server answers, whichever version of the protocol carries it.
+//! Redis replies, independent of the protocol version.
 
 use std::fmt;
 use std::hash::{Hash, Hasher};
@@ -11,11 +11,11 @@ use crate::names::{Data, Id, VisitIds};
 pub enum Reply {
     /// There is nothing.
     Nil,
-    /// There is nothing where a list is expected; only version 2 of the protocol tells the difference.
+    /// A null array. Only RESP2 distinguishes it from other nulls.
     NoList,
     /// A word such as `OK`.
     Status(Data),
-    /// What is wrong.
+    /// An error message.
     Error(Data),
     /// A number.
     Int(i64),
@@ -29,15 +29,15 @@ pub enum Reply {
     Array(Vec<Reply>),
     /// Several replies in no order.
     Set(Vec<Reply>),
-    /// Keys and what belongs to them.
+    /// A map.
     Map(Vec<(Reply, Reply)>),
     /// Two by two; version 2 of the protocol has them in one list.
     Pairs(Vec<(Reply, Reply)>),
     /// Two by two; version 3 of the protocol has a map.
     Table(Vec<(Reply, Reply)>),
-    /// What the connection has not asked for, or has subscribed to.
+    /// An out-of-band message, such as one of a subscription.
     Push(Vec<Reply>),
-    /// One after another: a command that is answered several times.
+    /// Several replies to one command.
     Many(Vec<Reply>),
 }
 
@@ -46,7 +46,7 @@ pub enum Reply {
 pub struct Score(pub f64);
 
 impl Score {
-    /// As programs are told.
+    /// A bulk string.
     pub fn text(self) -> String {
         general(self.0)
     }
@@ -80,7 +80,7 @@ impl Hash for Score {
 }
 
 impl Reply {
-    /// The reply to a command that has done what it is there for.
+    /// The status `OK`.
     pub fn ok() -> Self {
         Self::Status("OK".into())
     }

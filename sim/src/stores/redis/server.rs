@@ -1,4 +1,4 @@
-//! The server as a whole: its settings, its databases, what it tells of itself.
+//! Server commands: configuration, databases and `INFO`.
 
 use std::collections::BTreeMap;
 

@@ -10,14 +10,14 @@ use crate::base::fault::Fault;
 use crate::names::{Data, Id, OwnerId, VisitIds};
 use crate::stores::{Call, Served, Service};
 
-/// What a client asks a server for.
+/// A client's request to a server.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Request {
     /// Which of the servers.
     pub server: u8,
     /// Which of the client's connections.
     pub connection: u8,
-    /// What is asked.
+    /// The content of the request.
     pub ask: Ask,
 }
 
@@ -41,13 +41,13 @@ impl Request {
     }
 }
 
-/// What is asked.
+/// The content of a request.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Ask {
-    /// Commands that were sent at once. A connection that has subscribed to something is answered by [messages](Self::Message),
-    /// each reply in a [`Reply::Many`], so that replies and messages stay in order.
+    /// Commands that were sent together. A subscribed connection gets its replies as [messages](Self::Message), each in
+    /// a [`Reply::Many`], so that replies and messages stay in order.
     Commands(Vec<Command>),
-    /// What the connection is sent next.
+    /// Waits for the connection's next message.
     Message,
     /// The connection is closed.
     Close {
@@ -56,7 +56,7 @@ pub enum Ask {
     },
 }
 
-/// The replies to the commands that were sent, or what was pushed.
+/// The replies to the commands, or a pushed message.
 pub type Response = Vec<Reply>;
 
 /// Replies so far, and whether the next command has begun to wait.
@@ -66,18 +66,18 @@ pub struct Progress {
     waits: bool,
 }
 
-/// What may happen inside.
+/// An internal step of the server.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Inner {
     /// A key with an expiration expires.
     Expires(u8, Data),
     /// The same, and its process is dead: so it is bound to happen.
     Lapses(u8, Data),
-    /// So much time passes that what was delivered from a stream and is not acknowledged may be claimed by others.
+    /// Enough time passes that other consumers can claim a stream's unacknowledged entries.
     Idles(u8, Data),
     /// The replica gets nothing more.
     FallsBehind,
-    /// The master fails, and the replica takes over; whether without what was written since.
+    /// The master fails and the replica takes over. The flag is set if writes are lost.
     FailsOver(bool),
 }
 

@@ -1,4 +1,4 @@
-//! `SORT`: the parts of a list or set in the order of what other keys hold.
+//! `SORT`, which can order the elements of a list or set by the values of other keys.
 
 use std::cmp::Ordering;
 use std::collections::VecDeque;

@@ -16,7 +16,7 @@ pub(super) struct Transient {
     pub follows_clock: bool,
     /// Keys by deadline, built when the clock first moves. An entry is stale if its key was renewed or removed since.
     pub deadlines: Option<BTreeSet<(i64, Data)>>,
-    /// The keys that were written, by database, while somebody [asks](Redis::track_writes).
+    /// The keys written in each database while [tracking](Redis::track_writes) is on.
     pub written: Option<Vec<(usize, Data)>>,
 }
 

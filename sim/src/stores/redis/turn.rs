@@ -1,4 +1,4 @@
-//! A command's turn: what it finds, what it may do, and how it ends.
+//! The execution context of one command.
 
 use super::numbers::{float, int};
 use super::value::{Item, Kind, Value};
@@ -10,9 +10,9 @@ use crate::names::{Data, OwnerId};
 pub(super) struct Spec {
     /// In small letters; a command with a word behind it as `xgroup|create`.
     pub name: &'static str,
-    /// How many words it has; negative for that many or more.
+    /// The number of words, or the negated minimum.
     pub arity: i8,
-    /// [`READS`], [`WRITES`] and what else is true of it.
+    /// Flags such as [`READS`] and [`WRITES`].
     pub is: u8,
     pub run: fn(&mut Turn<'_>) -> Done,
 }
@@ -41,7 +41,7 @@ pub(super) type Done = Result<Reply, Stop>;
 /// Why there is no ordinary reply.
 #[derive(Clone, Debug)]
 pub(super) enum Stop {
-    /// What is wrong.
+    /// An error message.
     Error(Data),
     /// It has to wait for one of the keys.
     Waits(Wait),
@@ -182,7 +182,7 @@ impl<'a> Turn<'a> {
         self.redis.databases[db].get_mut(key)
     }
 
-    /// What a key holds, if it is of the kind that the command is for.
+    /// Returns a key's value, if it has the type that the command expects.
     pub fn read<K: Kind>(&self, key: &Data) -> Result<Option<&K>, Stop> {
         match self.item(key) {
             None => Ok(None),
@@ -212,7 +212,7 @@ impl<'a> Turn<'a> {
         Ok(self.edit(key)?.expect("it is there"))
     }
 
-    /// Takes parts out of what the key holds, and answers how many were there.
+    /// Removes elements from a key's value, and returns how many existed.
     pub fn take_out<K: Kind>(&mut self, class: u8, event: &str, take: fn(&mut K, &Data) -> bool) -> Done {
         let (key, parts) = (self.key(), &self.words[2..]);
         let Some(value) = self.edit::<K>(key)? else { return Ok(0usize.into()) };
@@ -223,7 +223,7 @@ impl<'a> Turn<'a> {
         Ok(taken.into())
     }
 
-    /// Stores a result, and answers how much it holds. Where that is nothing, the key is gone.
+    /// Stores a result and returns its size. An empty result deletes the key.
     pub fn store(&mut self, key: &Data, value: impl Into<Value>, len: usize, (class, event): (u8, &str)) -> Done {
         if len == 0 {
             self.delete(key);
@@ -247,21 +247,21 @@ impl<'a> Turn<'a> {
         }
     }
 
-    /// Sets what a key holds. Who watches it is not told yet.
+    /// Sets a key's value, without notifying its watchers.
     pub fn put(&mut self, key: &Data, value: Value, deadline: Option<i64>) {
         self.seizes(key, "overwritten");
         let db = self.db();
         self.redis.put(db, key, Item { value, deadline, holder: deadline.map(|_| self.process()) });
     }
 
-    /// Removes a key; answers whether it was there.
+    /// Removes a key, and returns whether it existed.
     pub fn remove(&mut self, key: &Data) -> bool {
         self.seizes(key, "deleted");
         let db = self.db();
         self.redis.remove(db, key)
     }
 
-    /// Removes a key, and says so.
+    /// Removes a key, and sends the notifications.
     pub fn delete(&mut self, key: &Data) -> bool {
         let removed = self.remove(key);
         if removed {
@@ -270,7 +270,7 @@ impl<'a> Turn<'a> {
         removed
     }
 
-    /// A key has changed: tells those who watch it, and those who listen. What holds nothing any more is gone.
+    /// Notifies the watchers and subscribers of a changed key, and removes the key if it is empty.
     pub fn changed(&mut self, class: u8, event: &str, key: &Data) {
         let db = self.db();
         self.redis.touched(db, key);
@@ -281,7 +281,7 @@ impl<'a> Turn<'a> {
         }
     }
 
-    /// Tells those who listen to events of keys.
+    /// Sends a keyspace notification.
     pub fn notify(&mut self, class: u8, event: &str, key: &Data) {
         let db = self.db();
         self.redis.notify(class, event, db, key);
@@ -307,7 +307,7 @@ impl<'a> Turn<'a> {
         }
     }
 
-    /// When a command gives up that waits for so many seconds; never for 0.
+    /// Returns the deadline of a command that blocks for this number of seconds. 0 means none.
     pub fn until(&self, seconds: &[u8]) -> Result<Option<i64>, Stop> {
         let Some(seconds) = float(seconds) else { return error("timeout is not a float or out of range") };
         let millis = (seconds * 1000.0).ceil();

@@ -36,7 +36,7 @@ fn unknown_part(command: &[Data]) -> Option<String> {
 }
 
 impl Redis {
-    /// What the last command needed and the simulation lacks, including inside a transaction or a script.
+    /// The unsupported feature that the last command needed, including inside a transaction or a script.
     #[doc(hidden)]
     pub fn unsupported(&self) -> Option<&Unsupported> {
         self.transient.unsupported.as_ref()

@@ -1,4 +1,4 @@
-//! What keys hold.
+//! The values of keys.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
@@ -6,7 +6,7 @@ use super::sorted::SortedSet;
 use super::stream::Stream;
 use crate::names::{Data, Id, OwnerId, VisitIds};
 
-/// What a key holds.
+/// The value of a key.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Value {
     /// A string of bytes.
@@ -23,14 +23,14 @@ pub enum Value {
     Stream(Box<Stream>),
 }
 
-/// A key with what it holds.
+/// A key with its value.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Item {
-    /// What it holds.
+    /// The value.
     pub value: Value,
     /// When it expires, in milliseconds of the server's clock.
     pub deadline: Option<i64>,
-    /// The process that has set when, if it expires: nobody renews the key of a dead one.
+    /// The process that set the expiry. A crashed process no longer renews its keys.
     pub holder: Option<OwnerId>,
 }
 
@@ -70,7 +70,7 @@ kinds! {
 }
 
 impl Value {
-    /// As `TYPE` answers.
+    /// The name that `TYPE` returns.
     pub fn kind(&self) -> &'static str {
         match self {
             Self::String(_) => "string",

@@ -1,4 +1,4 @@
-//! What the leader has committed, on its way into a follower's tree.
+//! The leader's commits, in flight to a follower.
 
 use smallvec::SmallVec;
 
@@ -9,8 +9,8 @@ use crate::zookeeper::{Reply, Request, Response, Write, ZooKeeper};
 /// A transaction, or a place in the order of transactions.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Commit {
-    /// A request that the leader has judged; one that failed costs a zxid too. A follower that applies the same
-    /// requests in the same order comes to the same results.
+    /// A request that the leader has processed. A failed one also uses a zxid. A follower that applies the same
+    /// requests in the same order gets the same results.
     Write {
         /// Whose.
         session: OwnerId,
@@ -30,8 +30,8 @@ pub enum Commit {
         /// The connection over which it came is still there.
         connected: bool,
     },
-    /// A write of a session that has moved, which the faulty leader of ZOOKEEPER-710 answers. Only for the server from
-    /// which it came.
+    /// A write of a session that has moved, to which the faulty leader of ZOOKEEPER-710 replies. It goes only to the
+    /// server that forwarded it.
     Moved {
         /// Whose.
         session: OwnerId,
@@ -40,12 +40,12 @@ pub enum Commit {
     },
 }
 
-/// A commit on its way, with the numbers that the leader has given to it. A follower that applies the same requests comes to
-/// the same numbers by itself; but where a world's numbers are replaced by their ranks, those that the leader has forgotten
-/// again have to be kept while a follower has still to come to them.
+/// A commit in flight, with the numbers that the leader assigned. A follower would compute the same numbers. But
+/// renumbering replaces numbers with their ranks, so it must keep those that the leader has dropped until every
+/// follower has reached them.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Sending {
-    /// What to apply.
+    /// The commit to apply.
     pub commit: Commit,
     /// The leader's zxid when it was applied; 0 where it costs none.
     zxid: u32,
@@ -127,8 +127,8 @@ impl Commit {
 }
 
 impl Ensemble {
-    /// The follower applies the oldest commit that it has not applied. Its own clients' watches fire, and the client that
-    /// waits for this commit here is answered.
+    /// Makes the follower apply its oldest pending commit. This fires its clients' watches, and replies to the client
+    /// that waits there for the commit.
     pub fn commit(&mut self, server: u8, out: &mut Vec<Sent>) {
         let follower = &mut self.followers[server as usize - 1];
         let zookeeper = &mut follower.zookeeper;

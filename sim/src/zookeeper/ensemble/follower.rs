@@ -21,7 +21,7 @@ pub enum Forwarded {
         /// Whose.
         session: OwnerId,
     },
-    /// The question whether a session may be served here, of a client that has not waited for the answer.
+    /// A request to revalidate a session, from a client that did not wait for the reply.
     Revalidation {
         /// Whose.
         session: OwnerId,
@@ -31,7 +31,7 @@ pub enum Forwarded {
 /// A server that is not the leader.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
 pub struct Follower {
-    /// What it has applied, with the connections and watches of its own clients.
+    /// The follower's applied state, with its own clients' connections and watches.
     pub zookeeper: ZooKeeper,
     /// Commits that it has still to apply, the oldest first.
     pub behind: Vec<Sending>,

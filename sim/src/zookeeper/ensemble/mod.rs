@@ -1,15 +1,14 @@
 //! Several ZooKeeper servers, as one plain deterministic value.
 //!
-//! An [`Ensemble`] is a leader that has applied all that is committed, and followers that each still have some commits to
-//! apply. A client is attached to one server: reads are answered there (and may be stale), writes are forwarded to the
-//! leader, and the answer comes when the client's own server has applied the write. With no followers it is
-//! a standalone server.
+//! An [`Ensemble`] is a leader that has applied all commits, and followers that may lag. A client is attached to one
+//! server, which serves its reads, possibly from stale data. Writes are forwarded to the leader, and the client gets
+//! the reply once its own server has applied the write. Without followers, it is a standalone server.
 //!
-//! What is simplified, on purpose:
-//! - a write that the leader accepts is committed in the same step: proposals that a minority has acknowledged are not
-//!   told apart from writes that have not reached the leader (both may vanish with it);
+//! Deliberate simplifications:
+//! - the leader commits a write in the step that accepts it, so a proposal acknowledged by a minority is treated like a
+//!   write that has not reached the leader (both can be lost with it);
 //! - the leader applies a commit before any follower does;
-//! - an election is one step: when it is over every server has all that was committed.
+//! - an election is one step, after which every server has all commits.
 
 mod commit;
 mod follower;
@@ -29,21 +28,21 @@ use crate::zookeeper::{Notification, Reply, Request, ZooKeeper};
 /// The leader's place among the servers; followers are 1, 2 ….
 pub const LEADER: u8 = 0;
 
-/// What a server sends to a session's client.
+/// A message from a server to a session's client.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Sent {
     /// A watch event.
     Event(Notification),
-    /// The answer to the session's oldest open request. To whoever of the client holds the connection.
+    /// The reply to the session's oldest open request, on the client's current connection.
     Reply(OwnerId, Reply),
     /// The server closes the session's connection.
     Closed(OwnerId),
 }
 
-/// What became of a request that a server took.
+/// The outcome of a request that a server received.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Taken {
-    /// It is answered.
+    /// The server has replied.
     Answered(Reply),
     /// It is on its way to the leader.
     Forwarded,
@@ -67,7 +66,7 @@ pub struct Ensemble {
 }
 
 impl Ensemble {
-    /// A leader with so many followers, all with the same tree and no sessions.
+    /// Creates a leader and this number of followers, all with the same tree and no sessions.
     ///
     /// # Panics
     /// With followers and a leader that does not track zxids.
@@ -83,7 +82,7 @@ impl Ensemble {
         1 + self.followers.len()
     }
 
-    /// What the server has applied.
+    /// Returns a server's applied state.
     pub fn at(&self, server: u8) -> &ZooKeeper {
         match server {
             LEADER => &self.leader,
@@ -147,8 +146,8 @@ impl Ensemble {
         Taken::Answered(reply)
     }
 
-    /// The leader takes the oldest request that the follower has forwarded. Answers what it has decided, if anything; the
-    /// client is answered by its own server, later.
+    /// Makes the leader accept the follower's oldest forwarded request, and returns its decision, if any. The client's
+    /// own server replies later.
     pub fn accept(&mut self, server: u8, out: &mut Vec<Sent>, quirks: Quirks) -> Option<(OwnerId, Request, Reply)> {
         match self.followers[server as usize - 1].forwarded.remove(0) {
             Forwarded::Revalidation { session } => self.set_owner(session, server),
@@ -185,7 +184,7 @@ impl Ensemble {
         None
     }
 
-    /// Places of the writes of which each may be taken next: those of one session come in their order.
+    /// Returns the indexes of the writes that can be accepted next. A session's writes stay in order.
     pub fn next_adrift(&self) -> SmallVec<[u16; 4]> {
         let is_next = |(at, (session, _)): &(usize, &(OwnerId, Request))| {
             self.leader.is_alive(*session) && !self.adrift[..*at].iter().any(|before| before.0 == *session)
@@ -193,7 +192,7 @@ impl Ensemble {
         self.adrift.iter().enumerate().filter(is_next).map(|(at, _)| at as u16).collect()
     }
 
-    /// The standalone server takes a write whose connection is gone; nobody is answered.
+    /// Makes the standalone server accept a write whose connection has closed. No reply is sent.
     pub fn accept_adrift(&mut self, at: usize, out: &mut Vec<Sent>) -> (OwnerId, Request, Reply) {
         let (session, request) = self.adrift.remove(at);
         let reply = self.decide(LEADER, session, &request, out);
@@ -242,9 +241,9 @@ impl Ensemble {
         self.commit_to_followers(LEADER, &[], |_| Commit::Sweep(path));
     }
 
-    /// The leader changes (with one server: it restarts). Every server has all that was committed, what was on its way to the
-    /// leader is lost, all connections and their watches are gone, and every session starts a fresh time-out: one that
-    /// was marked closing is alive again.
+    /// Elects a new leader, or restarts a standalone server. Every server then has all commits. Requests in flight to
+    /// the leader, connections and watches are lost. Every session gets a fresh timeout, which revives one that was
+    /// marked as closing.
     pub fn elect(&mut self) {
         self.leader.restart();
         self.owners.clear();
@@ -254,8 +253,8 @@ impl Ensemble {
         }
     }
 
-    /// A follower falls out and synchronises with the leader before it serves again: it has all that is committed then.
-    /// Its connections and what it had forwarded are gone.
+    /// Makes a follower drop out and resynchronise with the leader. It then has all commits, and has lost its
+    /// connections and forwarded requests.
     pub fn resync(&mut self, server: u8, quirks: Quirks) {
         let mut zookeeper = self.leader.replica();
         let follower = &mut self.followers[server as usize - 1];

@@ -1,24 +1,24 @@
-//! Faults of servers and client libraries that real ones had, for the worlds that show what they lead to.
+//! Bugs of real servers and client libraries, for the scenarios that reproduce them.
 
-/// What is wrong with the servers or the client library; by default nothing.
+/// The bugs of the servers or the client library. The default has none.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Quirks {
-    /// Sessions are expired by a deposed leader only: follower 1 has been the leader, was stalled while another one was elected,
-    /// and its clock of sessions runs on until it notices. No quirk by itself: the situation of etcd#15247.
+    /// Sessions are expired by a deposed leader only: follower 1 has been the leader, was stalled while another one was
+    /// elected, and its clock of sessions runs on until it notices. No quirk by itself: the situation of etcd#15247.
     pub deposed_leader: bool,
-    /// What a deposed leader proposes is taken, although its term is over (etcd#15247; ZooKeeper's new leader refuses it, and has
-    /// granted every session a fresh time-out).
+    /// A deposed leader's proposal is accepted after its term has ended (etcd#15247). ZooKeeper's new leader rejects
+    /// it, and has given every session a fresh timeout.
     pub old_terms_are_taken: bool,
-    /// A client that asks a follower for its session may go away before the answer, so that the question reaches the leader
-    /// late. No quirk of the server's, but a fault that is rarely of interest.
+    /// A client can disconnect while a follower revalidates its session, so that the request reaches the leader late.
+    /// This is a rarely relevant fault, and not a bug of the server.
     pub asks_and_leaves: bool,
-    /// A write of a session that has moved is answered `SessionMoved`, and the connection stays (ZOOKEEPER-710).
+    /// A write of a session that has moved fails with `SessionMoved`, and the connection stays open (ZOOKEEPER-710).
     pub moved_keeps_connection: bool,
-    /// What a connection sends right behind its closeSession is still taken (ZOOKEEPER-1208).
+    /// A request sent directly after closeSession is still accepted (ZOOKEEPER-1208).
     pub close_checked_late: bool,
-    /// A follower that synchronises claims the leader's zxid before it has what leads to it (ZOOKEEPER-2355).
+    /// A resynchronising follower claims the leader's zxid before it has the transactions up to it (ZOOKEEPER-2355).
     pub resync_trusts_zxid: bool,
-    /// The client library takes the zxid in the header of an event, which is none, for the last one that it has seen
-    /// (rust-zookeeper 49c272a).
+    /// The client library treats the placeholder zxid in an event's header as the last zxid seen (rust-zookeeper
+    /// 49c272a).
     pub events_reset_zxid: bool,
 }

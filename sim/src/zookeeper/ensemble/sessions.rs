@@ -57,11 +57,11 @@ impl Ensemble {
         self.owners.retain(|o| o.0 != session);
     }
 
-    /// A client comes back to its session at a server: the leader is asked, and records the server.
+    /// Reconnects a client's session at a server. The leader revalidates the session and records the server.
     ///
     /// # Errors
-    /// [`Refused::ClientAhead`]: this server has not seen what the client has, another may have.
-    /// [`Refused::SessionOver`]: the session is closing or gone; an older connection is cut.
+    /// [`Refused::ClientAhead`] if the client has seen later transactions than this server. [`Refused::SessionOver`] if
+    /// the session is closing or gone, which also closes an older connection.
     pub fn reconnect(
         &mut self,
         server: u8,
@@ -96,13 +96,13 @@ impl Ensemble {
         Ok(())
     }
 
-    /// A deposed leader, now the first follower, decides by its own clock that a session is over.
+    /// A deposed leader, now the first follower, expires a session by its own clock.
     pub fn propose_expiry(&mut self, session: OwnerId) {
         self.followers[0].forwarded.push(Forwarded::Expiry { session });
     }
 
-    /// A client asks a follower for its session and goes away before the answer: the follower's question to the leader is
-    /// on its way all the same (ZOOKEEPER-710).
+    /// A client asks a follower to revalidate its session, and disconnects before the reply. The follower's request to
+    /// the leader stays in flight (ZOOKEEPER-710).
     pub fn ask_and_leave(&mut self, server: u8, session: OwnerId) {
         self.followers[server as usize - 1].forwarded.push(Forwarded::Revalidation { session });
     }
@@ -119,8 +119,8 @@ impl Ensemble {
         self.followers.iter_mut().for_each(|f| f.zookeeper.set_order_of_ends(order));
     }
 
-    /// As [`ZooKeeper::orders_of_end`], for the session that ends at a server when the leader takes the oldest that the follower has
-    /// forwarded (`accepts`), or the follower applies its oldest commit; 1 if none does.
+    /// Like [`ZooKeeper::orders_of_end`], for the session that ends when the leader accepts the follower's oldest
+    /// request (`accepts`), or when the follower applies its oldest commit. Returns 1 if no session ends.
     pub fn orders_of_end(&self, follower: u8, accepts: bool) -> u8 {
         let Follower { zookeeper, behind, forwarded } = &self.followers[usize::from(follower) - 1];
         let closes = |request: &Request| *request == Request::CloseSession;

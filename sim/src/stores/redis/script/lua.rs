@@ -1,4 +1,4 @@
-//! Lua with what Redis adds to it, one for each thread.
+//! The Lua interpreter with Redis's extensions, one per thread.
 
 use std::cell::{Cell, RefCell};
 
@@ -304,7 +304,8 @@ fn reply(value: &Value, depth: usize) -> mlua::Result<Reply> {
     })
 }
 
-/// `math.random` as a real server has it: the same numbers for the same seed. Where nothing is random, each script begins with the same.
+/// `math.random` as a real server has it: the same numbers for the same seed. Where nothing is random, each script
+/// begins with the same.
 fn random(_: &Lua, (low, high): (Option<f64>, Option<f64>)) -> mlua::Result<f64> {
     let next = (RANDOM.get().wrapping_mul(0x5_DEEC_E66D) + 0xB) & ((1 << 48) - 1);
     RANDOM.set(next);

@@ -1,4 +1,4 @@
-//! What groups have been given, and who answers for it.
+//! Consumer groups and their pending entries.
 
 use super::{EntryId, Group, Pending, Stream, entry, ids, of};
 use crate::names::Data;

@@ -1,4 +1,4 @@
-//! What `XINFO` tells.
+//! `XINFO`.
 
 use super::{EntryId, Group, Pending, Stream, node_size};
 use crate::names::Data;

@@ -1,4 +1,4 @@
-//! Reading what is new in streams, for oneself or for a group.
+//! `XREAD` and `XREADGROUP`.
 
 use super::{EntryId, Group, Pending, Stream, entry};
 use crate::names::Data;
