@@ -4,13 +4,14 @@ branding: { icon: git-merge, color: orange }
 
 inputs:
   task: { description: "replay, check, hunt or report", default: replay }
-  command: { description: "The command line with scenarios of your own, such as `cargo run -q --release --`; without it Overtake is installed", default: "" }
+  command: { description: "The command line with your Rust scenarios, such as `cargo run -q --release --`; by default, Overtake is installed", default: "" }
+  config: { description: "A file of scenarios other than overtake.toml in the working directory", default: "" }
   traces: { description: "For replay: patterns of trace files; each must match", default: "tests/corpus/*.trace" }
-  scenarios: { description: "For check and hunt: names of scenarios, one a line; check without any checks all", default: "" }
+  scenarios: { description: "For check and hunt: names of scenarios, one per line; by default, check takes all", default: "" }
   options: { description: "Further options, such as `--clients 5 --expiries 3`", default: "" }
-  runs: { description: "For hunt: runs of each scenario in each part of a night", default: "1000000" }
-  parts: { description: "For hunt: how many jobs share a night", default: "1" }
-  part: { description: "For hunt: which of them this is, from 0", default: "0" }
+  runs: { description: "For hunt: runs per scenario, job and night", default: "1000000" }
+  parts: { description: "For hunt: the number of parallel jobs", default: "1" }
+  part: { description: "For hunt: the index of this job, from 0", default: "0" }
   token: { description: "For report: a token that may write issues", default: "${{ github.token }}" }
 
 runs:
@@ -33,6 +34,7 @@ runs:
       env:
         TASK: ${{ inputs.task }}
         COMMAND: ${{ inputs.command }}
+        CONFIG: ${{ inputs.config }}
         TRACES: ${{ inputs.traces }}
         SCENARIOS: ${{ inputs.scenarios }}
         OPTIONS: ${{ inputs.options }}

@@ -4,7 +4,7 @@
 //! lower end is a pass, within the bounds that the pass prints.
 
 use std::fmt;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use overtake_sim::world::{Fault, seconds};
 
@@ -195,13 +195,16 @@ impl Scenario {
 /// out, and other faults stay. Work and a pause add up against a lease that is not renewed. So if long work alone
 /// breaks the scenario and its length is not stated, the other two margins are those for work of 0 s.
 ///
+/// The time limit in `options` applies to all checks together. When it is reached, each margin has the lengths that were
+/// decided so far, and the next one as [`undecided`](Margin::undecided).
+///
 /// # Errors
 /// As [`check`], and if the clients are models.
 pub fn margins(scenario: &Scenario, options: &Options) -> Result<Margins, String> {
-    let base = without_untimed_faults(scenario)?;
-    let work = bisect(&base, Dimension::Work, options)?;
+    let (base, checker) = (without_untimed_faults(scenario)?, Checker::new(options));
+    let work = bisect(&base, Dimension::Work, &checker)?;
     let base = if work.broken.is_some() { without_default_work(base) } else { base };
-    let (pause, skew) = (bisect(&base, Dimension::Pause, options)?, bisect(&base, Dimension::Skew, options)?);
+    let (pause, skew) = (bisect(&base, Dimension::Pause, &checker)?, bisect(&base, Dimension::Skew, &checker)?);
     Ok(Margins { pause, work, skew })
 }
 
@@ -210,14 +213,32 @@ pub fn margins(scenario: &Scenario, options: &Options) -> Result<Margins, String
 /// # Errors
 /// As [`margins`].
 pub fn margin(scenario: &Scenario, dimension: Dimension, options: &Options) -> Result<Margin, String> {
-    let mut base = without_untimed_faults(scenario)?;
+    let (mut base, checker) = (without_untimed_faults(scenario)?, Checker::new(options));
     if dimension != Dimension::Work && base.time().work.is_none() {
-        let long_work = check(&Dimension::Work.bounded(base.clone(), DEFAULT_LIMIT), options)?;
+        let long_work = checker.check(&Dimension::Work.bounded(base.clone(), DEFAULT_LIMIT))?;
         if matches!(long_work.verdict, Verdict::Falsified(_)) {
             base = without_default_work(base);
         }
     }
-    bisect(&base, dimension, options)
+    bisect(&base, dimension, &checker)
+}
+
+/// Runs checks that share one time limit.
+struct Checker<'a> {
+    options: &'a Options,
+    start: Instant,
+}
+
+impl<'a> Checker<'a> {
+    fn new(options: &'a Options) -> Self {
+        Self { options, start: Instant::now() }
+    }
+
+    fn check(&self, scenario: &Scenario) -> Result<Checked, String> {
+        let mut options = self.options.clone();
+        options.limits.time = options.limits.time.map(|limit| limit.saturating_sub(self.start.elapsed()));
+        check(scenario, &options)
+    }
 }
 
 fn without_untimed_faults(scenario: &Scenario) -> Result<Scenario, String> {
@@ -234,13 +255,13 @@ fn without_default_work(scenario: Scenario) -> Scenario {
     scenario.longest_work(work)
 }
 
-fn bisect(base: &Scenario, dimension: Dimension, options: &Options) -> Result<Margin, String> {
+fn bisect(base: &Scenario, dimension: Dimension, checker: &Checker<'_>) -> Result<Margin, String> {
     let mut margin = Margin { dimension, survived: None, broken: None, undecided: None };
     let mut next = Some(dimension.limit(base).as_nanos().div_ceil(1_000_000) as u64);
     while let Some(length) = next {
         let scenario = dimension.bounded(base.clone(), length);
         let probe =
-            Probe { length: Duration::from_millis(length), checked: Box::new(check(&scenario, options)?), scenario };
+            Probe { length: Duration::from_millis(length), checked: Box::new(checker.check(&scenario)?), scenario };
         // A goal may need more time than a short length allows. Such a search is still complete.
         let is_vacuous = matches!(probe.checked.reason, Some(Reason::Vacuous(_)));
         match probe.checked.verdict {

@@ -8,6 +8,9 @@ use overtake_sim::world::{Budget, Fault};
 use super::exit::{Exit, Failure, Outcome};
 use crate::traces::with_clients;
 
+/// The heading of these flags in `--help`.
+pub(super) const HEADING: &str = "Bounds (a fault's N is its maximum in one run)";
+
 /// A flag that allows faults.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Flag {
@@ -44,9 +47,9 @@ impl Flag {
     fn arg(self) -> Arg {
         let help = match self {
             Self::Of(fault) => return number(fault.name(), fault.about()),
-            Self::Pauses => "Pauses of production code, as in a Full GC",
-            Self::ConnectionLosses => "Connections of client libraries that may be lost, with the requests in flight",
-            Self::Failovers => "Primaries that may fail over to a replica, which may lack the latest writes",
+            Self::Pauses => "Pauses of a client, as in a Full GC (production code and commands)",
+            Self::ConnectionLosses => "Broken connections of client libraries, with their requests in flight",
+            Self::Failovers => "Failovers to a replica, which may lack the latest writes",
         };
         number(self.name(), help).conflicts_with_all(self.faults().into_iter().map(Fault::name))
     }
@@ -65,7 +68,7 @@ impl Flag {
 }
 
 fn number(name: &'static str, help: &'static str) -> Arg {
-    Arg::new(name).long(name).value_name("N").value_parser(clap::value_parser!(usize)).help(help).help_heading("Bounds")
+    Arg::new(name).long(name).value_name("N").value_parser(clap::value_parser!(usize)).help(help).help_heading(HEADING)
 }
 
 /// Bounds that replace those of a scenario. `odds` has its own flags for pauses and times, and sets `PAUSES` to false.

@@ -6,6 +6,7 @@ use std::sync::atomic::Ordering;
 use overtake_checker::expected::check_for_expected;
 use overtake_checker::finding::replay::Taken;
 use overtake_checker::output::escape;
+use overtake_checker::property::no_program_panics;
 use overtake_checker::story::{Timeline, headline, opening, sentences, standing};
 use overtake_checker::{
     Checked, Coverage, Expected, Finding, Options, Property, Scenario, Verdict, check as check_now,
@@ -21,6 +22,7 @@ use super::result::ScenarioResult;
 use super::screen::{
     self, BAD, BUG, GOOD, STRONG, counted, field, grouped, numbered, odds, paragraph, quoted, say, styled,
 };
+use super::wording::{SOURCE, Source, has_commands};
 use super::{CommandLine, interrupts, junit};
 use overtake_checker::check::guarded;
 
@@ -88,7 +90,7 @@ pub(super) fn check(
                 for (at, found) in findings.iter().enumerate() {
                     let is_told = at > 0 && findings[at - 1].trace.all_steps() == found.trace.all_steps();
                     finding(&checked, found, output.verbose, is_told)?;
-                    // What cannot be kept is told all the same.
+                    // A finding is reported even if it could not be saved.
                     if let Some(file) = result.findings[at].file.as_deref().filter(|_| !is_told) {
                         kept(line, scenario, file)?;
                     }
@@ -102,7 +104,7 @@ pub(super) fn check(
         }
         if interrupted {
             if at + 1 < wanted.len() {
-                // What was not run is not as expected.
+                // The remaining scenarios have no verdict.
                 exit = exit.worse(Exit::Interrupted);
             }
             break;
@@ -142,10 +144,16 @@ pub(super) fn watched(scenario: &Scenario, search: &Search, options: &Options) -
     })
 }
 
+/// The properties to show. A command cannot panic, but only fail.
+fn properties(scenario: &Scenario) -> impl Iterator<Item = &Property> {
+    let hidden = has_commands(scenario).then(|| no_program_panics().name);
+    scenario.all_properties().iter().filter(move |property| Some(property.name) != hidden)
+}
+
 /// Prints the properties that hold and the goals that were reached.
 fn held(scenario: &Scenario, checked: &Checked) -> Outcome<()> {
     let is_tested = |p: &&Property| !checked.coverage.iter().any(|coverage| coverage.untested.contains(&p.name));
-    let tested = scenario.all_properties().iter().filter(is_tested);
+    let tested = properties(scenario).filter(is_tested);
     let (seen, held): (Vec<&Property>, Vec<_>) = tested.partition(|p| p.is_sometimes());
     let names = |of: &[&Property]| of.iter().map(|property| property.name).collect::<Vec<_>>().join("; ");
     field("holds", names(&held))?;
@@ -154,7 +162,7 @@ fn held(scenario: &Scenario, checked: &Checked) -> Outcome<()> {
 
 /// Prints the properties and the search options.
 fn parameters(scenario: &Scenario, options: &Options) -> Outcome<()> {
-    let names: Vec<&str> = scenario.all_properties().iter().map(|p| p.name).collect();
+    let names: Vec<&str> = properties(scenario).map(|p| p.name).collect();
     field("properties", names.join(", "))?;
     let limits = &options.limits;
     let mut search = vec![counted(limits.threads, "thread")];
@@ -162,7 +170,7 @@ fn parameters(scenario: &Scenario, options: &Options) -> Outcome<()> {
     search.extend(limits.time.map(|time| format!("at most {}", time_text(time))));
     field("search", search.join(", "))?;
     let on = options.reductions;
-    let all = [(on.symmetry, "symmetry"), (on.renumber, "renumbering"), (on.deliver_first, "delivery first")];
+    let all = [(on.symmetry, "symmetry"), (on.renumber, "renumbering"), (on.deliver_first, "partial order")];
     let used: Vec<&str> = all.into_iter().filter_map(|(is_on, name)| is_on.then_some(name)).collect();
     field("reductions", if used.is_empty() { "none".into() } else { used.join(", ") })
 }
@@ -174,12 +182,17 @@ pub(super) fn verdict(result: &ScenarioResult, about: &str) -> Outcome<()> {
         Exit::Falsified => BUG,
         _ => BAD,
     };
+    let source = SOURCE.get();
+    // Commands can only be expected to hold, and `run` states no expectation at all.
+    let expects_a_pass = source == Source::File && result.expected == Expected::Proved.to_string();
+    let expected = if expects_a_pass { "holds" } else { &result.expected };
     let note = match &result.unexpected {
-        None => "as expected".into(),
-        Some(_) if !result.other_bounds.is_empty() => format!("with its own bounds: {}", result.expected),
-        Some(_) => format!("expected: {}", result.expected),
+        _ if source == Source::Flags => String::new(),
+        None => " (as expected)".into(),
+        Some(_) if !result.other_bounds.is_empty() => format!(" (with its own bounds: {expected})"),
+        Some(_) => format!(" (expected: {expected})"),
     };
-    say(format!("{} ({note})  {}", styled(style, result.word()), styled(STRONG, &result.name)))?;
+    say(format!("{}{note}  {}", styled(style, result.word()), styled(STRONG, &result.name)))?;
     if !about.is_empty() {
         paragraph(2, about)?;
     }
@@ -228,7 +241,7 @@ fn hint(line: &CommandLine, scenario: &Scenario, bounds: &Bounds, checked: &Chec
         return Ok(());
     }
     let grown = grouped(GROWN);
-    paragraph(2, &format!("This took more than {grown} states: random runs often find a violation at once."))?;
+    paragraph(2, &format!("This took more than {grown} states. Random runs often find a violation sooner."))?;
     field("hunt", line.command_for("hunt", scenario, bounds))
 }
 
@@ -280,8 +293,8 @@ fn printed(world: &World, taken: &[Taken]) -> Outcome<()> {
 fn kept(line: &CommandLine, scenario: &Scenario, file: &str) -> Outcome<()> {
     let file = quoted(file);
     if let Some(repair) = scenario.repair() {
-        // Where no program helps, the other scenario is the same with less that goes wrong.
-        let name = if scenario.only_bounds_help() { "holds in" } else { "repair" };
+        // If no change to the program helps, the other scenario only has fewer faults.
+        let name = if scenario.only_bounds_help() { "holds in" } else { "fix" };
         field(name, format!("{} check {}", line.program, quoted(repair)))?;
     }
     field("replay", format!("{} replay {file}", line.program))?;

@@ -22,7 +22,7 @@ pub(super) fn explore(line: &CommandLine, what: &str, bounds: &Bounds, port: u16
         let trace = stored::open(line, path)?;
         if stored::program_of(line, &trace).is_some() {
             return Err(Failure::bad_input(format!(
-                "{what}: the explorer cannot show the trace of a thread program; use `replay`"
+                "{what}: the explorer cannot show the trace of a threaded program; use `replay`"
             )));
         }
         let in_file = |why| Failure::bad_input(format!("{what}: {why}"));

@@ -52,7 +52,7 @@ pub(super) fn run(args: &Args) -> Outcome {
     };
     let mut counts = format!("{} calls", grouped(verdict.operations));
     if verdict.unanswered > 0 {
-        counts += &format!(", {} of them never answered", grouped(verdict.unanswered));
+        counts += &format!(", {} of them without a reply", grouped(verdict.unanswered));
     }
     if verdict.objects > 1 {
         counts += &format!(", on {} keys", grouped(verdict.objects));

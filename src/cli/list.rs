@@ -8,6 +8,7 @@ use serde_json::{Value, json};
 
 use super::exit::{Exit, Failure, Outcome};
 use super::screen::{BUG, FAINT, GOOD, STRONG, paragraph, say, styled};
+use super::wording::{SOURCE, Source};
 use super::{CommandLine, threads};
 
 pub(super) fn list(line: &CommandLine, part: Option<&str>, json: bool) -> Outcome {
@@ -33,6 +34,8 @@ pub(super) fn print(scenarios: &[&Scenario], programs: &[&Program], json: bool) 
     }
     let tell = |name: &str, bounds: &str, expected: &Expected, about: &str| {
         let style = if *expected == Expected::Proved { GOOD } else { BUG };
+        let holds = SOURCE.get() == Source::File && *expected == Expected::Proved;
+        let expected = if holds { "holds".into() } else { expected.to_string() };
         let bounds = styled(FAINT, format!("({bounds})"));
         let head = format!("{}  {} {bounds}", styled(STRONG, name), styled(style, expected));
         match std::io::stdout().is_terminal() {

@@ -16,8 +16,11 @@ use super::result::{ScenarioResult, coverage_json};
 use super::screen::{BAD, BUG, GOOD, STRONG, field, paragraph, quoted, say, styled};
 use super::{CommandLine, check, interrupts};
 
+const TIME_HELP: &str = "Time limit for all searches together; prints the lengths decided by then [default: none]";
+
 /// The arguments of `margin`.
 #[derive(Debug, Args)]
+#[command(mut_arg("time", |time| time.help(TIME_HELP)))]
 pub(super) struct Measuring {
     /// Name of a scenario; any unique substring will do
     name: String,

@@ -33,6 +33,7 @@ mod snapshots;
 mod stored;
 mod threads;
 mod units;
+mod wording;
 
 use std::collections::HashMap;
 use std::ffi::OsString;
@@ -138,6 +139,7 @@ impl CommandLine {
         if let Some(program) = args.first().and_then(|path| called_as(Path::new(path))) {
             self.program = quoted(&program);
         }
+        wording::SOURCE.set(wording::Source::Rust);
         let config = config_flag::take(&mut args);
         let parsed = self.command().try_get_matches_from(&args);
         let (cli, matches) = match parsed.and_then(|matches| Ok((Cli::from_arg_matches(&matches)?, matches))) {
@@ -152,7 +154,7 @@ impl CommandLine {
         match configured.and_then(|()| self.dispatch(&cli, &args)) {
             Ok(exit) => exit,
             Err(failure) => {
-                screen::warn(format!("{} {}", styled(BAD, "error:"), failure.sentence));
+                screen::warn(format!("{} {}", styled(BAD, "error:"), wording::adapt(&failure.sentence)));
                 failure.exit
             }
         }
@@ -231,7 +233,7 @@ impl CommandLine {
         let names: Vec<&str> = self.scenarios.iter().map(Scenario::name).collect();
         let found = names::find("there is no scenario", &names, text).map_err(|none| match threads::find(self, text) {
             Ok(program) => Failure::bad_input(format!(
-                "{:?} is a program of threads; `{} threads {}` searches it",
+                "{:?} is a threaded program; check it with `{} threads {}`",
                 program.name(),
                 self.program,
                 quoted(program.name())

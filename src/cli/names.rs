@@ -24,7 +24,7 @@ pub(super) fn find(none: &str, names: &[&str], text: &str) -> Outcome<usize> {
     }
     match (&found[..], whole) {
         ([only], _) | (_, Some(only)) => Ok(*only),
-        // Of a bug and its repair the bug is meant.
+        // If a bug and its fix both match, choose the bug.
         ([bug, repaired], None) if names[*repaired].strip_prefix(names[*bug]) == Some(", repaired") => Ok(*bug),
         ([], None) => Err(Failure::bad_input(match near(names, &wanted) {
             near if near.is_empty() => {
@@ -38,7 +38,7 @@ pub(super) fn find(none: &str, names: &[&str], text: &str) -> Outcome<usize> {
                 some.push(format!("{} more", several.len() - some.len()));
             }
             Err(Failure::bad_input(format!(
-                "{} names have {text:?} in them: {}; type more of the name",
+                "{} names contain {text:?}: {}; type more of the name",
                 several.len(),
                 some.join(", ")
             )))

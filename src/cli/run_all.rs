@@ -17,6 +17,7 @@ use super::progress::Watcher;
 use super::result::ScenarioResult;
 use super::screen::{BAD, BUG, FAINT, GOOD, STRONG, Table, counted, grouped, paragraph, quoted, say, seconds, styled};
 use super::snapshots::PICTURES;
+use super::wording::{SOURCE, Source};
 use super::{CommandLine, interrupts, junit, threads};
 use overtake_checker::check::check_all;
 
@@ -28,7 +29,7 @@ pub(super) struct Kind {
 }
 
 const SCENARIOS: Kind = Kind { name: "scenario", unit: "states" };
-pub(super) const THREADS: Kind = Kind { name: "thread program", unit: "executions" };
+pub(super) const THREADS: Kind = Kind { name: "threaded program", unit: "executions" };
 
 /// Runs the scenarios with a progress line, and passes each result to `each` as soon as it is known.
 pub(super) fn run(
@@ -147,7 +148,9 @@ fn by_subject(scenarios: &[Scenario], results: &[Option<ScenarioResult>]) -> Tab
             (BAD, if surprises > 0 { format!("← {surprises} not as expected") } else { String::new() }),
         ]
     });
-    Table { head: vec!["subject", "proved", "mutants caught", "states", ""], right: &[1, 2, 3], rows: rows.collect() }
+    let [passed, failed] =
+        if SOURCE.get() == Source::File { ["hold", "falsified"] } else { ["proved", "mutants caught"] };
+    Table { head: vec!["subject", passed, failed, "states", ""], right: &[1, 2, 3], rows: rows.collect() }
 }
 
 /// Prints a row for each scenario with its states, or for each threaded program with its executions.
@@ -187,7 +190,9 @@ pub(super) fn summary(
     }
     let count = |word| results.iter().filter(|result| result.word() == word).count();
     let (proved, holds, falsified) = (count("proved"), count("holds"), count("falsified"));
-    let mut counts = vec![format!("{proved} proved"), format!("{falsified} falsified")];
+    // A pass on commands always reads "holds".
+    let mut counts = Vec::from_iter((SOURCE.get() != Source::File).then(|| format!("{proved} proved")));
+    counts.push(format!("{falsified} falsified"));
     for (number, what) in
         [(holds, "hold within bounds"), (results.len() - proved - holds - falsified, "undecided"), (not_run, "not run")]
     {
@@ -210,7 +215,7 @@ fn look_closer(line: &CommandLine, results: &[&ScenarioResult]) -> Outcome<()> {
     let surprise = results.iter().find(|result| result.unexpected.is_some());
     if surprise.is_none() && lessons::print(results)? {
         let commands = format!("{0} replay FILE, {0} explore FILE, {0} check NAME, {0} list", line.program);
-        return say(styled(FAINT, format!("\nlook closer: {commands}")));
+        return say(styled(FAINT, format!("\nnext: {commands}")));
     }
     let drawn = PICTURES.iter().find_map(|(_, name, _)| results.iter().find(|result| result.name == *name));
     let falsified = results.iter().find(|result| !result.findings.is_empty());
@@ -222,7 +227,7 @@ fn look_closer(line: &CommandLine, results: &[&ScenarioResult]) -> Outcome<()> {
     }
     let check = format!("{} check {}", line.program, quoted(&one.name));
     match surprise {
-        Some(_) => say(format!("look at it: {check}")),
-        None => say(styled(FAINT, format!("look closer: {check}, {0} list, {0} -v", line.program))),
+        Some(_) => say(format!("details: {check}")),
+        None => say(styled(FAINT, format!("next: {check}, {0} list, {0} -v", line.program))),
     }
 }

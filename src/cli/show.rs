@@ -45,7 +45,7 @@ fn find(scenario: &Scenario, what: &str, search: &Search, options: &Options) -> 
     let Some(shown) = scenario.showing(what) else {
         let seen = scenario.all_properties().iter().filter(|property| property.is_sometimes());
         let seen: Vec<String> = seen.map(|property| quoted(property.name)).collect();
-        let seen = if seen.is_empty() { "nothing by name".into() } else { seen.join(", ") };
+        let seen = if seen.is_empty() { "none".into() } else { seen.join(", ") };
         return Err(Failure::bad_input(format!(
             "{:?} has no `sometimes` property {what:?}; it has {seen}",
             scenario.name()
@@ -66,7 +66,7 @@ fn print(scenario: &Scenario, what: &str, world: &World, runs: &[Finding], verbo
     for run in runs {
         say("")?;
         let timeline = Timeline::new(world, &run.taken, run.cycle, what).text(screen::width() - 2);
-        let timeline = timeline.replace("✗ here it breaks", "✓ here it is").replace('✗', "✓");
+        let timeline = timeline.replace("✗ the violation", "✓ the goal").replace('✗', "✓");
         screen::drawing(&timeline)?;
         if verbose {
             say("")?;

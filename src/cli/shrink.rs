@@ -14,7 +14,7 @@ use serde_json::json;
 
 use super::check::explain;
 use super::exit::{Exit, Failure, Outcome};
-use super::screen::{BAD, GOOD, STRONG, field, quoted, say, styled};
+use super::screen::{BAD, GOOD, STRONG, counted, field, quoted, say, styled};
 use super::{CommandLine, files, interrupts, stored, threads};
 use crate::traces::bounded_as;
 
@@ -29,7 +29,8 @@ pub(super) fn faults(faults: &[(String, u8)]) -> String {
 
 /// Formats the size of a counterexample.
 pub(super) fn size(trace: &Trace) -> String {
-    format!("{} steps ({} clients, {})", trace.all_steps().len(), trace.clients, faults(&trace.faults))
+    let (steps, clients) = (counted(trace.all_steps().len(), "step"), counted(trace.clients, "client"));
+    format!("{steps} ({clients}, {})", faults(&trace.faults))
 }
 
 pub(super) fn shrink(line: &CommandLine, traces: &[PathBuf], out: &Path, memory: usize, as_json: bool) -> Outcome {
@@ -75,8 +76,8 @@ fn of_scenario(line: &CommandLine, trace: &Trace, path: &Path, limits: &Limits, 
         say(format!("{} {}", styled(STRONG, size(&shrunk.finding.trace)), path.display()))?;
         field("before", size(trace))?;
         match shrunk.doubts.is_empty() {
-            true => field("minimal", styled(GOOD, "with fewer clients, faults or steps this does not happen"))?,
-            false => field("minimal", format!("{} {}", styled(BAD, "perhaps not:"), shrunk.doubts.join("; ")))?,
+            true => field("minimal", styled(GOOD, "no violation has fewer clients, faults or steps"))?,
+            false => field("minimal", format!("{} {}", styled(BAD, "not proved:"), shrunk.doubts.join("; ")))?,
         }
         explain(&shrunk.world, &shrunk.finding.taken, shrunk.finding.cycle)?;
     }
@@ -94,7 +95,7 @@ fn of_threads(program: &Program, trace: &Trace, path: &Path, limits: &Limits, qu
         say(styled(STRONG, path.display()))?;
         field("steps", format!("{} → {}", trace.steps.len(), shrunk.trace.steps.len()))?;
         if let Some(fewest) = shrunk.fewest {
-            field("preemptions", format!("{fewest}, and with fewer it does not happen"))?;
+            field("preemptions", format!("{fewest}, which is minimal"))?;
         }
         threads::print_steps(&shrunk.trace.steps, &trace.because)?;
     }

@@ -85,7 +85,7 @@ impl Threading {
 /// Finds a program by name.
 pub(super) fn find<'a>(line: &'a CommandLine, text: &str) -> Outcome<&'a Program> {
     let names: Vec<&str> = line.threads.iter().map(Program::name).collect();
-    Ok(&line.threads[names::find("there is no thread program", &names, text)?])
+    Ok(&line.threads[names::find("there is no threaded program", &names, text)?])
 }
 
 /// A program as JSON.
@@ -217,7 +217,7 @@ fn show(line: &CommandLine, program: &Program, result: &ScenarioResult, typed: &
         print_steps(&finding.trace.steps, &finding.trace.because)?;
         say("")?;
         if let Some(repair) = program.repair() {
-            field("repair", format!("{} threads {}", line.program, quoted(repair)))?;
+            field("fix", format!("{} threads {}", line.program, quoted(repair)))?;
         }
         if let Some(file) = &finding.file {
             field("replay", format!("{} replay {}", line.program, quoted(file)))?;

@@ -1,4 +1,4 @@
-//! `action.yml`, run as a runner of GitHub does: inputs and `GITHUB_…` in the environment, and a `gh` that writes down what it is asked.
+//! `action.yml`, run as on a GitHub runner: inputs and `GITHUB_…` in the environment, and a `gh` that logs its calls.
 
 use std::path::Path;
 use std::process::Command;
@@ -13,7 +13,7 @@ fn default(action: &str, input: &str) -> String {
 }
 
 /// Runs the action's own step in the folder, in the seventh run of a workflow.
-fn act(folder: &Folder, with: &[(&str, &str)]) -> Ran {
+pub(super) fn act(folder: &Folder, with: &[(&str, &str)]) -> Ran {
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
     let action = std::fs::read_to_string(root.join("action.yml")).expect("the action");
     let step = action.lines().find_map(|line| line.trim().strip_prefix("run: bash ")).expect("its step");
@@ -46,7 +46,7 @@ fn act(folder: &Folder, with: &[(&str, &str)]) -> Ran {
     ran(&mut command)
 }
 
-const OVERTAKE: (&str, &str) = ("command", env!("CARGO_BIN_EXE_overtake"));
+pub(super) const OVERTAKE: (&str, &str) = ("command", env!("CARGO_BIN_EXE_overtake"));
 
 #[test]
 fn the_corpus_is_replayed() {

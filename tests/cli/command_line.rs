@@ -161,7 +161,7 @@ fn a_trace_guards_what_is_believed_right() {
 fn what_a_proof_has_seen_can_be_shown() {
     let shown = run(&["check", "fenced by czxid", "--show", "a late write is refused"]);
     assert_eq!(shown.code, 0, "{}", shown.err);
-    assert!(shown.out.contains("refuses client") && shown.out.contains("✓ here it is"), "{}", shown.out);
+    assert!(shown.out.contains("refuses client") && shown.out.contains("✓ the goal"), "{}", shown.out);
     run(&["check", "fenced by czxid", "--show", "the moon"]).is(5, "'a late write is refused'");
 }
 

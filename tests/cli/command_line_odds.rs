@@ -27,7 +27,7 @@ fn the_answer_comes_first() {
     let sampled = run(&[&[SNIPPET, "--latency", "const:1ms"][..], &TRAFFIC].concat());
     assert!(sampled.out.contains("confidence"), "{}", sampled.out);
     let proved = run(&["find, add one, replace, repaired", "--every", "1h"]);
-    assert!(proved.out.contains("never goes wrong"), "{}", proved.out);
+    assert!(proved.out.contains("never fails"), "{}", proved.out);
 }
 
 #[test]

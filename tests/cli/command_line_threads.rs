@@ -62,11 +62,11 @@ fn a_public_bug_is_known_by_its_name_and_a_sample_finds_it_too() {
 #[test]
 fn what_is_not_understood_is_bad_input() {
     let folder = Folder::new();
-    run(&folder, &["threads", "zzz"]).is(5, "there is no thread program \"zzz\"; `list");
+    run(&folder, &["threads", "zzz"]).is(5, "there is no threaded program \"zzz\"; `list");
     run(&folder, &["threads", "wake-up cell"]).is(5, "type more of the name");
     assert_eq!(run(&folder, &["threads", TWO, "--executions", "0"]).code, 2);
     for command in ["check", "hunt", "frontier", "odds", "explore"] {
-        let told = format!("{CLOSED:?} is a program of threads; `overtake threads '{CLOSED}'` searches it");
+        let told = format!("{CLOSED:?} is a threaded program; check it with `overtake threads '{CLOSED}'`");
         run(&folder, &[command, CLOSED]).is(5, &told);
     }
     folder.write("full", "");
@@ -82,10 +82,10 @@ fn a_stale_trace_ends_with_4() {
     assert_ne!(text, edited, "{text}");
     folder.write("edited.trace", &edited);
     run(&folder, &["replay", "edited.trace"])
-        .is(4, "(closer: eats the node) is no longer possible; what can happen there: ");
+        .is(4, "(closer: eats the node) is no longer possible; the enabled steps are: ");
     let on = run(&folder, &["replay", "--go-on", "edited.trace"]);
     assert!([4, 9].contains(&on.code), "a stale trace is never a pass: {on:?}");
-    // Nor is one that goes on after its violation, or that has faults, which programs of threads have as steps.
+    // Nor is one that goes on after its violation, or that has faults, which threaded programs have as steps.
     folder.write("long.trace", &format!("{text}  closer: dances\n"));
     run(&folder, &["replay", "long.trace"]).is(4, "(closer: dances) is no longer possible; no step is enabled there");
     folder.write("faults.trace", &text.replace("violates:", "faults: crashes 1\nviolates:"));

@@ -2,10 +2,11 @@
 #![cfg(all(feature = "host", target_os = "linux", target_env = "gnu"))]
 
 use std::path::{Path, PathBuf};
+use std::sync::Once;
 use std::time::{Duration, Instant};
 
 use overtake::checker::property::no_program_panics;
-use overtake::{CommandLine, Context, Exit, Scenario, Trace, scenario};
+use overtake::{CommandLine, Context, Exit, Options, Scenario, Trace, scenario};
 
 fn deadline() -> Scenario {
     let client = |host: Context| async move {
@@ -55,6 +56,20 @@ fn a_margin_has_traces_and_an_exit_code() {
     let traces = traces(out.path());
     assert_eq!(traces.len(), 2, "one for the pause, and one for the work");
     traces.iter().for_each(|trace| assert_eq!(run("replay", trace), Exit::AsExpected));
+}
+
+#[test]
+fn the_searches_of_a_margin_share_the_time_limit() {
+    let (limit, first) = (Duration::from_secs(1), Once::new());
+    // Only the first search is slow.
+    let slow = deadline().always("slow", move |_| {
+        first.call_once(|| std::thread::sleep(limit));
+        Ok(())
+    });
+    let mut options = Options::default();
+    options.limits.time = Some(limit);
+    let margins = overtake::margin::margins(&slow.seen_to_fail(), &options).unwrap();
+    assert!(margins.skew.to_string().contains("no verdict at 120 s: search stopped: time limit"), "{margins}");
 }
 
 #[test]

@@ -131,6 +131,7 @@ impl Scenario {
             Fault::Timeout if self.any_runner(|profile| profile.wire_protocols) => {
                 ("connection loss", "connection losses")
             }
+            Fault::Disconnect if self.has_processes() => ("connection loss", "connection losses"),
             Fault::NodeLoss if stores.dht.is_none() && stores.documents.is_none() => ("failover", "failovers"),
             _ => (fault.singular(), fault.name()),
         }

@@ -65,7 +65,7 @@ impl TimeFlag {
         },
         Self {
             name: "reorderings",
-            help: "Reorderings of ready tasks or select! branches in one run [default: 1]",
+            help: "Reorderings of threads, ready tasks or select! branches in one run [default: 1]",
             method: Method::Count(Scenario::reorderings, |time| time.reorderings),
         },
         Self {

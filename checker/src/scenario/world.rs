@@ -3,7 +3,7 @@
 use overtake_sim::names::Text;
 use overtake_sim::program::Naming;
 use overtake_sim::stores::Redis;
-use overtake_sim::world::{ClientSetup, Setup, World};
+use overtake_sim::world::{ClientSetup, Fault, Setup, World};
 use overtake_sim::zookeeper::{Config, ZooKeeper};
 
 use super::{Scenario, ScenarioError};
@@ -18,7 +18,9 @@ impl Scenario {
         let mut parts = vec![count(self.size(), "client", "clients")];
         for (fault, n) in self.budget().iter().filter(|(_, n)| *n > 0) {
             let (one, many) = self.fault_names(fault);
-            parts.push(count(n as usize, one, many));
+            // With ZooKeeper and a store, two kinds of faults have the same name.
+            let is_ambiguous = fault == Fault::Disconnect && self.has_processes() && self.budget().timeouts > 0;
+            parts.push(count(n as usize, one, many) + if is_ambiguous { " to ZooKeeper" } else { "" });
         }
         if self.servers > 1 {
             parts.push(format!("{} servers", self.servers));

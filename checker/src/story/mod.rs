@@ -6,6 +6,7 @@ mod page;
 mod standing;
 mod steps;
 mod timeline;
+mod wording;
 
 pub(crate) use page::linked_page;
 pub use page::{page, page_with_command, text_page};
@@ -45,7 +46,7 @@ pub fn sentences(world: &World, taken: &[Taken], cycle: usize) -> Vec<String> {
         if moment.repeats(taken, cycle) {
             told.insert(0, REPEATS.into());
         }
-        told.join(" ")
+        wording::without_info(&told.join(" "))
     };
     moments(world, taken).iter().map(told).collect()
 }

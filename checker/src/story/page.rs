@@ -158,7 +158,7 @@ fn bounds(trace: &Trace) -> String {
 fn step_text(step: &Taken) -> String {
     match step.detail.action {
         Action::Write { .. } | Action::Receipt { .. } => escaped(&step.text.replacen(" resource:", " storage:", 1)),
-        _ => escaped(&step.text),
+        _ => escaped(&super::wording::without_info(&step.text)),
     }
 }
 

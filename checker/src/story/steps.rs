@@ -4,6 +4,7 @@ use overtake_recipes::{EventKind, SessionState};
 use overtake_sim::world::{Action, Frame, Unanswered, server_name};
 
 use super::moment::Moment;
+use super::wording::of_client;
 
 /// What happens, without a full stop.
 pub(super) fn step(moment: &Moment<'_>) -> String {
@@ -24,7 +25,7 @@ pub(super) fn step(moment: &Moment<'_>) -> String {
         Action::Choice(value) => format!("{name} chooses {value}"),
         Action::Timer(_) => format!("{name}'s timer runs out"),
         Action::Interrupt(_) => format!("{name}'s call is interrupted and ends where it waits"),
-        Action::Pause => format!("{name} stands still for two minutes, as in a Full GC, and finds its time-outs over"),
+        Action::Pause => format!("{name} pauses for two minutes, as in a Full GC, and its timeouts elapse"),
         Action::Reconnect { server, failed } => {
             let server = server.map_or("ZooKeeper".into(), server_name);
             match failed.len() {
@@ -95,6 +96,7 @@ pub(super) fn step(moment: &Moment<'_>) -> String {
             match what.strip_prefix(&detail.client).and_then(|rest| rest.strip_prefix(": ")) {
                 Some(own) if moment.taken.step.is_pause() => format!("{name} {own}, as in a Full GC"),
                 Some(own) => {
+                    let own = of_client(&moment.before, moment.taken.step.slot.into(), own);
                     own.strip_prefix("its ").map_or(format!("{name} {own}"), |rest| format!("{name}'s {rest}"))
                 }
                 None => what.clone(),

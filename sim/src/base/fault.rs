@@ -52,22 +52,22 @@ macro_rules! faults {
 }
 
 faults! {
-    Expiry      expiries      "expiries"      "expiry"       "Sessions of living clients that may expire";
-    Disconnect  disconnects   "disconnects"   "disconnect"   "Connections that may break";
-    Crash       crashes       "crashes"       "crash"        "Processes that may die";
-    Restart     restarts      "restarts"      "restart"      "Dead processes that may start again, with a new session";
-    Interrupt   interrupts    "interrupts"    "interrupt"    "Calls that may be interrupted";
-    Sweep       sweeps        "sweeps"        "sweep"        "Empty containers that ZooKeeper may delete";
-    Election    elections     "elections"     "election"     "Changes of the leader; with one server, its restarts";
-    Resync      resyncs       "resyncs"       "resync"       "Followers that may fall out and synchronise again";
-    KeyExpiry   key_expiries  "key-expiries"  "key-expiry"   "Keys with an expiration that may expire";
-    Eviction    evictions     "evictions"     "eviction"     "Keys that may be evicted before they expire";
-    Timeout     timeouts      "timeouts"      "timeout"      "Calls to a store that may get no answer: lost, late, or done and not answered";
-    Duplicate   duplicates    "duplicates"    "duplicate"    "Calls to a store that may arrive twice";
-    NodeLoss    node_losses   "node-losses"   "node-loss"    "Nodes of a hash table, or primaries of a document store or of Redis, that may be lost";
-    NodeReturn  node_returns  "node-returns"  "node-return"  "Lost nodes that may come back with what they had";
-    NodeRestart node_restarts "node-restarts" "node-restart" "Nodes of a hash table that may start again, empty";
-    Redelivery  redeliveries  "redeliveries"  "redelivery"   "Messages that may be delivered again while their consumer is at work on them";
+    Expiry      expiries      "expiries"      "expiry"       "ZooKeeper sessions that expire while their client is running";
+    Disconnect  disconnects   "disconnects"   "disconnect"   "Broken ZooKeeper connections";
+    Crash       crashes       "crashes"       "crash"        "Client crashes";
+    Restart     restarts      "restarts"      "restart"      "Restarts of crashed clients, each with a new session";
+    Interrupt   interrupts    "interrupts"    "interrupt"    "Calls that are interrupted while they wait";
+    Sweep       sweeps        "sweeps"        "sweep"        "Empty container nodes that ZooKeeper deletes";
+    Election    elections     "elections"     "election"     "ZooKeeper leader elections, or restarts of a single server";
+    Resync      resyncs       "resyncs"       "resync"       "ZooKeeper followers that drop out and resynchronise";
+    KeyExpiry   key_expiries  "key-expiries"  "key-expiry"   "Keys that expire at any moment before their TTL ends";
+    Eviction    evictions     "evictions"     "eviction"     "Keys that memcached or a hash table evicts";
+    Timeout     timeouts      "timeouts"      "timeout"      "Store calls that time out: the request is lost or delayed, or the reply is lost";
+    Duplicate   duplicates    "duplicates"    "duplicate"    "Store requests that are delivered twice";
+    NodeLoss    node_losses   "node-losses"   "node-loss"    "Failures of a memcached or hash table node, or of a Redis or MongoDB primary";
+    NodeReturn  node_returns  "node-returns"  "node-return"  "Failed nodes that rejoin with their old data";
+    NodeRestart node_restarts "node-restarts" "node-restart" "Restarts of a memcached or hash table node, which lose its data";
+    Redelivery  redeliveries  "redeliveries"  "redelivery"   "Queue messages that are redelivered while their consumer is still working";
 }
 
 /// The number of kinds packed into the first word of a state. The rest are in a word of the services.

@@ -8,6 +8,7 @@ use serde::{Deserialize, Serialize};
 use super::definition::Definition;
 use crate::cli::exit::{Failure, Outcome};
 use crate::cli::files;
+use crate::cli::wording::{SOURCE, Source};
 
 #[derive(Deserialize, Serialize)]
 #[serde(deny_unknown_fields)]
@@ -17,6 +18,7 @@ struct Config {
 
 /// The scenarios of a file. No command runs until one of them is checked.
 pub fn load(path: &Path, memory: usize) -> Outcome<Vec<Scenario>> {
+    SOURCE.set(Source::File);
     let text = files::read(path)?;
     let config: Config = toml::from_str(&text)
         .map_err(|error| Failure::bad_input(format!("{}: {}", path.display(), error.to_string().trim_end())))?;

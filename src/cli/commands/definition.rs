@@ -12,6 +12,7 @@ use serde::{Deserialize, Serialize};
 use super::locks::nobody_takes_anothers_lock;
 use crate::cli::bounds::Bounds;
 use crate::cli::exit::{Failure, Outcome};
+use crate::cli::wording::COMMANDS;
 
 /// The number of clients if none is given.
 const DEFAULT_CLIENTS: usize = 2;
@@ -207,7 +208,7 @@ impl Definition {
             command.role = role;
             Ok(command.into_program())
         };
-        let scenario = scenario(&self.name).about(self.about.clone().unwrap_or_default()).subject("commands");
+        let scenario = scenario(&self.name).about(self.about.clone().unwrap_or_default()).subject(COMMANDS);
         let mut scenario = self.with_servers(scenario)?;
         for group in &groups {
             let (program, count) = (program(&group.command, &group.env, Role::Client)?, group.count.unwrap_or(1));

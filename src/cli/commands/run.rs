@@ -7,9 +7,10 @@ use std::path::{Component, Path, PathBuf};
 use super::config;
 use super::definition::{DefaultProperty, Definition, Servers, Words};
 use crate::cli::args::{Output, Search};
-use crate::cli::bounds::Bounds;
+use crate::cli::bounds::{self, Bounds};
 use crate::cli::exit::{Exit, Failure, Outcome};
 use crate::cli::screen::quoted;
+use crate::cli::wording::{SOURCE, Source};
 use crate::cli::{CommandLine, check, files};
 use crate::traces::slug;
 
@@ -52,7 +53,7 @@ pub struct Running {
     #[arg(long, help_heading = "Properties")]
     may_fail: bool,
     /// Inject faults only while a client has this mark
-    #[arg(long, value_name = "MARK", help_heading = "Bounds")]
+    #[arg(long, value_name = "MARK", help_heading = bounds::HEADING)]
     hit_while: Option<String>,
     /// The scenario's name in traces and reports [default: the command]
     #[arg(long, help_heading = "Output")]
@@ -106,6 +107,7 @@ fn way_back(folder: &Path, current: PathBuf) -> Option<PathBuf> {
 
 /// A trace never names a command to run, so a counterexample is saved together with a file that defines its scenario.
 pub fn run(line: &CommandLine, how: &Running, typed: &[OsString]) -> Outcome {
+    SOURCE.set(Source::Flags);
     let definition = how.definition()?;
     let scenario = Definition { directory: None, ..definition.clone() }.scenario(Path::new("."), how.search.memory)?;
     let text = config::text(&definition)?;

@@ -99,13 +99,13 @@ pub(in crate::cli) enum How {
 fn positive(text: &str) -> Result<f64, String> {
     match text.replace([',', '_'], "").parse::<f64>() {
         Ok(number) if number > 0.0 && number <= 1e15 => Ok(number),
-        _ => Err("write a number above 0".into()),
+        _ => Err("expected a number above 0".into()),
     }
 }
 
 fn percent(text: &str) -> Result<f64, String> {
     let number = text.trim_end_matches('%').trim().parse().ok().filter(|number| (0.1..=100.0).contains(number));
-    number.ok_or_else(|| "write a percentage from 0.1 to 100".into())
+    number.ok_or_else(|| "expected a percentage from 0.1 to 100".into())
 }
 
 /// Checks a distribution. A file of measurements is read later.
@@ -114,7 +114,7 @@ fn distribution(text: &str) -> Result<String, String> {
 }
 
 fn assignment(text: &str) -> Result<(String, String), String> {
-    let (name, value) = text.split_once('=').ok_or("write NAME=VALUE, such as client-pause-every=exp:1h")?;
+    let (name, value) = text.split_once('=').ok_or("expected NAME=VALUE, such as client-pause-every=exp:1h")?;
     Ok((name.trim().into(), value.trim().into()))
 }
 

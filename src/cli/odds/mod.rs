@@ -24,7 +24,7 @@ use super::{CommandLine, interrupts};
 pub(super) use args::Asking;
 use args::{How, Parameters};
 
-/// Pauses that are drawn for each session time-out.
+/// Pauses that are drawn for each session timeout.
 const PAUSES: u64 = 200_000;
 
 pub(super) fn odds(line: &CommandLine, name: Option<&str>, bounds: &Bounds<false>, asking: &Asking) -> Outcome {
@@ -111,7 +111,7 @@ fn method(answer: &Odds, is_production_code: bool) -> String {
         Method::Exact => "exact".into(),
         Method::Sampling => format!("{} simulated runs", grouped(probability.runs as usize)),
         Method::RareEvents => {
-            format!("{} simulated runs in which clients come close together", grouped(probability.runs as usize))
+            format!("{} simulated runs with importance sampling", grouped(probability.runs as usize))
         }
     }
 }
@@ -119,7 +119,7 @@ fn method(answer: &Odds, is_production_code: bool) -> String {
 /// How the clients start, and how long things take.
 fn assumptions(study: &Study<'_>, parameters: &Parameters) -> [String; 2] {
     let start = match (study.question.every, study.period) {
-        (Some(every), _) => format!("come one by one, on average one in {}", duration::text(every)),
+        (Some(every), _) => format!("arrive one at a time, on average one every {}", duration::text(every)),
         (None, Some(period)) => format!("each start at a random moment within {}", duration::text(period)),
         (None, None) => "start at the same moment".into(),
     };
@@ -132,11 +132,11 @@ fn print(study: &Study<'_>, answer: &Odds, asking: &Asking) -> Outcome<()> {
     let (scenario, probability) = (study.question.scenario, answer.probability);
     let method = method(answer, scenario.has_clock());
     let wrong = match probability.value {
-        0.0 if scenario.has_clock() => "no run was found that goes wrong".into(),
-        0.0 if has_faults(study) => "never goes wrong with these faults".into(),
-        0.0 => "never goes wrong without faults".into(),
-        p if p >= 0.01 => format!("{:.1} % of all runs go wrong", 100.0 * p),
-        p => format!("1 run in {} goes wrong", grouped((1.0 / p).round() as usize)),
+        0.0 if scenario.has_clock() => "no failing run was found".into(),
+        0.0 if has_faults(study) => "never fails with these faults".into(),
+        0.0 => "never fails without faults".into(),
+        p if p >= 0.01 => format!("{:.1} % of all runs fail", 100.0 * p),
+        p => format!("1 run in {} fails", grouped((1.0 / p).round() as usize)),
     };
     say(format!("{}: {}", styled(STRONG, scenario.name()), styled(BUG, wrong)))?;
     let interval = match probability.low < probability.high {
@@ -188,7 +188,7 @@ fn to_json(
     })
 }
 
-/// For each session time-out: the shares of pauses that did some harm.
+/// For each session timeout: the shares of pauses that did some harm.
 fn of_pauses(asking: &Asking, pauses: &Distribution) -> Outcome {
     let parse = |text: &str| text.parse::<Distribution>().map_err(Failure::bad_input);
     let timing = Timing { latency: parse(&asking.latency)?, work: parse(&asking.think)?, ..Timing::default() };
@@ -215,7 +215,7 @@ fn of_pauses(asking: &Asking, pauses: &Distribution) -> Outcome {
         vec![timeout, cell(&harm.expired), cell(&harm.two_holders), cell(&harm.two_writers)]
     };
     say(format!("Of all pauses ({}) of a lock's holder:", quoted(&pauses.to_string())))?;
-    let head = vec!["session time-out", "session lost", "two hold the lock", "two write"];
+    let head = vec!["session timeout", "session lost", "two hold the lock", "two write"];
     Table { head, right: &[], rows: harm.iter().map(row).collect() }.lines().into_iter().try_for_each(say)?;
     field("assumes", format!("latency {}, critical section {}", asking.latency, asking.think))?;
     Ok(Exit::AsExpected)

@@ -113,7 +113,7 @@ pub(super) fn period(text: &str) -> Result<u64, String> {
 
 pub(super) fn probability(text: &str) -> Result<f64, String> {
     let number = text.parse::<f64>().ok().filter(|number| (0.0..=1.0).contains(number));
-    number.ok_or_else(|| "write a probability from 0 to 1, such as 1e-9".into())
+    number.ok_or_else(|| "expected a probability from 0 to 1, such as 1e-9".into())
 }
 
 /// Parses a distribution, or reads the measurements of `file:PATH`.

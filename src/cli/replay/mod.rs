@@ -27,7 +27,7 @@ use super::check::explain;
 use super::exit::{Exit, Failure, Outcome};
 use super::files::{self, read_trace};
 use super::screen::{BAD, BUG, FAINT, STRONG, quoted, say, styled};
-use super::{CommandLine, junit, screen, stored, units};
+use super::{CommandLine, junit, screen, stored, units, wording};
 use report::Report;
 pub(super) use report::stale_sentence;
 
@@ -241,7 +241,7 @@ fn print_recorded(trace: &Trace) -> Outcome<()> {
     say("")?;
     for (at, step) in trace.steps.iter().chain(&trace.cycle).enumerate() {
         if at == trace.steps.len() {
-            say("  then, for ever:")?;
+            say("  then, forever:")?;
         }
         screen::numbered(at + 1, &excerpt(step))?;
     }
@@ -250,10 +250,10 @@ fn print_recorded(trace: &Trace) -> Outcome<()> {
 
 fn print_report(file: &Path, report: &Report, how: &Replaying) -> Outcome<()> {
     if report.exit != Exit::AsExpected {
-        screen::warn(format!("{} {}", styled(BAD, "error:"), report.sentence));
+        screen::warn(format!("{} {}", styled(BAD, "error:"), wording::adapt(&report.sentence)));
     } else if !how.explains() || report.search.is_some() {
         let name = file.file_stem().unwrap_or_default().to_string_lossy();
-        say(format!("{}  {}", styled(STRONG, name), report.sentence))?;
+        say(format!("{}  {}", styled(STRONG, name), wording::adapt(&report.sentence)))?;
     }
     for note in &report.notes {
         screen::warn(format!("note: {}: {note}", file.display()));

@@ -92,7 +92,7 @@ impl Report {
                 format!("{summary}; update the `because:` line if the new reason is acceptable"),
             ),
             Replayed::ViolatesNothing(_) => {
-                let help = "if the program was repaired, keep the trace: replay --guard fails if the bug comes back";
+                let help = "if the bug was fixed, keep the trace: replay --guard fails if the bug comes back";
                 Self::new(Exit::NothingBreaks, format!("{summary}; {help}"))
             }
             Replayed::Stale(stale) => Self::new(Exit::Stale, stale_sentence(stale)),
@@ -133,7 +133,7 @@ pub(in crate::cli) fn stale_sentence(stale: &Stale) -> String {
     let steps: Vec<String> = stale.enabled.iter().map(|step| excerpt(step)).collect();
     let enabled = match &steps[..] {
         [] => "no step is enabled there".into(),
-        steps => format!("what can happen there: {}", steps.join("; ")),
+        steps => format!("the enabled steps are: {}", steps.join("; ")),
     };
     format!("{stale}; {enabled}; edit the step, or check the scenario again")
 }

@@ -3,13 +3,13 @@
 use super::{SERIAL, command, expect, folder};
 use crate::command_line_common::{Folder, ran};
 
-fn with_config(text: &str) -> Folder {
+pub(super) fn with_config(text: &str) -> Folder {
     let folder = folder();
     folder.write("overtake.toml", text);
     folder
 }
 
-fn scenario(name: &str, rest: &str) -> String {
+pub(super) fn scenario(name: &str, rest: &str) -> String {
     format!("[[scenario]]\nname = \"{name}\"\nredis = true\n{rest}\n")
 }
 
@@ -82,6 +82,7 @@ fn hunts_and_margins_work() {
     );
     expect(&folder.run(&["hunt", "count", "--runs", "50"]), 1, &[SERIAL]);
     expect(&folder.run(&["margin", "lock"]), 0, &["broken by one pause of 1.001 s"]);
+    expect(&folder.run(&["margin", "lock", "--time", "1ms"]), 3, &["skew no verdict at 120 s", "time limit"]);
 }
 
 #[test]

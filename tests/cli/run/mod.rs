@@ -1,12 +1,14 @@
 //! Clients that are processes: `run` and `overtake.toml`.
 #![cfg(all(feature = "process", target_os = "linux", target_arch = "x86_64", target_env = "gnu"))]
 
+mod action;
 #[expect(dead_code, reason = "it is a program of its own, and a module only so that it is linted")]
 mod client;
 mod config;
 mod errors;
 mod real;
 mod verdicts;
+mod wording;
 
 use std::path::{Path, PathBuf};
 use std::process::Command;

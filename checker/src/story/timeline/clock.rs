@@ -3,6 +3,7 @@
 use overtake_sim::world::{Action, seconds};
 
 use super::super::moment::Moment;
+use super::super::wording::of_client;
 use super::{Lane, Note, Tone};
 
 /// The time after each step in which it passes; `None` if it never does.
@@ -25,7 +26,11 @@ pub(super) fn note(moment: &Moment<'_>, slot: usize) -> Option<Note> {
         (format!("repeats {polls}"), Tone::Quiet)
     } else if step.is_of_clock() && step.client() == Some(slot) {
         let own = what.strip_prefix(name)?.strip_prefix(": ")?;
-        if step.is_pause() { (format!("✕ {own}"), Tone::Bad) } else { (own.into(), Tone::Quiet) }
+        if step.is_pause() {
+            (format!("✕ {own}"), Tone::Bad)
+        } else {
+            (of_client(&moment.before, slot, own), Tone::Quiet)
+        }
     } else {
         return None;
     };

@@ -13,6 +13,7 @@ use overtake_sim::world::{Action, View, World};
 use super::changes::changes;
 use super::moment::{Moment, moments, named};
 use super::steps::{answer, step};
+use super::wording::without_info;
 use crate::finding::replay::Taken;
 use lanes::{client_lane, content_lanes, lock_owner, lock_parents, spans, stores_lanes, trees, zookeeper_lane};
 
@@ -56,7 +57,7 @@ struct Lane {
     notes: Vec<Note>,
     /// While the client is not connected.
     gaps: Vec<(usize, usize)>,
-    /// While the client stands still and loses what it holds.
+    /// While the client is paused and loses what it holds.
     pauses: Vec<(usize, usize)>,
     /// What is so where a bar has ended and none follows; nothing: the bar's text is no longer so.
     otherwise: &'static str,
@@ -276,7 +277,7 @@ impl Timeline {
                     Action::Call { call, outcome, .. } if moment.before.stores().any() => {
                         let from = take(call).unwrap_or(at);
                         let text = outcome.as_ref().map_or(call.clone(), |outcome| format!("{call}: {outcome}"));
-                        let text = self.without_documents(at, text);
+                        let text = self.without_documents(at, without_info(&text));
                         self.arrows.push(Arrow {
                             from: (from, slot),
                             to: (at, self.stored(at, call).unwrap_or(store)),
@@ -458,7 +459,7 @@ mod tests {
             "   3                     looks",
             "✗  4    opens it",
             "",
-            "✗ here it breaks",
+            "✗ the violation",
         ];
         assert_eq!(text.lines().collect::<Vec<_>>(), rows);
     }
