@@ -29,6 +29,18 @@ fn a_static_program_never_runs() {
 }
 
 #[test]
+fn a_go_program_never_runs() {
+    // A Go program may link glibc dynamically, but its linker always writes an ELF note like this one.
+    let source = r#"#[used] #[unsafe(link_section = ".note.go.buildid")]
+        static NOTE: [u32; 5] = [4, 4, 4, u32::from_le_bytes(*b"Go\0\0"), 0];
+        fn main() {}"#;
+    let (folder, path) = (folder(), compile("run-go-client", source, &[]));
+    let path = path.to_str().unwrap();
+    expect(&folder.run(&["run", "--redis", "--", path]), 6, &["is a Go program"]);
+    expect(&ran(command(&folder, "", "exec").arg(path)), 6, &["is a Go program"]);
+}
+
+#[test]
 fn nothing_reaches_a_real_socket() {
     let (stream, datagrams) = (TcpListener::bind("127.0.0.1:0").unwrap(), UdpSocket::bind("127.0.0.1:0").unwrap());
     let (tcp, udp) = (stream.local_addr().unwrap(), datagrams.local_addr().unwrap());
