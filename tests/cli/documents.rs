@@ -88,12 +88,12 @@ fn flush(code: &str) -> String {
     code.lines().map(str::trim).collect::<Vec<_>>().join("\n")
 }
 
-/// The Rust files in a folder.
-fn sources(folder: &str, all: &mut String) {
+/// Appends the files with this extension in a folder.
+fn sources(folder: &str, extension: &str, all: &mut String) {
     for entry in std::fs::read_dir(root().join(folder)).expect(folder).flatten().map(|entry| entry.path()) {
         if entry.is_dir() && entry.file_name().is_some_and(|name| name != "target") {
-            sources(&entry.display().to_string(), all);
-        } else if entry.extension().is_some_and(|extension| extension == "rs") {
+            sources(&entry.display().to_string(), extension, all);
+        } else if entry.extension().is_some_and(|other| other == extension) {
             *all += &read(&entry);
         }
     }
@@ -101,13 +101,15 @@ fn sources(folder: &str, all: &mut String) {
 
 #[test]
 fn programs_that_are_shown_are_real() {
-    let mut code = String::new();
-    sources("examples", &mut code);
-    let code = flush(&code);
-    for (page, text) in pages() {
-        for program in between(&text, "```rust\n", "```") {
-            let shown = flush(program.trim());
-            assert!(code.contains(&shown), "{} shows what is not in examples/:\n{program}", page.display());
+    for (language, extension) in [("rust", "rs"), ("python", "py"), ("js", "js"), ("java", "java")] {
+        let mut code = String::new();
+        sources("examples", extension, &mut code);
+        let code = flush(&code);
+        for (page, text) in pages() {
+            for program in between(&text, &format!("```{language}\n"), "```") {
+                let shown = flush(program.trim());
+                assert!(code.contains(&shown), "{} shows what is not in examples/:\n{program}", page.display());
+            }
         }
     }
 }
@@ -116,7 +118,7 @@ fn programs_that_are_shown_are_real() {
 fn messages_that_are_explained_exist() {
     let mut code = String::new();
     for folder in ["sim/src", "checker/src", "src/cli"] {
-        sources(folder, &mut code);
+        sources(folder, "rs", &mut code);
     }
     // A sentence may go on in the next line.
     let code: Vec<&str> = code.split("\\\n").map(str::trim_start).collect();
