@@ -195,8 +195,8 @@ impl Scenario {
 /// out, and other faults stay. Work and a pause add up against a lease that is not renewed. So if long work alone
 /// breaks the scenario and its length is not stated, the other two margins are those for work of 0 s.
 ///
-/// The time limit in `options` applies to all checks together. When it is reached, each margin has the lengths that were
-/// decided so far, and the next one as [`undecided`](Margin::undecided).
+/// The time limit in `options` applies to all checks together. When it is reached, each margin has the lengths that
+/// were decided so far, and the next one as [`undecided`](Margin::undecided).
 ///
 /// # Errors
 /// As [`check`], and if the clients are models.

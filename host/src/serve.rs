@@ -9,7 +9,7 @@ use std::net::{Ipv4Addr, SocketAddr, TcpListener};
 use crate::protocol::PROTOCOLS;
 use crate::transport::event_loop::Listeners;
 
-/// Two ports of `127.0.0.1`: one for clients, one that asks for faults.
+/// Two ports on `127.0.0.1`: one for clients, and one for fault commands.
 ///
 /// ```
 /// use std::io::{Read, Write};
@@ -31,10 +31,10 @@ pub struct Ports {
 }
 
 impl Ports {
-    /// Takes the ports; the system chooses where one is 0.
+    /// Binds the ports. The system chooses a port that is given as 0.
     ///
     /// # Errors
-    /// When somebody else has one of them.
+    /// If a port is in use.
     pub fn open(server: u16, control: u16) -> io::Result<Self> {
         let open = |port| {
             let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, port))?;
@@ -44,7 +44,7 @@ impl Ports {
         Ok(Self { server: open(server)?, control: open(control)? })
     }
 
-    /// Where clients connect to, and where faults are asked for.
+    /// Returns the addresses for clients and for fault commands.
     pub fn addresses(&self) -> (SocketAddr, SocketAddr) {
         let address = |listener: &TcpListener| listener.local_addr().expect("it listens");
         (address(&self.server), address(&self.control))
@@ -55,7 +55,7 @@ impl Ports {
         PROTOCOLS.iter().map(|protocol| protocol.name)
     }
 
-    /// Is that server until the process ends. What it draws at random follows from the seed.
+    /// Runs the named server until the process ends. The seed determines its random choices.
     ///
     /// # Errors
     /// When there is no server of that name, or the operating system refuses something.

@@ -1,9 +1,8 @@
-//! Public bug reports, found again: one file for each mistake, with a faulty program, a repaired one, and all reports
-//! that share it. What another scenario shows already is in `elsewhere`.
+//! Reproductions of public bug reports. Each root cause has one file, with a faulty program, a fixed one, and all
+//! reports that share it. Those that another scenario already covers are in `elsewhere`.
 //!
-//! A mistake counts as found when the search finds a violation of the property that the faulty program names, by
-//! itself, and proves the repaired program within the same bounds. Where a tempting repair does not repair, it is a
-//! scenario that still breaks.
+//! A bug counts as reproduced if the search violates the faulty program's named property unaided, and proves the fixed
+//! program within the same bounds. A tempting fix that does not work is a scenario that still fails.
 
 /// A report on GitHub: `github!("Netflix", "EVCache", 58, "how it showed there")`. A pull request's number leads to the
 /// pull request.
@@ -39,20 +38,20 @@ use overtake_sim::world::View;
 pub struct Bug {
     /// The mistake in plain words. Unique; the names of its own scenarios begin with it.
     pub root_cause: &'static str,
-    /// What goes wrong because of it.
+    /// The consequence.
     pub class: Class,
-    /// Who has made it.
+    /// The reports of this bug.
     pub reports: &'static [Report],
     /// Where it can be seen.
     pub shown_by: Evidence,
 }
 
-/// What shows a mistake.
+/// The scenarios that reproduce a bug.
 #[derive(Clone, Copy, Debug)]
 pub enum Evidence {
     /// `root cause`, `root cause, repaired`, and `root cause, tempting repair: …` where one teaches something.
     Own(fn() -> Vec<Scenario>),
-    /// A scenario, or a program of threads, that makes the mistake already and names its repair.
+    /// An existing scenario or threaded program that has the bug and names its fix.
     Of(&'static str),
 }
 
@@ -67,7 +66,7 @@ impl Bug {
         self.named(", repaired", world)
     }
 
-    /// The scenario of a repair that looks right and still violates that property.
+    /// The scenario of a plausible fix that still violates this property.
     pub fn tempting(&self, repair: &str, violated: &'static str, world: Scenario) -> Scenario {
         let faulty = self.faulty(violated, world);
         self.named(&format!(", tempting repair: {repair}"), faulty)
@@ -82,7 +81,7 @@ impl Bug {
         Property::always(name, self.reports[0].name, check).seen_to_fail()
     }
 
-    /// A property of every state at rest, as the first report has it.
+    /// A property of every quiescent state, with the first report as its source.
     pub fn at_rest(
         &self,
         name: &'static str,
@@ -91,7 +90,7 @@ impl Bug {
         Property::at_rest(name, self.reports[0].name, check).seen_to_fail()
     }
 
-    /// Nobody ever carries the mark, which reads as what a client does.
+    /// No client ever has the mark, which names an action of a client.
     pub fn never(&self, name: &'static str, mark: &'static [&'static str; 1]) -> Property {
         let check = |view: &View<'_>| match view.clients().find(|client| client.is_marked(mark[0])) {
             None => Ok(()),
@@ -108,13 +107,13 @@ impl Bug {
 /// A public bug report.
 #[derive(Debug)]
 pub struct Report {
-    /// What it is called in public, as in `EVCache#58`.
+    /// Its public name, such as `EVCache#58`.
     pub name: &'static str,
     /// Where it can be read.
     pub link: &'static str,
     /// How the mistake showed there, in a line.
     pub how: &'static str,
-    /// Why its own repair, or what it asks for, is not what is proved here.
+    /// Why the report's own fix or request differs from the one that is proved here.
     pub disputed: Option<&'static str>,
 }
 
@@ -124,14 +123,14 @@ pub const fn report(name: &'static str, link: &'static str, how: &'static str) -
 }
 
 impl Report {
-    /// Adds why its own repair, or what it asks for, is not what is proved here.
+    /// Records why the report's own fix or request differs from the one that is proved here.
     pub const fn disputed(mut self, why: &'static str) -> Self {
         self.disputed = Some(why);
         self
     }
 }
 
-/// What goes wrong.
+/// The consequence of a bug.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Class {
     /// A lock, a lease or a leadership has two holders.
@@ -148,7 +147,7 @@ pub enum Class {
     StaleRead,
     /// Events take effect in the wrong order.
     WrongOrder,
-    /// A caller is told something else than what has happened.
+    /// A caller gets a result that contradicts what happened.
     WrongAnswer,
     /// Somebody waits forever, for a wake-up or for each other.
     Hang,

@@ -1,4 +1,4 @@
-//! A lease by PUT with an expiration: what it keeps, and what only a fencing number does.
+//! A lease by PUT with an expiration, with and without a fencing number.
 
 use overtake_recipes::client::stores::{DataEnvironment, HashTableClient};
 use overtake_recipes::data::lease::{LIFE, acquire, release, write_fenced};
@@ -25,7 +25,8 @@ enum Way {
     DrawnLate,
 }
 
-/// Is granted the lease, writes the record once, gives the lease back. A paused holder is one whose next steps do not come while others' do.
+/// Is granted the lease, writes the record once, gives the lease back. A paused holder is one whose next steps do not
+/// come while others' do.
 async fn holder(ctx: Context, way: Way) -> Result<(), StoreError> {
     let me = ctx.unique_id();
     ctx.mark_with("named", &me);

@@ -1,4 +1,4 @@
-//! The scenarios on data that come with Overtake.
+//! The built-in scenarios on data.
 
 pub mod carts;
 pub mod groups;
@@ -32,7 +32,8 @@ pub fn all() -> Vec<Scenario> {
     .concat()
 }
 
-/// Two scenarios of one world: the program with the mistake violates the property, the repaired one (`make(true)`) is proved.
+/// Two scenarios of one world: the program with the mistake violates the property, the repaired one (`make(true)`) is
+/// proved.
 fn pair(name: &str, violates: &'static str, about: &str, make: impl Fn(bool) -> Scenario) -> Vec<Scenario> {
     let repaired = format!("{name}, repaired");
     let mistake = make(false).called(name).about(about).expect_violation(violates).fixed_by(repaired.clone());

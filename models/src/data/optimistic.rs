@@ -1,5 +1,5 @@
 //! Optimistic locking: the helper from Marco Schumacher's talk "Race conditions in distributed systems", its diagram,
-//! and what goes wrong with helpers like it.
+//! and the bugs of similar helpers.
 
 use std::cell::Cell;
 

@@ -183,7 +183,8 @@ fn service_bus() -> Vec<Scenario> {
     ]
 }
 
-/// What looks right, and two cures. In half of the worlds the queue may take a slow consumer for dead, and deliver a message again.
+/// Plausible but wrong consumers, and two fixes. In half of the scenarios, the queue may redeliver a slow consumer's
+/// message.
 pub fn scenarios() -> Vec<Scenario> {
     let about = "An order is sent to be picked, and then to be cancelled, which is more urgent. Two consumers take messages from one queue.";
     let in_turn = |name: &str| {

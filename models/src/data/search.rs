@@ -1,4 +1,4 @@
-//! A search while somebody types: in the cart, by PLU, and in the mobile app.
+//! Search as you type: in the cart, by PLU, and in the mobile app.
 
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
@@ -127,7 +127,7 @@ fn mobile(name: &str, repaired: bool) -> Scenario {
         ])
 }
 
-/// Both searches: what is wrong, and what mends it.
+/// Both searches, with their bugs and fixes.
 pub fn scenarios() -> Vec<Scenario> {
     vec![
         cart("cart search, last arrival", Way::LastArrival).expect_violation(ADDED).fixed_by("cart search, last input"),

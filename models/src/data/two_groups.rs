@@ -1,7 +1,7 @@
-//! Two groups that must change together: which cure survives what, as a table.
+//! Two groups that must change together: a table of the faults that each fix survives.
 //!
-//! What no cure helps against is left out: a group that expires, is evicted, or is looked for at another node takes with it what was added,
-//! as a single group does.
+//! The table omits faults that no fix survives. A group that expires, is evicted or is looked up on another node loses
+//! its keys, as a single group does.
 
 use overtake_recipes::client::stores::Expiration;
 use overtake_recipes::data::lease::LIFE;
@@ -281,7 +281,7 @@ fn costs() -> Scenario {
         ])
 }
 
-/// The table, and what stands beside it.
+/// The scenarios of the table, and related ones.
 pub fn scenarios() -> Vec<Scenario> {
     const HOLDS: Option<&str> = None;
     [

@@ -1,4 +1,4 @@
-//! What becomes of a write whose holder was paused, by a Full GC for instance, for longer than its session lived.
+//! Writes of a holder that pauses for longer than its session timeout, as in a Full GC.
 
 use futures_util::future::{Either, select};
 use overtake_checker::scenario::{Scenario, scenario};
@@ -103,7 +103,7 @@ fn world(name: &str, about: &str, way: Way) -> Scenario {
         .property(somebody_is(&["wrote"], "somebody writes"))
 }
 
-/// A holder is paused across its expiry: what helps, and what does not.
+/// A holder's session expires during a pause, with remedies that work and ones that do not.
 pub fn scenarios() -> Vec<Scenario> {
     let refused = || somebody_is(&["refused"], "a late write is refused");
     let log = |name: &str, about: &str, guarded| {

@@ -1,4 +1,4 @@
-//! Taking over a lease when it is over: by whose clock?
+//! Taking over an expired lease, when clocks can disagree about the expiry.
 
 use overtake_checker::scenario::{Scenario, scenario};
 use overtake_recipes::client::retry::PAUSE;

@@ -1,6 +1,7 @@
 //! Locks and faults: each lock under each kind of fault, with the verdict that it deserves.
 //!
-//! A column is a `Case`, a row is a lock, and each field is a scenario `lock, case`. The whole table is at the end of this file.
+//! A column is a `Case`, a row is a lock, and each field is a scenario `lock, case`. The whole table is at the end of
+//! this file.
 
 use overtake_checker::scenario::{Scenario, scenario};
 use overtake_recipes::client::library::RetryPolicy;
@@ -13,7 +14,7 @@ use super::programs::{Call, LOCK, take};
 use super::shipped::{self, KazooLock};
 use crate::properties::*;
 
-/// What every lock must keep.
+/// The properties of every lock.
 pub fn lock_properties() -> Vec<Property> {
     vec![
         at_most_one_live_holder(),
@@ -28,7 +29,7 @@ pub fn lock_properties() -> Vec<Property> {
     ]
 }
 
-/// What a call that may fail must keep too.
+/// The additional properties of a call that may fail.
 pub fn failing_call_properties() -> Vec<Property> {
     vec![
         failed_calls_leave_nothing(LOCK),

@@ -1,4 +1,4 @@
-//! Locks: which one is worth what under which faults, and what a lock does not do for you.
+//! The built-in scenarios on locks: the faults that each survives, and the limits of locking.
 pub mod fencing;
 pub mod herd;
 pub mod leader_election;

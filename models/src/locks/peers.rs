@@ -1,8 +1,8 @@
 //! The lock that other checkers were given too: the same space, state for state.
 //!
-//! Spin, TLC, stateright and an independent search agree on the numbers of distinct states of this lock, with calls
-//! as single steps and with names forgotten that have left the service. Here the same space comes out of an ordinary
-//! `async fn`, run over the general ZooKeeper service.
+//! Spin, TLC, stateright and an independent search agree on the number of distinct states of this lock, with atomic
+//! calls and without the names of deleted nodes. Here, an ordinary `async fn` on the general ZooKeeper model yields the
+//! same state space.
 
 use futures_util::future::{Either, select};
 use overtake_checker::scenario::{Scenario, scenario};
@@ -17,7 +17,7 @@ use crate::properties::{at_most_one_live_holder, everybody_is_done, somebody_hol
 pub const AS_PEERS: Reductions =
     Reductions { renumber: true, symmetry: false, deliver_first: false, forget_gone: true };
 
-/// The lock with so many clients and expiries; each client acquires it once.
+/// The lock with these numbers of clients and expiries. Each client acquires it once.
 pub fn peer_lock(clients: usize, expiries: u8) -> Scenario {
     scenario("peer lock")
         .about("The predecessor-watching lock with calls as single steps, as other checkers model it.")

@@ -7,12 +7,12 @@ use overtake_recipes::{
     Acquired, CreateMode, Environment, FencedResource, LockError, Token, ZkError, ZooKeeper, fencing_token,
 };
 
-/// Shows nothing to the resource, as if holding the lock were enough. *Cure:* show the czxid.
+/// Shows nothing to the resource, as if holding the lock were enough. *Fix:* show the czxid.
 pub async fn write_without_token(resource: &impl FencedResource, held: &Acquired) -> Written {
     resource.write(&held.path, Token::None).await
 }
 
-/// Looks whether the lock node still exists, and then writes; the pause may come in between. *Cure:* show the czxid.
+/// Checks that the lock node still exists and then writes, so a pause can fall in between. *Fix:* send the czxid.
 pub async fn write_after_a_look<E: Environment>(
     env: &E,
     resource: &impl FencedResource,
@@ -22,8 +22,8 @@ pub async fn write_after_a_look<E: Environment>(
     Ok(resource.write(&held.path, Token::None).await)
 }
 
-/// Shows the number behind the lock node's name. It starts again when the lock's parent is created again, so a later holder may have the
-/// lower one. *Cure:* show the czxid.
+/// Shows the number behind the lock node's name. It starts again when the lock's parent is created again, so a later
+/// holder may have the lower one. *Fix:* show the czxid.
 pub async fn write_with_suffix(resource: &impl FencedResource, held: &Acquired) -> Written {
     let number =
         suffix(&held.path).and_then(|number| i32::try_from(number).ok()).expect("a lock node ends in its number");
@@ -31,7 +31,7 @@ pub async fn write_with_suffix(resource: &impl FencedResource, held: &Acquired) 
 }
 
 /// Looks whether the lock node still exists, and then creates another: two calls where one transaction is needed.
-/// *Cure:* a transaction with a check.
+/// *Fix:* a transaction with a check.
 pub async fn create_after_a_look<E: Environment>(
     env: &E,
     held: &Acquired,

@@ -19,7 +19,7 @@ pub async fn plain_set(ctx: &Context, group: &str, key: &str) -> Result<(), Grou
     Ok(dht.set(group, list.into(), Expiration::Never).await?)
 }
 
-/// There is no case for a group that is absent: UPDATE never succeeds, and the loop takes that for "somebody was faster".
+/// Does not handle a missing group: UPDATE never succeeds, and the loop mistakes that for a conflict.
 pub async fn absence_forgotten(ctx: &Context, group: &str, key: &str) -> Result<(), GroupError> {
     let dht = ctx.hash_table();
     loop {
@@ -31,7 +31,7 @@ pub async fn absence_forgotten(ctx: &Context, group: &str, key: &str) -> Result<
     }
 }
 
-/// A round that follows a lost answer adds the key without looking whether it is there.
+/// After a lost reply, the next round adds the key without checking whether it is present.
 pub async fn blind_retry(ctx: &Context, group: &str, key: &str) -> Result<(), GroupError> {
     let dht = ctx.hash_table();
     let round = async || {
@@ -49,7 +49,7 @@ pub async fn blind_retry(ctx: &Context, group: &str, key: &str) -> Result<(), Gr
     }
 }
 
-/// While others write all the time the loop may lose every round, and its caller never gets an answer.
+/// Under constant contention, the loop can lose every round and never return.
 pub async fn unbounded(ctx: &Context, group: &str, key: &str) -> Result<(), GroupError> {
     loop {
         match add(ctx, group, key, 1).await {
@@ -74,7 +74,8 @@ pub async fn found_written_back(ctx: &Context, group: &str, key: &str) -> Result
     Ok(())
 }
 
-/// The list that is written back is what GetGroup answers: items, where keys belong. `GetGroupWithVersion` in the post suggests it.
+/// Writes back the result of GetGroup, which holds items instead of keys. `GetGroupWithVersion` in the post suggests
+/// that.
 pub async fn items_for_keys(ctx: &Context, group: &str, key: &str) -> Result<(), GroupError> {
     let dht = ctx.hash_table();
     let Some((_, version)) = keys(&dht, group).await? else { return Err(StoreError::BadRequest.into()) };

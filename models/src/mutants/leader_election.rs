@@ -5,7 +5,7 @@ use overtake_recipes::client::retry::retry;
 use overtake_recipes::locks::leader_election::Election;
 use overtake_recipes::{CreateMode, Environment, Lock, LockError, PredecessorLock, Watch, ZooKeeper};
 
-/// What every variant has.
+/// The methods that every variant shares.
 macro_rules! of_candidates {
     () => {
         fn new(env: E, parent: &str) -> Self {
@@ -18,7 +18,7 @@ macro_rules! of_candidates {
     };
 }
 
-/// The node that says who leads outlives the leader, and the next one waits for the vacancy. *Fix:* an ephemeral node.
+/// The leader node outlives the leader, so the next one waits forever. *Fix:* an ephemeral node.
 #[derive(Clone)]
 pub struct OfficeOutlivesLeader<E: Environment>(PredecessorLock<E>);
 
@@ -30,8 +30,8 @@ impl<E: Environment> Election<E> for OfficeOutlivesLeader<E> {
     }
 }
 
-/// Others take the lowest candidate for the leader, which may not know yet that it is the lowest. *Fix:* the leader
-/// says so in a node of its own.
+/// Others treat the lowest candidate as the leader, although it may not know that yet. *Fix:* the leader announces
+/// itself in a separate node.
 #[derive(Clone)]
 pub struct SmallestTakenForLeader<E: Environment>(PredecessorLock<E>);
 

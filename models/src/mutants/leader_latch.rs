@@ -30,8 +30,8 @@ impl<E: Environment> Latch<E> for GivesUpForGood<E> {
     }
 }
 
-/// Leadership ends only with the session, of which a suspended client is told long after another was elected. Curator's
-/// `SessionConnectionStateErrorPolicy` does so on purpose. *Fix:* give leadership up on suspension.
+/// Leadership ends only with the session, which a suspended client learns long after another was elected. Curator's
+/// `SessionConnectionStateErrorPolicy` does this on purpose. *Fix:* give up leadership on suspension.
 #[derive(Clone)]
 pub struct LeadsThroughSuspension<E: Environment>(Queue<E>);
 

@@ -13,36 +13,38 @@ use overtake_sim::program::Context;
 use crate::lock_programs::{Call, LOCK, take};
 use Mistake::*;
 
-/// What a lock may have wrong.
+/// A bug in a lock.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Mistake {
-    /// After a lost connection the sequential create is sent again at once. If the first one had been applied there are two nodes, and the
-    /// client waits behind its own ghost. A call that ends between the request and the reply leaves a ghost, too. *Cure:* put an id into the
-    /// name, and look for it.
+    /// The sequential create is retried immediately after a connection loss. If the first one was applied, the client
+    /// waits behind its own orphaned node. A call that is cancelled between request and reply also orphans a node.
+    /// *Fix:* put an id into the name, and search for it.
     BlindCreateRetry,
-    /// The node outlives its client. *Cure:* an ephemeral node.
+    /// The node outlives its client. *Fix:* an ephemeral node.
     PersistentNode,
-    /// The first name of the list is taken for the lowest; the server lists in no order. *Cure:* sort by number.
+    /// The first name of the list is taken for the lowest; the server lists in no order. *Fix:* sort by number.
     ChildrenNotSorted,
-    /// The search for "the largest number below mine" begins at 0, so a holder with number 0 is not found, and the waiter asks again at full
-    /// speed. *Cure:* begin below every number that the server can give.
+    /// The search for the largest lower number starts at 0, so it misses a holder with number 0, and the waiter spins.
+    /// *Fix:* start below every number that the server can assign.
     HotSpinFromZero,
-    /// The event on the predecessor is taken for the grant, although an earlier node may still be there. *Cure:* list again.
+    /// The event on the predecessor is taken for the grant, although an earlier node may still be there. *Fix:* list
+    /// again.
     WakeUpTakenForMyTurn,
-    /// `exists` answers that the predecessor is gone, and its event is waited for all the same. *Cure:* list again.
+    /// `exists` reports that the predecessor is gone, but the client still waits for its event. *Fix:* list again.
     PredecessorGoneIgnored,
-    /// `exists` on a predecessor that is gone leaves a watch for its creation, which never comes. *Cure:* watch with `getData`.
+    /// `exists` on a deleted predecessor leaves a watch for a creation that never happens. *Fix:* watch with `getData`.
     ExistsLeavesWatches,
-    /// "When data changes, check again": nobody ever writes that node. *Cure:* take any event as a reason to list again.
+    /// The client waits for a data change, but nobody writes that node. *Fix:* list again after any event.
     WaitsForDataChange,
-    /// The create's callback watches the predecessor and waits there for a latch, which a watcher on the same thread would open: it never
-    /// runs. *Cure:* never wait in a callback.
+    /// The create's callback watches the predecessor and waits there for a latch, which a watcher on the same thread
+    /// would open: it never runs. *Fix:* never wait in a callback.
     WaitsInsideCallback,
-    /// A waiter whose time is up leaves its node in the queue. *Cure:* delete it on the way out.
+    /// A waiter whose time is up leaves its node in the queue. *Fix:* delete it on the way out.
     NodeLeftAfterTimeout,
-    /// Whatever the delete answers, the release is taken for done. *Cure:* repeat it until it is answered.
+    /// The release ignores the result of the delete. *Fix:* retry until the server replies.
     ReleaseWithoutRetry,
-    /// The path that was asked for is deleted, not the one that the server answered. *Cure:* keep what the create answers.
+    /// The client deletes the path that it requested, instead of the one that the server returned. *Fix:* keep the
+    /// result of the create.
     PathThrownAway,
 }
 

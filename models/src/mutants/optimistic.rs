@@ -8,21 +8,21 @@ use overtake_recipes::data::optimistic::{OptimisticError, again, read, unchanged
 use overtake_recipes::{DataEnvironment, StoreError};
 use overtake_sim::program::Context;
 
-/// What a helper for optimistic locking may have wrong.
+/// A bug in a helper for optimistic locking.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Mistake {
-    /// The version is raised, and the replace asks for the id alone.
+    /// The version is incremented, but the replace filters only by id.
     VersionNotCompared,
-    /// The replace asks for the version, and writes the same version back.
+    /// The replace filters by version, but does not increment it.
     VersionNotRaised,
     /// A replace that matches nothing counts as done.
     ConflictIgnored,
-    /// When no answer comes the loop goes on as after a conflict. The replace may have been applied.
+    /// A lost reply is treated as a conflict, although the replace may have been applied.
     LostAnswerIsConflict,
 }
 
-/// `optimisticLock` of the talk. The replace asks for id and version, but not for the filter again, and a missing answer is an error like any
-/// other. It keeps every change as long as all clients use it.
+/// The talk's `optimisticLock`. The replace filters by id and version, but does not repeat the original filter, and a
+/// lost reply is an ordinary error. It loses no update as long as all clients use it.
 pub async fn update(
     ctx: &Context,
     collection: &'static str,

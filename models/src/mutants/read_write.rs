@@ -17,8 +17,8 @@ impl<E: Environment> ReadWrite<E> for DowngradeAtTheEnd<E> {
     }
 }
 
-/// A reader behind a reader reads, though that one may itself wait for a writer. *Fix:* look through all nodes in
-/// front.
+/// A reader directly behind a reader proceeds, although that one may be waiting for a writer. *Fix:* check all earlier
+/// nodes.
 #[derive(Clone)]
 pub struct ReaderFollowsReader<E: Environment>(Queue<E>);
 

@@ -1,4 +1,4 @@
-//! Searches that show what was not asked last.
+//! Searches that show the results of an outdated input.
 
 use std::pin::pin;
 use std::time::Duration;
@@ -8,8 +8,8 @@ use overtake_recipes::Environment;
 use overtake_recipes::data::search::{BETWEEN_INPUTS, Screen, look_up};
 use overtake_sim::program::Context;
 
-/// Shows whatever arrives: mozilla/sumo#707. With `cancels`, an input cancels the look-up before, which comes too late for an answer that is
-/// back and waits for its turn: ava/use-http#302.
+/// Shows whichever reply arrives: mozilla/sumo#707. With `cancels`, an input cancels the previous query, which is too
+/// late for a reply that is already queued: ava/use-http#302.
 pub async fn last_arrival(ctx: &Context, screen: &impl Screen, inputs: &'static [&'static str], cancels: bool) {
     let mut before: Option<AbortHandle> = None;
     for text in inputs {
@@ -22,8 +22,8 @@ pub async fn last_arrival(ctx: &Context, screen: &impl Screen, inputs: &'static 
     }
 }
 
-/// Waits for a pause in the typing before it looks up, and takes that for order. It makes the race rarer: a look-up that is out is overtaken as
-/// before.
+/// Debounces the input, and assumes that this orders the replies. The race becomes rarer, but a query in flight can
+/// still be overtaken.
 pub async fn debounce(ctx: &Context, screen: &impl Screen, inputs: &'static [&'static str]) {
     ctx.sleep(BETWEEN_INPUTS).await;
     for (number, text) in inputs.iter().enumerate() {

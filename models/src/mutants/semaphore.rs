@@ -7,7 +7,7 @@ use overtake_recipes::locks::{Acquired, LockError, Queue};
 use overtake_recipes::{CreateMode, Environment, Watch, ZooKeeper};
 use overtake_sim::program::Context;
 
-/// The leases are counted before one is made, without the lock. *Cure:* create first, then count.
+/// The leases are counted before one is made, without the lock. *Fix:* create first, then count.
 pub async fn counts_before_creating(leases: &Queue<Context>, permits: usize) -> Result<Acquired, LockError> {
     let zk = leases.env().zookeeper();
     loop {
@@ -19,8 +19,9 @@ pub async fn counts_before_creating(leases: &Queue<Context>, permits: usize) -> 
     }
 }
 
-/// The lock's rule made general: who finds no room watches the lease so many places before its own. Leases are given back in any order,
-/// and when another one goes nobody says so. Curator's first semaphore waited like that. *Cure:* watch the list of leases.
+/// Generalises the lock's rule: a waiter watches the lease that is as many places ahead as there are permits. Leases
+/// are returned in any order, so it misses the release of another one. Curator's first semaphore did this. *Fix:* watch
+/// the list of leases.
 pub async fn waits_by_index(leases: &Queue<Context>, permits: usize) -> Result<Acquired, LockError> {
     let lease = leases.join_as("lease-", CreateMode::EphemeralSequential).await?;
     loop {

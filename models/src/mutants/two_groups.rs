@@ -7,7 +7,8 @@ use overtake_recipes::data::two_groups::{Group, Lists, Pair, intent, locked};
 use overtake_recipes::data::{compare_and_set, until_done};
 use overtake_sim::program::Context;
 
-/// Compare-and-set on one group, then on the other. Two clients that change the first in one order change the second in the other.
+/// Compare-and-set on one group, then on the other. Two clients that change the first in one order change the second in
+/// the other.
 pub async fn one_then_the_other(ctx: &Context, pair: Pair<'_>, key: &str) -> Result<(), StoreError> {
     let dht = ctx.hash_table();
     for group in [pair.first, pair.second] {
@@ -44,7 +45,7 @@ pub async fn locked_by_set(ctx: &Context, pair: Pair<'_>, key: &str, token: &str
     locked::leave(ctx, held).await
 }
 
-/// The first group is copied over the second with SET: a copy that comes late takes back what was copied since.
+/// Copies the first group over the second with SET, so a late copy undoes newer ones.
 pub async fn redo_by_set(ctx: &Context, pair: Pair<'_>, key: &str) -> Result<(), StoreError> {
     let dht = ctx.hash_table();
     until_done(ctx, async || {
@@ -65,7 +66,8 @@ pub async fn redo_by_set(ctx: &Context, pair: Pair<'_>, key: &str) -> Result<(),
     .await
 }
 
-/// A reader takes groups with the same number of changes for the same list. When a group was forgotten, numbers are given a second time.
+/// A reader takes groups with the same number of changes for the same list. When a group was forgotten, numbers are
+/// given a second time.
 pub async fn read_by_numbers_alone(ctx: &Context, pair: Pair<'_>) -> Result<Lists, StoreError> {
     let dht = ctx.hash_table();
     until_done(ctx, async || {
@@ -81,7 +83,7 @@ pub async fn read_by_numbers_alone(ctx: &Context, pair: Pair<'_>) -> Result<List
     .await
 }
 
-/// An intent record whose number is not compared with that of the groups: a helper that comes late makes the change again.
+/// Does not compare the intent record's number with that of the groups, so a late helper repeats the change.
 pub async fn intent_without_number(ctx: &Context, pair: Pair<'_>, record: &str, key: &str) -> Result<(), StoreError> {
     let dht = ctx.hash_table();
     until_done(ctx, async || {
@@ -103,7 +105,7 @@ pub async fn intent_without_number(ctx: &Context, pair: Pair<'_>, record: &str, 
     .await
 }
 
-/// The intent record is deleted before the second group is changed: when its writer dies then, nobody knows what is to be done.
+/// Deletes the intent record before changing the second group, so a crash in between loses the change.
 pub async fn intent_deleted_early(ctx: &Context, pair: Pair<'_>, record: &str, key: &str) -> Result<(), StoreError> {
     let dht = ctx.hash_table();
     until_done(ctx, async || {

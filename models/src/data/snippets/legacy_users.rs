@@ -1,4 +1,4 @@
-//! Snippet 4: find the user, then mark it as a legacy one if it is old. The slide shows no repair.
+//! Snippet 4: find the user, then mark it as a legacy one if it is old. The slide shows no fix.
 
 use overtake_recipes::client::stores::Value;
 use overtake_recipes::client::stores::documents::{and, lt, set, unset};
@@ -18,7 +18,7 @@ enum Awaits {
     /// As it is written.
     Nothing,
     Find,
-    /// The repair: guard and effect in one update, which is awaited.
+    /// The fix: one awaited update that contains both the condition and the change.
     OneUpdate,
 }
 

@@ -2,8 +2,8 @@
 //! [`LockInternals`](https://github.com/apache/curator/blob/master/curator-recipes/src/main/java/org/apache/curator/framework/recipes/locks/LockInternals.java)
 //! in Curator 5.9.
 //!
-//! Where it goes wrong: a waiter whose session ends goes on in the next one, where its old node may still be the first, and takes that for
-//! its own (CURATOR-604); and after a lost reply it looks for its node at a server that may not know of it yet.
+//! It has two bugs. A waiter whose session expires continues in the next one, and can mistake its old node for its own
+//! (CURATOR-604). After a lost reply, it searches for its node on a server that may not know of it yet.
 
 use std::pin::pin;
 

@@ -1,9 +1,8 @@
-//! kazoo's `Lock`: a model of
-//! [`recipe/lock.py`](https://github.com/python-zk/kazoo/blob/master/kazoo/recipe/lock.py) in 2.10. One id for the life of the object, and
-//! everything in one function that is tried again as a whole.
+//! kazoo's `Lock`: a model of [`recipe/lock.py`](https://github.com/python-zk/kazoo/blob/master/kazoo/recipe/lock.py)
+//! in 2.10. One id for the life of the object, and everything in one function that is tried again as a whole.
 //!
-//! Where it goes wrong: a node that begins with the object's id is taken for its own, whichever session owns it; an interrupted call takes
-//! nothing away; and after a lost reply it looks for its node at a server that may not know of it yet.
+//! It has three bugs. It adopts any node that starts with the object's id, whichever session owns it. An interrupted
+//! call does not clean up. After a lost reply, it searches for its node on a server that may not know of it yet.
 
 use std::cell::{Cell, RefCell};
 use std::pin::pin;
