@@ -92,8 +92,11 @@ pub(super) fn margin(line: &CommandLine, args: &Measuring) -> Outcome {
 
 /// The bounds of the pass at the lower end, and the counterexample at the upper end.
 fn details(line: &CommandLine, margin: &Margin, file: Option<String>) -> Outcome<()> {
+    if margin.survived.is_none() && margin.broken.is_none() {
+        return Ok(());
+    }
     say("")?;
-    say(format!("{}: {margin}", styled(STRONG, margin.dimension.name())))?;
+    paragraph(0, &format!("{}: {margin}", styled(STRONG, margin.dimension.name())))?;
     if let Some(Probe { scenario, checked, .. }) = &margin.survived {
         paragraph(2, &format!("nothing was found for {}", scenario.bounds()))?;
         checked.coverage.iter().flat_map(|it| it.lines()).try_for_each(|it| paragraph(2, &format!("within: {it}")))?;
