@@ -5,6 +5,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, LazyLock, Mutex, OnceLock};
 use std::time::Duration;
 
+use futures_util::FutureExt;
 use overtake_checker::finding::corpus::{Replayed, replay};
 use overtake_checker::story::sentences;
 use overtake_checker::{Options, Scenario, Verdict, check, scenario};
@@ -220,6 +221,23 @@ fn tasks_and_branches_are_reordered_and_logs_are_kept() {
     let Verdict::Falsified(findings) = &checked.verdict else { panic!("{:?}", checked.verdict) };
     let story = sentences(&checked.world, &findings[0].taken, 0).join("\n");
     assert!(findings[0].because.contains("second branch") && story.contains("about to select"), "{story}");
+}
+
+#[test]
+fn libraries_have_the_same_seeds_in_every_fork() {
+    async fn client(host: Context) {
+        let draws = || {
+            let select = async {
+                let [mut first, mut second] = [0, 1].map(std::future::ready).map(FutureExt::fuse);
+                futures_util::select! { it = first => it, it = second => it }
+            };
+            (0..8).map(|_| fastrand::u8(..)).chain(select.now_or_never()).collect::<Vec<_>>()
+        };
+        let drawn: Vec<_> = (0..8).map(|_| std::thread::spawn(draws).join().unwrap()).collect();
+        host.mark_with("drawn", &format!("{drawn:?}"));
+        host.work("work").await;
+    }
+    assert_eq!(violation(&scenario("seeds").redis().clients(1, client).properties(properties::data())), None);
 }
 
 #[test]

@@ -54,6 +54,11 @@ fn contents(index: Index) -> Vec<u8> {
     read(&CLIENT_STATICS.of_applications[index])
 }
 
+/// Whether a client that behaves differently with this static reset needs a process.
+fn is_state(index: Index) -> bool {
+    !CLIENT_STATICS.of_id_generators.contains(&CLIENT_STATICS.of_applications[index].start)
+}
+
 fn words() -> Vec<u64> {
     let mut words = Vec::new();
     CLIENT_STATICS.of_applications.iter().for_each(|range| append_words(range, &mut words));
@@ -113,7 +118,7 @@ pub fn has_gaps() -> bool {
 /// Whether any hosted client in this process has written a static.
 pub fn any_claimed() -> bool {
     let _section = fork::settled();
-    !ledger().entries.is_empty()
+    ledger().entries.keys().any(|index| is_state(*index))
 }
 
 /// Statics that have changed while a client ran. Dropping them unsettled leaves a [gap](has_gaps).
@@ -159,7 +164,7 @@ impl Suspects {
     /// `repeat` returns whether the client has behaved as before. If not, it depends on statics, and gets all of these.
     pub fn settle(mut self, repeat: impl Fn() -> bool) {
         let verdicts = || {
-            ledger().restore(|index, entry| entry.is_claimed || self.indices.contains(&index));
+            ledger().restore(|index, entry| entry.is_claimed && is_state(index) || self.indices.contains(&index));
             let (has_repeated, ledger) = (repeat(), ledger());
             let is_written = |index: &Index| !has_repeated || contents(*index) != ledger.entries[index].original;
             self.indices.iter().map(|index| is_written(index).into()).collect()
@@ -192,16 +197,27 @@ pub fn lock_for_fork() -> impl Sized {
     (section, ledger)
 }
 
-/// Undoes what clients have written, in a forked child in which no client runs.
+/// Undoes what clients have written, in a forked child in which no client runs. Libraries also get the same seeds in
+/// each child.
 ///
 /// # Panics
 /// In any other process.
+pub fn reset_all() {
+    /// Above every thread id that the parent has given out.
+    const FIRST_COUNT: u64 = 1 << 30;
+    for counter in &CLIENT_STATICS.seed_counters {
+        write_in_child(counter, &FIRST_COUNT.to_le_bytes()[..counter.len()]);
+    }
+    ledger().restore(|_, entry| entry.is_claimed);
+}
+
+/// Like [`reset_all`], before a replay of a hosted client. Generators of ids keep their state.
 pub fn reset() {
     fork::extend_deadline();
-    ledger().restore(|_, entry| entry.is_claimed);
+    ledger().restore(|index, entry| entry.is_claimed && is_state(index));
 }
 
 /// Whether a claimed static has changed since [`reset`].
 pub fn any_written() -> bool {
-    ledger().entries.iter().any(|(index, entry)| contents(*index) != entry.original)
+    ledger().entries.iter().any(|(index, entry)| is_state(*index) && contents(*index) != entry.original)
 }

@@ -2,6 +2,7 @@
 //!
 //! A stripped executable has no such table. All of its writable data then counts, except Overtake's own.
 
+use std::collections::BTreeSet;
 use std::fs::File;
 use std::ops::Range;
 use std::sync::LazyLock;
@@ -58,11 +59,19 @@ const INFRASTRUCTURE: [&str; 19] = [
     "tracing_subscriber",
 ];
 
+/// Crates that seed a generator of ids once in each process. That shifts the client's later random numbers, which are
+/// no less random for it.
+const ID_GENERATORS: [&str; 3] = ["bson", "ulid", "uuid"];
+
 #[derive(Default)]
 pub(super) struct ClientStatics {
     pub all: Vec<Range<usize>>,
     /// Those outside [`INFRASTRUCTURE`]. Without symbols there are none.
     pub of_applications: Vec<Range<usize>>,
+    /// The addresses of those that belong to [`ID_GENERATORS`].
+    pub of_id_generators: BTreeSet<usize>,
+    /// The counters from which libraries seed the generators of new threads and runtimes.
+    pub seed_counters: Vec<Range<usize>>,
     pub has_symbols: bool,
 }
 
@@ -94,12 +103,16 @@ fn from_symbols(writable: &[Range<usize>]) -> Option<ClientStatics> {
         let start = elf::relocate(symbol.address());
         writable.iter().find(|range| range.contains(&start))?;
         let path = format!("{:#}", rustc_demangle::try_demangle(symbol.name().ok()?).ok()?);
-        is_client_static(&path).then(|| (start..start + symbol.size() as usize, is_application_static(&path)))
+        (is_client_static(&path) || is_seed_counter(&path)).then(|| (start..start + symbol.size() as usize, path))
     });
     let statics: Vec<_> = statics.collect();
+    let select = |test: fn(&str) -> bool| statics.iter().filter(move |(_, path)| test(path)).map(|it| it.0.clone());
+    let generates_ids = |path: &str| crates(path).any(|name| ID_GENERATORS.contains(&name));
     Some(ClientStatics {
-        of_applications: statics.iter().filter(|(_, is_own)| *is_own).map(|(range, _)| range.clone()).collect(),
-        all: statics.into_iter().map(|(range, _)| range).collect(),
+        all: select(is_client_static).collect(),
+        of_applications: select(is_application_static).collect(),
+        of_id_generators: select(generates_ids).map(|range| range.start).collect(),
+        seed_counters: select(is_seed_counter).filter(|range| matches!(range.len(), 4 | 8)).collect(),
         has_symbols: true,
     })
 }
@@ -112,6 +125,12 @@ fn crates(path: &str) -> impl Iterator<Item = &str> {
 
 fn is_client_static(path: &str) -> bool {
     crates(path).any(|name| !INTERNAL_CRATES.contains(&name))
+}
+
+/// The `select!` of futures and that of tokio each have a counter, and `fastrand` hashes the thread's id.
+fn is_seed_counter(path: &str) -> bool {
+    let owners = ["futures_util::async_await::random::", "tokio::loom::std::rand::", "ThreadId"];
+    path.ends_with("::COUNTER") && owners.iter().any(|owner| path.contains(owner)) && !is_application_static(path)
 }
 
 /// The macros of `tracing` and `cpufeatures` put a part of their crate's state into the caller's.

@@ -68,7 +68,7 @@ pub fn spawn(closure: &Closure, launch: &Launch, library: &str, streams: [OwnedF
                 // SAFETY: this is the child, and it exits when the closure ends.
                 unsafe { become_child() };
                 drop(locks);
-                ledger::reset();
+                ledger::reset_all();
                 attach(&library, &streams);
                 let code: Code = Box::new({
                     let closure = closure.0.clone();

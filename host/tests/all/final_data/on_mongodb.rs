@@ -82,3 +82,15 @@ fn the_order_of_documents_is_incidental() {
     };
     passes(scenario("a log").mongodb().clients(2, inserts).serializable());
 }
+
+#[test]
+fn generated_ids_need_no_process() {
+    let inserts = async |host: Context| {
+        let id = mongodb::bson::oid::ObjectId::new();
+        let document = doc! { "_id": id, "owner": mongodb::bson::Uuid::new().to_string() };
+        items(&host).await?.insert_one(document).await.map(drop)
+    };
+    let scenario = scenario("ids").mongodb().clients(2, inserts).serializable();
+    passes(scenario.clone());
+    assert!(!scenario.has_processes());
+}
