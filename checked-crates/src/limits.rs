@@ -50,23 +50,25 @@ fn retries(name: &str, extra: Duration) -> Scenario {
 }
 
 fn world(name: &str) -> Scenario {
-    let world = scenario(format!("redis-rate 0.1.1{name}")).redis().in_processes().key_expiries(0);
+    let world = scenario(format!("redis-rate 0.1.1{name}")).redis().key_expiries(0);
     world.subject("rate limit").property(property::everybody_is_done())
 }
 
 /// All of them.
 pub fn scenarios() -> Vec<Scenario> {
     let three = |name: &str| {
-        world(name).about("Three clients make one request each, and the burst is two.").clients(3, asks).always(
-            WITHIN,
-            |world| match world.clients().filter(|client| client.is_marked("admitted")).count() {
+        world(name)
+            .about("Three clients make one request each, and the burst is two.")
+            .clients(3, asks)
+            .always(WITHIN, |world| match world.clients().filter(|client| client.is_marked("admitted")).count() {
                 ..=BURST => Ok(()),
                 admitted => Err(format!("{admitted} requests were admitted")),
-            },
-        )
+            })
+            .seen_to_fail()
     };
     vec![
         three(""),
+        three(", a process pauses").pauses(1),
         three(", a process dies").crashes(1),
         three(", a connection is lost").may_fail().connection_losses(1),
         three(", the key expires").key_expiries(1).expect_violation(WITHIN).kept_within_bounds_of("redis-rate 0.1.1"),

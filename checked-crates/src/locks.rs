@@ -66,9 +66,15 @@ pub fn judged(name: &str, scenario: Scenario) -> Scenario {
     ])
 }
 
+pub const ONE: &str = "at most one client believes it holds the lock";
+
+/// A pause outlasts the lease. With a stated length of work, the rival can start late in the same run.
+pub fn paused(name: &str, world: Scenario) -> Scenario {
+    judged(&format!("{name}, a process pauses"), world.pauses(1).longest_work(Duration::ZERO)).expect_violation(ONE)
+}
+
 /// All of them.
 pub fn scenarios() -> Vec<Scenario> {
-    const ONE: &str = "at most one client believes it holds the lock";
     const LEFT: &str = "nothing is left behind";
     let rslock = |servers: u16, tries| {
         scenario("").redis_servers(servers.into()).key_expiries(0).clients(2, move |host| rslock(host, servers, tries))
@@ -101,13 +107,23 @@ pub fn scenarios() -> Vec<Scenario> {
     vec![
         cleans_up(judged("rslock 0.9.1", rslock(1, 3))),
         expires("rslock 0.9.1", rslock(1, 3)),
+        judged("rslock 0.9.1, a process dies", rslock(1, 3).crashes(1)),
+        paused("rslock 0.9.1", rslock(1, 3)),
         cleans_up(judged("rslock 0.9.1, 2 servers and one try", rslock(2, 1))),
         cleans_up(judged("rslock 0.9.1, 3 servers and one try", rslock(3, 1))),
         judged("rslock 0.9.1, one try, a connection is lost", rslock(1, 1).connection_losses(1)),
         cleans_up(judged("async-redis-lock 0.4.0", async_redis_lock())),
         expires("async-redis-lock 0.4.0", async_redis_lock()),
+        judged("async-redis-lock 0.4.0, no long waits, a process dies", async_redis_lock().crashes(1).long_waits(0)),
+        judged(
+            "async-redis-lock 0.4.0, no long waits, a connection is lost",
+            async_redis_lock().connection_losses(1).long_waits(0),
+        ),
+        paused("async-redis-lock 0.4.0", async_redis_lock()),
         cleans_up(judged("redis-lock 0.5.1", redis_lock(1, 2))),
         expires("redis-lock 0.5.1", redis_lock(1, 2)),
+        judged("redis-lock 0.5.1, a process dies", redis_lock(1, 2).crashes(1)),
+        paused("redis-lock 0.5.1", redis_lock(1, 2)),
         judged("redis-lock 0.5.1, one try, a connection is lost", redis_lock(1, 1).connection_losses(1)),
         cleans_up(judged("redis-lock 0.5.1, 2 servers and one try", redis_lock(2, 1)))
             .source("docs/findings/redis-lock.md")

@@ -31,7 +31,7 @@ fn scenarios() -> Vec<Scenario> {
         locks::scenarios(),
         queues::scenarios(),
         zookeeper::scenarios(),
-        zookeeper::textbook::scenarios().into(),
+        zookeeper::textbook::scenarios(),
         mongodb::scenarios(),
         sessions::scenarios(),
         memcached::scenarios(),
@@ -45,7 +45,7 @@ fn scenarios() -> Vec<Scenario> {
 fn main() -> std::process::ExitCode {
     let measured = margins::locks().into_iter().map(|(scenario, _)| scenario);
     match std::env::args().nth(1).as_deref() {
-        Some("table") => print!("{}", table::table(&scenarios())),
+        Some("table") => print!("{}", table::table(&scenarios()).unwrap_or_else(|mistake| panic!("{mistake}"))),
         Some("chart") => print!("{}", margins::chart()),
         Some("margin") => return CommandLine::new(measured.collect()).run(),
         Some("check" | "replay") => return CommandLine::new(scenarios().into_iter().chain(measured).collect()).run(),

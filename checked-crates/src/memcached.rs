@@ -79,10 +79,12 @@ pub fn scenarios() -> Vec<Scenario> {
     };
     vec![
         sessions("bb8-memcached 0.7.0", |host| bb8(host, None)),
+        sessions("bb8-memcached 0.7.0, a process dies", |host| bb8(host, None)).crashes(1),
         sessions("bb8-memcached 0.7.0, a connection is lost", |host| bb8(host, None)).connection_losses(1),
         broken(sessions("bb8-memcached 0.7.0, an answer is late", |host| bb8(host, Some(PATIENCE))), "bb8-memcached"),
         sessions("bb8-memcached 0.7.0, an answer is late, repaired", repaired::bb8_memcached).pauses(1),
         sessions("deadpool-memcached 0.5.0", deadpool),
+        sessions("deadpool-memcached 0.5.0, a process dies", deadpool).crashes(1),
         sessions("deadpool-memcached 0.5.0, a connection is lost", deadpool).connection_losses(1),
         broken(sessions("deadpool-memcached 0.5.0, an answer is late", deadpool), "deadpool-memcached"),
         sessions("deadpool-memcached 0.5.0, an answer is late, repaired", repaired::deadpool_memcached).pauses(1),

@@ -11,7 +11,7 @@ use overtake::{Context, Property, Scenario, property};
 
 use tokio::sync::watch;
 
-use crate::locks::{judged, works};
+use crate::locks::{ONE, judged, paused, works};
 use crate::repaired;
 use crate::scenario;
 
@@ -82,11 +82,24 @@ fn distributed_lock(client: &Client) -> MongoDistributedLock {
     MongoDistributedLock::new("orders".into(), client.database("shop"), None, Some(patient))
 }
 
-async fn distributed_lock_mongo(host: Context) -> Result<(), String> {
+async fn distributed_lock_mongo(host: Context, patience: Duration) -> Result<(), String> {
     let client = Client::with_uri_str(host.mongodb_url()).await.map_err(told)?;
-    let lock = distributed_lock(&client).acquire(Some(Duration::from_secs(5))).await.map_err(told)?;
+    let lock = distributed_lock(&client).acquire(Some(patience)).await.map_err(told)?;
     works(&host).await;
     lock.release().await.map_err(told)
+}
+
+/// Takes the lock at the given time, and is busy for longer than its lease.
+async fn outlasts_its_lease(host: Context, start: Duration) -> Result<(), String> {
+    std::thread::sleep(start);
+    let client = Client::with_uri_str(host.mongodb_url()).await.map_err(told)?;
+    if let Some(lock) = distributed_lock(&client).try_acquire().await.map_err(told)? {
+        host.mark("holds");
+        tokio::time::sleep(LASTS * 2).await;
+        host.unmark("holds");
+        lock.release().await.map_err(told)?;
+    }
+    Ok(())
 }
 
 /// Works as long as the lock is not lost, as the documentation of `lost_token` shows it.
@@ -113,7 +126,6 @@ async fn mongodb_lock(host: Context) -> Result<(), String> {
     Ok(())
 }
 
-const ONE: &str = "at most one client believes it holds the lock";
 const LEFT: &str = "nothing is left behind";
 const TRUE: &str = "a lock that is said to be lost is lost";
 
@@ -126,16 +138,22 @@ pub fn scenarios() -> Vec<Scenario> {
         })
     };
     let mongo_lock_async = || scenario("").mongodb().clients(2, mongo_lock_async).may_fail();
-    let distributed_lock = || scenario("").mongodb().clients(2, distributed_lock_mongo).may_fail();
+    let waiting =
+        |patience| scenario("").mongodb().clients(2, move |host| distributed_lock_mongo(host, patience)).may_fail();
+    let distributed_lock = || waiting(Duration::from_secs(5));
     let mongodb_lock = |name: &str| {
-        let two = scenario("").mongodb().in_processes().clients(2, mongodb_lock).may_fail();
-        judged(&format!("mongodb-lock 0.3.0{name}"), two).always(LEFT, |world| {
-            match world.everybody_is_done() && !world.documents("shop.locks").is_empty() {
+        let two = scenario("").mongodb().clients(2, mongodb_lock).may_fail();
+        judged(&format!("mongodb-lock 0.3.0{name}"), two)
+            .always(LEFT, |world| match world.everybody_is_done() && !world.documents("shop.locks").is_empty() {
                 true => Err("everybody is done, and the lock is still taken".into()),
                 false => Ok(()),
-            }
-        })
+            })
+            .seen_to_fail()
     };
+    let outlasts = scenario("")
+        .mongodb()
+        .client("first", |host| outlasts_its_lease(host, Duration::ZERO))
+        .client("second", |host| outlasts_its_lease(host, LASTS * 4 / 3));
     fn late<L: Tried + 'static>(name: &str) -> Scenario {
         let two = scenario("").mongodb().client("overruns", overruns::<L>).client("follows", follows::<L>);
         judged(name, two).about(
@@ -167,6 +185,7 @@ pub fn scenarios() -> Vec<Scenario> {
         cleans_up(judged("mongo-lock-async 0.4.0", mongo_lock_async()), "mongo-lock.locks"),
         judged("mongo-lock-async 0.4.0, a process dies", mongo_lock_async().crashes(1)),
         judged("mongo-lock-async 0.4.0, a connection is lost", mongo_lock_async().connection_losses(1)),
+        paused("mongo-lock-async 0.4.0", mongo_lock_async()),
         late::<Lock>("mongo-lock-async 0.4.0, the key expires")
             .source("docs/findings/mongo-lock-async.md")
             .expect_violation(ONE)
@@ -175,12 +194,23 @@ pub fn scenarios() -> Vec<Scenario> {
         cleans_up(judged("distributed-lock-mongo 0.2.0", distributed_lock()), "shop.DistributedLocks"),
         judged("distributed-lock-mongo 0.2.0, a process dies", distributed_lock().crashes(1)),
         judged("distributed-lock-mongo 0.2.0, a connection is lost", distributed_lock().connection_losses(1)),
+        paused("distributed-lock-mongo 0.2.0, one try", waiting(Duration::ZERO)).reorderings(0),
+        judged("distributed-lock-mongo 0.2.0, the key expires", outlasts)
+            .about("A client is still busy when its lease ends, and another comes then.")
+            .long_waits(0)
+            .expect_violation(ONE),
         watched("distributed-lock-mongo 0.2.0, lost_token", |lock| lock.lost_token().clone())
             .source("docs/findings/distributed-lock-mongo.md")
             .expect_violation(TRUE)
             .fixed_by("distributed-lock-mongo 0.2.0, lost_token, repaired"),
         watched("distributed-lock-mongo 0.2.0, lost_token, repaired", |_| repaired::lost_token()),
         mongodb_lock(""),
+        mongodb_lock(", a process pauses").pauses(1),
+        mongodb_lock(", a connection is lost")
+            .connection_losses(1)
+            .longest_work(Duration::ZERO)
+            .reorderings(0)
+            .expect_violation(LEFT),
         mongodb_lock(", a process dies").crashes(1).expect_violation(LEFT),
     ]
 }

@@ -112,7 +112,7 @@ pub fn scenarios() -> Vec<Scenario> {
     let stays = |name: &str, reads_again| {
         let one = scenario(name).mongodb();
         let one = one.clients(1, move |host| visits::<SessionMongoPool>(host, &["/log-in", "/"], reads_again));
-        judged(one.may_fail(), IN, "/log-in").about("A user logs in, and loads another page.").connection_losses(1)
+        judged(one.may_fail(), IN, "/log-in").about("A user logs in, and loads another page.")
     };
     let repaired =
         scenario("axum_session_mongo 0.10.0, one try, repaired").mongodb().clients(1, visits_repaired).may_fail();
@@ -122,8 +122,12 @@ pub fn scenarios() -> Vec<Scenario> {
             .expect_violation(OUT)
             .fixed_by("axum_session_mongo 0.10.0, repaired"),
         out::<repaired::Sessions>("axum_session_mongo 0.10.0, repaired"),
-        stays("axum_session_mongo 0.10.0, a connection is lost", true),
+        stays("axum_session_mongo 0.10.0, logging in", true),
+        stays("axum_session_mongo 0.10.0, logging in, a process dies", true).crashes(1),
+        stays("axum_session_mongo 0.10.0, logging in, a connection is lost", true).connection_losses(1),
+        stays("axum_session_mongo 0.10.0, logging in, a process pauses", true).pauses(1),
         stays("axum_session_mongo 0.10.0, one try, a connection is lost", false)
+            .connection_losses(1)
             .source("docs/findings/axum_session.md")
             .expect_violation(IN)
             .fixed_by("axum_session_mongo 0.10.0, one try, repaired"),

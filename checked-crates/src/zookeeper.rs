@@ -68,8 +68,8 @@ pub fn scenarios() -> Vec<Scenario> {
     let world = |name: &str| version(&format!("0.8.1{name}"));
     let once = |host| v0_8::holds(host, 1);
     let two = |name: &str| world(name).clients(2, once).properties(property::lock());
-    // This version polls its sockets on the thread of `async-io`.
-    let forked = |name: &str| version(&format!("0.11.2{name}")).in_processes();
+    // This version polls its sockets on the thread of `async-io`, so its clients move into processes.
+    let forked = |name: &str| version(&format!("0.11.2{name}"));
     let two_forked = |name: &str| forked(name).clients(2, |host| v0_11::holds(host, 1)).properties(property::lock());
     let hangs = |scenario: Scenario| scenario.expect_violation("nobody waits forever").source(PAGE);
     vec![
@@ -77,12 +77,14 @@ pub fn scenarios() -> Vec<Scenario> {
         two(", a session expires").may_fail().expiries(1),
         two(", a connection is lost").with_clients(1).clients(1, |host| v0_8::holds(host, 2)).connection_losses(1),
         two(", a process dies").crashes(1).restarts(1),
+        two(", a process pauses").may_fail().pauses(1),
         two(", with a lost connection, a session expires").may_fail().connection_losses(1).expiries(1),
         hangs(world(", cancelled").clients(1, v0_8::gives_up_once).property(property::nobody_waits_forever())),
         hangs(two(", 2 servers, a connection is lost").servers(2).connection_losses(1)),
         two_forked("").without_nodes(),
         two_forked(", a session expires").may_fail().expiries(1),
         two_forked(", no long waits, a process dies").crashes(1).restarts(1).long_waits(0),
+        two_forked(", no long waits, a connection is lost").connection_losses(1).long_waits(0),
         hangs(forked(", cancelled").clients(1, v0_11::gives_up_once).property(property::nobody_waits_forever())),
         hangs(two_forked(", 2 servers, a connection is lost").servers(2).connection_losses(1)),
     ]

@@ -60,16 +60,32 @@ async fn stand_for_election(host: Context, care: Care) -> Result<(), Error> {
 fn recipes(care: Care) -> [Scenario; 2] {
     let world = |name: &str| scenario(format!("zookeeper-client 0.8.1, {name}")).zookeeper().node("/lock");
     let lock = world("create or watch").about("Two clients create one node, or wait until it is gone.").subject("lock");
-    let election = world("election, a process dies").about("Three candidates lead in turn.").subject("election");
+    let election = world("election").about("Three candidates lead in turn.").subject("election");
     [
         lock.clients(2, move |host| create_or_watch(host, care)),
-        election.clients(3, move |host| stand_for_election(host, care)).crashes(1),
+        election.clients(3, move |host| stand_for_election(host, care)),
     ]
     .map(|recipe| recipe.properties(property::lock()))
 }
 
-pub fn scenarios() -> [Scenario; 2] {
-    recipes(Care::Rechecks)
+pub fn scenarios() -> Vec<Scenario> {
+    let [lock, election] = recipes(Care::Rechecks);
+    let with = |recipe: &Scenario, fault: &str| recipe.clone().called(format!("{}, {fault}", recipe.name()));
+    let brief = |recipe: &Scenario, fault: &str| with(recipe, &format!("no long waits, {fault}")).long_waits(0);
+    let mut all = vec![
+        brief(&lock, "a process dies").crashes(1),
+        brief(&lock, "a process pauses").may_fail().pauses(1),
+        with(&election, "a process dies").crashes(1),
+    ];
+    // Neither recipe retries: a client ends with its first error.
+    for recipe in [lock, election] {
+        all.extend([
+            brief(&recipe, "a connection is lost").may_fail().connection_losses(1),
+            brief(&recipe, "a session expires").may_fail().expiries(1),
+            recipe,
+        ]);
+    }
+    all
 }
 
 #[cfg(test)]
@@ -80,7 +96,8 @@ mod tests {
 
     #[test]
     fn a_client_that_does_not_recheck_is_caught() {
-        let violated = recipes(Care::Assumes).map(|mutant| match mutant.check().verdict {
+        let [lock, election] = recipes(Care::Assumes);
+        let violated = [lock, election.crashes(1)].map(|mutant| match mutant.check().verdict {
             Verdict::Falsified(findings) => findings[0].property,
             other => panic!("{other:?}"),
         });
