@@ -354,6 +354,23 @@ fn a_stated_length_is_covered_beside_a_busy_rival() {
 }
 
 #[test]
+fn a_client_may_start_late_in_stated_work_with_many_heartbeats() {
+    let client = |host: Context| async move {
+        let mut redis = Redis::connect(&host).await?;
+        if redis.call("SET lock x NX PX 30000").await? == "OK" {
+            let ticks = async {
+                loop {
+                    sleep(Duration::from_millis(20)).await;
+                }
+            };
+            tokio::select! { biased; () = works(&host) => {}, () = ticks => {} }
+        }
+        Result::Ok(())
+    };
+    breaks(scenario("ticks").redis().clients(2, client).property(one_holder()).longest_work(secs(40)));
+}
+
+#[test]
 fn work_ends_between_two_thresholds_of_the_client() {
     let renews_late = |host: Context| async move {
         let (mut redis, start) = (Redis::connect(&host).await?, Instant::now());

@@ -166,9 +166,11 @@ impl Scene<'_> {
 
     fn waits(&self) -> Waits {
         let (mut waits, bounds) = (Waits::default(), self.selection.bounds);
+        // A client may start at any time during work of a stated length, however many heartbeats that spans.
+        let is_work_stated = bounds.work.is_some() && self.slots().any(|slot| self.work_since(slot).is_some());
         for slot in self.slots() {
             let is_stated = match (self.phase(slot), self.work_since(slot)) {
-                (Phase::Unstarted, _) => bounds.start_window.is_some(),
+                (Phase::Unstarted, _) => bounds.start_window.is_some() || is_work_stated,
                 (_, Some(_)) if bounds.work.is_some() => true,
                 (_, Some(since)) => {
                     lower(&mut waits.unbounded_work, since);
