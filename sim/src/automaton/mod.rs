@@ -83,6 +83,7 @@ impl Automaton {
 
     /// The maximum number of [orders](crate::zookeeper::orders) in which children are listed. It grows when a client is
     /// found to depend on the order.
+    #[inline]
     pub fn orders_of_lists(&self) -> u8 {
         self.table.orders_of_lists.load(Ordering::Relaxed)
     }
@@ -188,6 +189,7 @@ impl Automaton {
     }
 
     /// The state of a node, with canonical ids.
+    #[inline]
     pub fn node(&self, id: NodeId) -> &NodeKey {
         match &self.classes {
             None => &self.table.nodes[id as usize].key,

@@ -45,6 +45,8 @@ pub(super) type Known = Arc<(EdgeKey, Edge)>;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Replay {
     Exact,
+    /// The same, without a heap snapshot.
+    Observable,
     /// The same, without any cache.
     Repeated,
     /// With different values for the fields that clients must ignore.
@@ -245,16 +247,17 @@ impl Table {
 
     fn spec(&self, program: u16, slot: usize, born: u8, again: Replay) -> RunSpec {
         let hidden = match again {
-            Replay::Exact | Replay::Repeated | Replay::SelectOrder(_) | Replay::HashKeys(_) => 0,
+            Replay::Exact | Replay::Observable | Replay::Repeated | Replay::SelectOrder(_) | Replay::HashKeys(_) => 0,
             Replay::Masked | Replay::Perturbed(0) => 7,
             Replay::Perturbed(variant) => variant.into(),
         };
+        let whole_histories = self.naming.whole_histories || hidden > 0 || again == Replay::Observable;
         RunSpec {
             program,
             slot,
             born,
             restarts: self.restarts,
-            naming: Naming { whole_histories: self.naming.whole_histories || hidden > 0, ..self.naming },
+            naming: Naming { whole_histories, ..self.naming },
             disguise: Disguise {
                 untracked_zxid: i64::from(hidden) << 32,
                 cversion: (!self.naming.literal_numbers).then_some(hidden),
@@ -265,7 +268,7 @@ impl Table {
                 },
             },
             perturbation: match again {
-                Replay::Exact | Replay::Repeated | Replay::Masked => Perturbation::None,
+                Replay::Exact | Replay::Observable | Replay::Repeated | Replay::Masked => Perturbation::None,
                 Replay::Perturbed(variant) => Perturbation::All { variant, reorders_ids: !self.naming.literal_owners },
                 Replay::SelectOrder(variant) => Perturbation::SelectOrder(variant),
                 Replay::HashKeys(variant) => Perturbation::HashKeys(variant),
@@ -352,8 +355,8 @@ impl Table {
         if let Some(edge) = known {
             if verify && !edge.1.repeated.swap(true, Ordering::Relaxed) {
                 let history = self.extended(&node.history, &key);
-                let repeated =
-                    self.follow(node, &history, Replay::Exact).and_then(|end| self.repeat(node, &history, &end, 0));
+                let end = self.follow(node, &history, Replay::Observable);
+                let repeated = end.and_then(|end| self.repeat(node, &history, &end, 0));
                 repeated.unwrap_or_else(|error| self.fail(error));
             }
             return edge;

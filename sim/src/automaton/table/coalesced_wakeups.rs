@@ -102,7 +102,7 @@ impl Table {
             return false;
         }
         // The new indices of the operations that were pending when the first observation arrived.
-        let Ok(RunReport { places, .. }) = self.follow(node, &history, Replay::Exact) else { return false };
+        let Ok(RunReport { places, .. }) = self.follow(node, &history, Replay::Observable) else { return false };
         let differs = |both: &History, early: Obs, turn: &[Obs], after: &[Known]| {
             self.differs(node, both, &early, turn, &self.after(both, after)).unwrap_or(false)
         };
@@ -169,15 +169,18 @@ impl Table {
     /// sequential delivery, and `later` holds the continuations to compare.
     fn differs(&self, node: &Node, both: &History, early: &Obs, turn: &[Obs], later: &[Vec<Obs>]) -> Option<bool> {
         let (first, before) = both.observations.split_last()?;
-        let run = |last: &[Obs]| -> Option<RunReport> {
+        let replay = |last: &[Obs], how: Replay| -> Option<RunReport> {
             let observations = [before, last].concat();
-            self.follow(node, &History { observations, ..both.clone() }, Replay::Exact).ok()
+            self.follow(node, &History { observations, ..both.clone() }, how).ok()
         };
+        let run = |last: &[Obs]| replay(last, Replay::Exact);
         let at_once = [Obs::Unpolled(first.clone().into()), early.clone()];
         let end = run(&at_once)?;
         // Snapshots may differ in dead data, so compare the continuations as well.
         let is_equivalent = |in_turn: &[Obs]| {
-            let after = |last: &[Obs], later: &[Obs]| run(&[last, later].concat()).map(|end| end.key.seen());
+            let after = |last: &[Obs], later: &[Obs]| {
+                replay(&[last, later].concat(), Replay::Observable).map(|end| end.key.seen())
+            };
             run(in_turn).is_some_and(|other| {
                 other.key == end.key
                     || other.key.seen() == end.key.seen()

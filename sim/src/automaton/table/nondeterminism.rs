@@ -198,12 +198,12 @@ impl Table {
                 }
                 let history = self.extended(&node.history, key);
                 let was = &self.nodes[edge.to as usize].key;
-                let again = self.follow(node, &history, Replay::Exact).and_then(|end| {
+                let again = self.follow(node, &history, Replay::Observable).and_then(|end| {
                     let is_told = history.met.numbers() > node.history.met.numbers();
                     let variants = self.variants(node.key.program, end.usage, spare > 0 && (is_told || end.usage.ids));
                     spare = spare.saturating_sub(variants.len().saturating_sub(4));
                     variants.skip(1).try_for_each(|variant| self.repeat(node, &history, &end, variant))?;
-                    self.land(node, &history, end)
+                    self.land(node, &history, end.seen())
                 });
                 match again {
                     Ok(again) if again.seen(self.naming) == self.seen(edge) && again.sent == edge.sent => {}

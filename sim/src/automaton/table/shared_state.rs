@@ -9,6 +9,7 @@ use overtake_platform::panics;
 use overtake_platform::sandbox::Sandbox;
 
 use super::{Known, Node, Replay, Table, run};
+use crate::automaton::canonical::Landing;
 use crate::runner::history::History;
 use crate::runner::{ProgramError, RunRequest};
 
@@ -73,13 +74,17 @@ impl Table {
         })
     }
 
+    /// The observable state at the end of a history.
+    fn observe(&self, node: &Node, history: &History) -> Result<Landing, ProgramError> {
+        self.land(node, history, self.follow(node, history, Replay::Observable)?.seen())
+    }
+
     /// Replays an edge with the given history, and records an error if the observable result differs.
     fn verify_edge(&self, node: &Node, history: History, known: &Known) {
         if self.ensure_running().is_err() {
             return;
         }
-        let again = self.follow(node, &history, Replay::Exact).and_then(|end| self.land(node, &history, end));
-        match again {
+        match self.observe(node, &history) {
             Ok(again) if again.seen(self.naming) == self.seen(&known.1) => {}
             Ok(again) => {
                 let was = &self.nodes[known.1.to as usize].key;
@@ -117,8 +122,7 @@ impl Table {
         let found = self.statics.recheck(&self.sandbox, |reset| {
             edges().enumerate().find_map(|(at, (node, history, known))| {
                 reset();
-                let again = self.follow(node, &history, Replay::Exact).and_then(|end| self.land(node, &history, end));
-                match again {
+                match self.observe(node, &history) {
                     Ok(again) if again.seen(self.naming) == self.seen(&known.1) => None,
                     Ok(again) => Some(format!("{at} {}", again.key.describe())),
                     Err(error) => Some(format!("{at} cannot be checked: {error}")),
@@ -160,7 +164,7 @@ impl Table {
         let runs = some(known.len()).map(|at| {
             let node = &self.nodes[known[at].0.node as usize];
             let history = self.extended(&node.history, &known[at].0);
-            (node, self.follow(node, &history, Replay::Exact), history)
+            (node, self.follow(node, &history, Replay::Observable), history)
         });
         let runs: Vec<_> = runs.collect();
         for at in some(quiescent.len()) {
@@ -169,7 +173,7 @@ impl Table {
             }
             self.while_suspended(quiescent[at], || {
                 for (node, alone, history) in &runs {
-                    let beside = self.follow(node, history, Replay::Exact);
+                    let beside = self.follow(node, history, Replay::Observable);
                     match (alone, beside) {
                         _ if self.ensure_running().is_err() => return,
                         (Ok(alone), Ok(beside)) if alone.seen() != beside.seen() => {
