@@ -2,6 +2,8 @@
 //!
 //! Each one is replayed in the concrete world without reductions before it is reported.
 
+use std::cell::RefCell;
+
 use overtake_sim::world::{Budget, Engine, Reductions};
 
 use super::Options;
@@ -11,7 +13,7 @@ use crate::finding::trace::Trace;
 use crate::property::{Kind, Property};
 use crate::scenario::Scenario;
 use crate::search::space::WorldSpace;
-use crate::search::{Limits, Stopped, fair_liveness, shortest};
+use crate::search::{Limits, Stopped, fair_liveness, is_inevitable, shortest};
 
 /// A violated property with its counterexample.
 #[derive(Clone, Debug)]
@@ -77,9 +79,17 @@ pub(super) fn lassos(
 ) -> Result<Vec<Finding>, NoCounterexample> {
     let world = round.searched;
     let reductions = Reductions { renumber: LASSO.renumber && options.reductions.renumber, ..LASSO };
+    let symmetric = Reductions { symmetry: options.reductions.symmetry, ..reductions };
     let mut findings = Vec::new();
     for property in scenario.all_properties() {
         let Kind::Eventually(goal) = &property.kind else { continue };
+        // The goal need not be symmetric, so a state of the quotient meets it only if all of its arrangements do.
+        let engine = RefCell::new(Engine::new(world, symmetric));
+        let all_meet = |row: &[u32]| !engine.borrow_mut().any_arrangement(row, |row| !goal(&world.view(row)));
+        let permutes = engine.borrow().permutes();
+        if permutes && is_inevitable(&WorldSpace::new(world, symmetric, &[]), &all_meet, &options.limits) {
+            continue;
+        }
         let space = WorldSpace::new(world, reductions, &[]);
         let liveness = fair_liveness(&space, &|row| goal(&world.view(row)), &options.limits)
             .map_err(|limit| NoCounterexample::CycleCutOff(limit, property.name))?;

@@ -21,7 +21,7 @@ use crate::search::{Limits, Seen, Stopped, breadth_first};
 /// The numbers of states after which the first rounds stop to learn. Later rounds have no cap.
 const CAPS: &[usize] = &[250_000, 250_000];
 /// Where the smallest state space is wanted, learning starts early.
-const CAPS_FOR_MINIMISING: &[usize] = &[500, 20_000, 500_000];
+const CAPS_FOR_MINIMISING: &[usize] = &[500, 20_000, 100_000];
 /// The cap in [`Phase::Concrete`].
 const MAX_CONCRETE_STATES: usize = 4_000_000;
 /// A capped round also stops after replaying this many observations, because a client's state may never repeat.
@@ -30,6 +30,8 @@ const MAX_OBSERVATIONS: u64 = 60_000;
 const MAX_OPAQUE_DEPTH: usize = 400;
 /// Learning is abandoned after this many rounds.
 const MAX_LEARNING_ROUNDS: usize = 16;
+/// In so many rounds, a violation in half-learnt classes leads to more learning instead of a search for its path.
+const MAX_DOUBTED_ROUNDS: usize = 8;
 const MAX_ROUNDS: usize = 8 * MAX_LEARNING_ROUNDS;
 
 /// Which client states may be merged. The phases follow each other in this order.
@@ -61,6 +63,8 @@ enum Outcome<T> {
     Capped,
     /// The round met something that was not learnt.
     Refine,
+    /// It also saw a violation, which is often spurious then. Learning is cheaper than finding the shortest path.
+    Doubted,
 }
 
 /// What a round may spend.
@@ -84,6 +88,9 @@ pub(super) struct Rounds<'a> {
     classes: Option<World>,
     caps: std::slice::Iter<'static, usize>,
     max_observations: u64,
+    /// The rounds that ended as [`Outcome::Doubted`], and whether another may.
+    doubted: usize,
+    may_doubt: bool,
 }
 
 impl<'a> Rounds<'a> {
@@ -98,6 +105,8 @@ impl<'a> Rounds<'a> {
             classes: None,
             caps: caps.iter(),
             max_observations: MAX_OBSERVATIONS,
+            doubted: 0,
+            may_doubt: true,
         }
     }
 
@@ -110,10 +119,14 @@ impl<'a> Rounds<'a> {
             match self.round_on_partial_knowledge(allowance, &evaluate) {
                 Outcome::Decided(seen, result) => return (seen, result, self.classes),
                 Outcome::Repeat => continue,
+                Outcome::Doubted => {
+                    self.doubt();
+                    continue;
+                }
                 Outcome::Capped if self.phase == Phase::Concrete => self.phase = Phase::Approximate,
                 Outcome::Capped | Outcome::Refine => {}
             }
-            self.learn(number);
+            self.learn(number - self.doubted);
             allowance = self.next_allowance(self.is_opaque());
         }
         Refusal::internal("a violation was found that cannot be replayed").raise()
@@ -138,10 +151,21 @@ impl<'a> Rounds<'a> {
         if is_final { Allowance::Final(cap) } else { cap.map_or(Allowance::Unlimited, Allowance::Capped) }
     }
 
-    fn learn(&mut self, round: usize) {
+    fn learnt(&self) -> Option<World> {
         let effort = if self.is_minimising() { Effort::Thorough } else { Effort::Quick };
-        let classes = self.concrete.learnt(effort, self.phase == Phase::Approximate);
-        self.classes = classes.filter(|_| round < MAX_LEARNING_ROUNDS && self.phase != Phase::Concrete);
+        self.concrete.learnt(effort, self.phase == Phase::Approximate)
+    }
+
+    /// If learning fails, the old classes stay, and their violation is evaluated after all.
+    fn doubt(&mut self) {
+        let classes = self.learnt();
+        self.doubted += 1;
+        self.may_doubt = classes.is_some() && self.doubted < MAX_DOUBTED_ROUNDS;
+        self.classes = classes.or(self.classes.take());
+    }
+
+    fn learn(&mut self, round: usize) {
+        self.classes = self.learnt().filter(|_| round < MAX_LEARNING_ROUNDS && self.phase != Phase::Concrete);
         if self.classes.is_some() {
             return;
         }
@@ -192,6 +216,9 @@ impl<'a> Rounds<'a> {
         };
         // A capped round may have missed the violations of other properties.
         let is_falsified = seen.violated != 0 && !(is_capped && self.options.limits.every_property);
+        if is_falsified && self.may_doubt && world.met_news() && world.error().is_none() {
+            return Outcome::Doubted;
+        }
         let is_last = is_falsified || !is_capped && (seen.stopped.is_some() || is_refined);
 
         let round = Round { concrete: self.concrete, searched: world, seen: &seen, space: &space };
@@ -214,7 +241,7 @@ impl<'a> Rounds<'a> {
         };
         let limits = self.options.limits.since(self.start);
         // One thread learns in the same order every time.
-        let threads = if cap.is_some() || self.is_minimising() { 1 } else { limits.threads };
+        let threads = if cap.is_some() { 1 } else { limits.threads };
         let depth = self.is_opaque().then_some(MAX_OPAQUE_DEPTH);
         let limits = Limits { states: cap.or(limits.states), threads, depth, ..limits };
         let search = |reductions| {

@@ -42,7 +42,9 @@ pub(super) fn counterexamples(
     round: &Round<'_>,
     options: &Options,
 ) -> Result<Vec<Finding>, NoCounterexample> {
-    let found = scenario.all_properties().iter().map(|property| counterexample(scenario, round, options, property));
+    // The round has seen the end of every run. This search has no symmetry reduction, and so is far larger.
+    let open = scenario.all_properties().iter().enumerate().filter(|(id, _)| round.space.has_ended_without_goal(*id));
+    let found = open.map(|(_, property)| counterexample(scenario, round, options, property));
     found.filter_map(Result::transpose).collect()
 }
 
@@ -77,7 +79,7 @@ fn counterexample(
             if forced == 0 {
                 return replay(graph.run(at).1, 0).map(Some);
             }
-            if loops.len() < MAX_LOOPS && engine.is_cut(&state) {
+            if loops.len() < MAX_LOOPS && engine.was_cut() {
                 let (states, steps) = graph.run(at);
                 if let Some((end, cycle)) = last_loop(world, &states, &steps)
                     && loops.insert(steps[end - cycle..end].to_vec())

@@ -5,12 +5,11 @@ use std::sync::{Barrier, Mutex, RwLock};
 
 use overtake_platform::panics::{self, Unwind};
 
+use super::piece::Piece;
 use super::table::{Table, fingerprint};
 use super::{Limits, Seen, Stopped, Watch, start_thread};
 use crate::search::space::{Space, Worker};
 
-/// States in one piece of the frontier.
-const PIECE: usize = 4096;
 /// States whose successors are looked up together.
 const BATCH: usize = 64;
 
@@ -20,8 +19,8 @@ struct Shared<'a, S: Space> {
     watch: Watch<'a>,
     table: RwLock<Table>,
     /// The states of this level that nobody has taken yet, in pieces, and those of the next.
-    level: Mutex<Vec<Vec<u32>>>,
-    next: Mutex<Vec<Vec<u32>>>,
+    level: Mutex<Vec<Piece>>,
+    next: Mutex<Vec<Piece>>,
     /// Bytes of all pieces that hold states, at the moment and at most.
     pieces: AtomicUsize,
     most_pieces: AtomicUsize,
@@ -68,31 +67,30 @@ pub fn breadth_first<S: Space>(space: &S, limits: &Limits) -> Seen {
 
 fn start<S: Space>(shared: &Shared<'_, S>) {
     let table = shared.table.read().expect("table");
-    let mut first = Vec::new();
+    let mut first = Piece::default();
     for row in shared.space.worker().initial() {
         if table.insert(fingerprint(&row)) {
             table.count(1);
-            first.extend(row);
+            first.push(&row);
         }
     }
-    shared.pieces.fetch_add(first.len() * 4, Ordering::Relaxed);
+    shared.pieces.fetch_add(first.bytes(), Ordering::Relaxed);
     shared.level.lock().expect("level").push(first);
 }
 
 fn work<S: Space>(shared: &Shared<'_, S>) {
     let mut worker = shared.space.worker();
     let width = shared.space.width();
-    let mut spare = Vec::new();
     loop {
         // A panic must not leave the other threads waiting at the barrier: it ends the search, and is raised again when all
         // have ended.
-        if let Err(panic) = panics::catch(|| expand_level(shared, &mut worker, width, &mut spare)) {
+        if let Err(panic) = panics::catch(|| expand_level(shared, &mut worker, width)) {
             shared.watch.stop(Stopped::Error);
             shared.panic.lock().expect("panic").get_or_insert(panic);
         }
         shared.own_bytes.fetch_add(worker.bytes(), Ordering::Relaxed);
         if shared.barrier.wait().is_leader() {
-            turn_level(shared, width);
+            turn_level(shared);
         }
         shared.barrier.wait();
         if shared.level.lock().expect("level").is_empty() || shared.watch.stopped().is_some() {
@@ -103,14 +101,16 @@ fn work<S: Space>(shared: &Shared<'_, S>) {
 }
 
 /// Expands pieces of the level until none is left.
-fn expand_level<S: Space>(shared: &Shared<'_, S>, worker: &mut S::Worker<'_>, width: usize, spare: &mut Vec<Vec<u32>>) {
-    let mut next: Vec<u32> = Vec::new();
+fn expand_level<S: Space>(shared: &Shared<'_, S>, worker: &mut S::Worker<'_>, width: usize) {
+    let mut next = Piece::default();
+    let mut states: Vec<u32> = Vec::new();
     let mut mine = Seen::default();
     let mut rows: Vec<u32> = Vec::new();
     let mut prints: Vec<u64> = Vec::new();
     'pieces: while !shared.watch.check(shared.space.error().is_some()) {
-        let Some(mut piece) = shared.level.lock().expect("level").pop() else { break };
-        for batch in piece.chunks(BATCH * width) {
+        let Some(piece) = shared.level.lock().expect("level").pop() else { break };
+        piece.unpack(&mut states);
+        for batch in states.chunks(BATCH * width) {
             rows.clear();
             prints.clear();
             let stopped = shared.watch.check(shared.space.error().is_some());
@@ -121,12 +121,14 @@ fn expand_level<S: Space>(shared: &Shared<'_, S>, worker: &mut S::Worker<'_>, wi
             let table = shared.table.read().expect("table");
             for row in batch.chunks_exact(width) {
                 let expanded = worker.expand(row, |_, notified, next| {
-                    let print = fingerprint(next);
-                    table.touch(print);
-                    prints.push(print);
                     rows.extend_from_slice(next);
                     mine.notified = mine.notified.max(notified);
                 });
+                for next in rows[prints.len() * width..].chunks_exact(width) {
+                    let print = fingerprint(next);
+                    table.touch(print);
+                    prints.push(print);
+                }
                 mine.violated |= expanded.violated;
                 mine.reached |= expanded.reached;
             }
@@ -135,25 +137,21 @@ fn expand_level<S: Space>(shared: &Shared<'_, S>, worker: &mut S::Worker<'_>, wi
             for (i, &print) in prints.iter().enumerate() {
                 if table.insert(print) {
                     inserted += 1;
-                    next.extend_from_slice(&rows[i * width..(i + 1) * width]);
+                    next.push(&rows[i * width..(i + 1) * width]);
+                    if next.is_full(width) {
+                        hand_in(shared, std::mem::replace(&mut next, Piece::reserved()));
+                    }
                 }
             }
             table.count(inserted);
-            if next.len() >= PIECE * width {
-                hand_in(shared, &mut next, spare.pop().unwrap_or_default());
-            }
         }
-        shared.pieces.fetch_sub(piece.len() * 4, Ordering::Relaxed);
-        if spare.len() < 4 {
-            piece.clear();
-            spare.push(piece);
-        }
+        shared.pieces.fetch_sub(piece.bytes(), Ordering::Relaxed);
         if !shared.watch.limits.every_property && mine.violated != 0 {
             shared.watch.stop(Stopped::Violation);
         }
     }
-    if !next.is_empty() {
-        hand_in(shared, &mut next, Vec::new());
+    if next.rows() > 0 {
+        hand_in(shared, next);
     }
     let mut seen = shared.seen.lock().expect("seen");
     seen.transitions += mine.transitions;
@@ -163,9 +161,8 @@ fn expand_level<S: Space>(shared: &Shared<'_, S>, worker: &mut S::Worker<'_>, wi
 }
 
 /// Hands a piece of the next level in.
-fn hand_in<S: Space>(shared: &Shared<'_, S>, next: &mut Vec<u32>, empty: Vec<u32>) {
-    let piece = std::mem::replace(next, empty);
-    let bytes = shared.pieces.fetch_add(piece.len() * 4, Ordering::Relaxed) + piece.len() * 4;
+fn hand_in<S: Space>(shared: &Shared<'_, S>, piece: Piece) {
+    let bytes = shared.pieces.fetch_add(piece.bytes(), Ordering::Relaxed) + piece.bytes();
     shared.most_pieces.fetch_max(bytes, Ordering::Relaxed);
     shared.next.lock().expect("next").push(piece);
 }
@@ -199,9 +196,9 @@ fn make_room<S: Space>(shared: &Shared<'_, S>, more: usize) -> bool {
 }
 
 /// Between two levels, on one thread: the new states become the level.
-fn turn_level<S: Space>(shared: &Shared<'_, S>, width: usize) {
+fn turn_level<S: Space>(shared: &Shared<'_, S>) {
     let next = std::mem::take(&mut *shared.next.lock().expect("next"));
-    let new: usize = next.iter().map(|piece| piece.len() / width).sum();
+    let new: usize = next.iter().map(Piece::rows).sum();
     *shared.level.lock().expect("level") = next;
     let table = shared.table.read().expect("table");
     let own = shared.own_bytes.swap(0, Ordering::Relaxed);

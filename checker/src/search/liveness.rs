@@ -83,6 +83,13 @@ impl<Step: Copy> Graph<Step> {
         None
     }
 
+    /// The first state outside the goal in which only faults can happen.
+    fn resting(&self, space: &impl Space<Step = Step>) -> Option<u32> {
+        (0..self.goal.len() as u32).find(|&at| {
+            !self.goal[at as usize] && self.edges(at).iter().all(|(step, _)| space.fair_class(*step).is_none())
+        })
+    }
+
     fn stem(&self, mut at: u32) -> Vec<Step> {
         let mut steps = Vec::new();
         while let (before, Some(step)) = self.from[at as usize] {
@@ -138,10 +145,7 @@ pub fn fair_liveness<S: Space>(
 ) -> Result<Liveness<S::Step>, Stopped> {
     let graph = build(space, goal, limits)?;
     let states = graph.goal.len();
-    let resting = (0..states as u32).find(|&at| {
-        !graph.goal[at as usize] && graph.edges(at).iter().all(|(step, _)| space.fair_class(*step).is_none())
-    });
-    if let Some(at) = resting {
+    if let Some(at) = graph.resting(space) {
         return Ok(Liveness { lasso: Some(Lasso { stem: graph.stem(at), cycle: Vec::new() }), states });
     }
     let lasso = |graph: &_| {
@@ -153,6 +157,11 @@ pub fn fair_liveness<S: Space>(
     // What programs have left over in their memory must not decide which one is shown.
     let lasso = lasso(&graph).map(|found| lasso(&graph.merged(&mut space.worker())).unwrap_or(found));
     Ok(Liveness { lasso, states })
+}
+
+/// Whether every run reaches the goal, fair or not. Unlike fairness, this survives symmetry reduction.
+pub(crate) fn is_inevitable<S: Space>(space: &S, goal: &dyn Fn(&[u32]) -> bool, limits: &Limits) -> bool {
+    build(space, goal, limits).is_ok_and(|graph| graph.resting(space).is_none() && components(&graph).is_empty())
 }
 
 fn build<S: Space>(space: &S, goal: &dyn Fn(&[u32]) -> bool, limits: &Limits) -> Result<Graph<S::Step>, Stopped> {

@@ -4,6 +4,7 @@ mod behaviours;
 mod bfs;
 mod limits;
 mod liveness;
+mod piece;
 mod shortest;
 pub mod space;
 pub mod table;
@@ -16,6 +17,7 @@ use std::time::{Duration, Instant};
 pub use behaviours::{Behaviours, behaviours};
 pub use bfs::breadth_first;
 pub use limits::{Limits, Progress};
+pub(crate) use liveness::is_inevitable;
 pub use liveness::{Lasso, Liveness, fair_liveness};
 pub use shortest::{Path, shortest};
 

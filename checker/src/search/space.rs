@@ -8,7 +8,7 @@ use std::sync::atomic::{AtomicBool, AtomicU32, AtomicU64, Ordering::Relaxed};
 use rustc_hash::{FxBuildHasher, FxHashMap};
 
 use overtake_sim::world::looks::{Looks, Named};
-use overtake_sim::world::{Engine, Fault, Reductions, Step, StepFacts, World};
+use overtake_sim::world::{Engine, Fault, MOST_CLIENTS, Reductions, Step, StepFacts, World};
 
 use crate::property::{Kind, Property};
 
@@ -106,6 +106,8 @@ struct Looked {
     beyond: AtomicU64,
     /// Bits of the kinds of faults that have struck, by their places in [`Fault::ALL`].
     struck: AtomicU32,
+    /// Under a clock: bits of the `eventually` properties whose goal does not hold in a state where a run ends.
+    missed: AtomicU64,
     /// What the properties have asked for by name.
     named: Mutex<Vec<(PropertyId, Named)>>,
 }
@@ -149,6 +151,11 @@ impl<'w> WorldSpace<'w> {
         self.looked.rested.load(Relaxed)
     }
 
+    /// Under a clock: whether a run came to rest, or was cut, in a state without the goal of that `eventually` property.
+    pub(crate) fn has_ended_without_goal(&self, id: PropertyId) -> bool {
+        self.looked.missed.load(Relaxed) >> id & 1 == 1
+    }
+
     /// Whether anybody was woken by anything.
     pub fn was_woken(&self) -> bool {
         self.looked.woken.load(Relaxed)
@@ -190,7 +197,9 @@ impl Space for WorldSpace<'_> {
         let judged = judged.collect();
         let budget = self.world.setup().budget.iter();
         let open = budget.filter(|(_, n)| *n > 0).fold(0, |open, (fault, _)| open | 1 << fault as u32);
-        WorldWorker { engine, judged, reached: 0, states: 0, open, looked: &self.looked, outlines: Default::default() }
+        let arrangements = (1..=self.world.setup().clients.len() as u64).product();
+        let (looked, outlines) = (&self.looked, Outlines::default());
+        WorldWorker { engine, judged, reached: 0, states: 0, arrangements, open, looked, outlines }
     }
 
     fn properties(&self) -> usize {
@@ -257,11 +266,31 @@ pub struct WorldWorker<'w> {
     reached: u64,
     /// States that were expanded.
     states: u64,
+    /// The number of orders of the clients.
+    arrangements: u64,
     /// Bits of the kinds of faults that have not struck yet.
     open: u32,
     looked: &'w Looked,
-    /// What can be seen of services and clients, by their numbers.
-    outlines: [FxHashMap<u32, u64>; 2],
+    outlines: Outlines,
+}
+
+/// Hashes of what can be seen of services and clients, by their numbers.
+#[derive(Debug, Default)]
+struct Outlines {
+    services: FxHashMap<u32, u64>,
+    clients: FxHashMap<u32, u64>,
+}
+
+impl Outlines {
+    fn of(&mut self, world: &World, row: &[u32]) -> u64 {
+        let service = *self.services.entry(row[1]).or_insert_with(|| world.service_outline(row[1]));
+        let mut clients = [0; MOST_CLIENTS];
+        let clients = &mut clients[..world.setup().clients.len()];
+        for (outline, cid) in clients.iter_mut().zip(&row[2..]) {
+            *outline = *self.clients.entry(*cid).or_insert_with(|| world.client_outline(*cid));
+        }
+        FxBuildHasher.hash_one((row[0], service, clients))
+    }
 }
 
 impl Worker for WorldWorker<'_> {
@@ -277,28 +306,14 @@ impl Worker for WorldWorker<'_> {
     }
 
     fn outline(&mut self, row: &[u32]) -> u64 {
-        let (world, [services, clients]) = (self.engine.world(), &mut self.outlines);
-        let service = *services.entry(row[1]).or_insert_with(|| world.service_outline(row[1]));
-        let client = |cid: &u32| *clients.entry(*cid).or_insert_with(|| world.client_outline(*cid));
-        let clients: Vec<u64> = row[2..2 + world.setup().clients.len()].iter().map(client).collect();
-        FxBuildHasher.hash_one((row[0], service, clients))
+        self.outlines.of(self.engine.world(), row)
     }
 
     fn expand(&mut self, row: &[u32], mut emit: impl FnMut(Step, u8, &[u32])) -> Expanded {
-        let mut violated = 0;
         let (world, looked) = (self.engine.world(), self.looked);
-        let (judged, open) = (&self.judged, &mut self.open);
+        let (mut violated, mut most_notified, open) = (0, 0, &mut self.open);
         let forced = self.engine.successors(row, |_, StepFacts { step, notified }, next| {
-            if notified > 0 && !looked.woken.load(Relaxed) {
-                looked.woken.store(true, Relaxed);
-            }
-            for Judged { id, property, .. } in judged {
-                if let Kind::AtMostNotified(most) = property.kind
-                    && usize::from(notified) > most
-                {
-                    violated |= 1 << id;
-                }
-            }
+            most_notified = most_notified.max(notified);
             if *open != 0
                 && step.is_fault()
                 && let Some(fault) = world.struck(row, next)
@@ -308,18 +323,31 @@ impl Worker for WorldWorker<'_> {
             }
             emit(step, notified, next);
         });
+        if most_notified > 0 && !looked.woken.load(Relaxed) {
+            looked.woken.store(true, Relaxed);
+        }
         // The dead rest as well, but nobody wants to know.
         if forced == 0 && !looked.rested.load(Relaxed) && world.view(row).clients().any(|client| !client.is_crashed()) {
             looked.rested.store(true, Relaxed);
         }
         self.states += 1;
+        let (engine, arrangements) = (&mut self.engine, self.arrangements);
+        let ends_timed_run = world.has_clock() && (forced == 0 || engine.was_cut());
         // Afterwards in a few states, the fewer the more arrangements each has.
-        let arrangements: u64 = (1..=world.setup().clients.len() as u64).product();
-        let is_trusted = self.states > TRIED / arrangements && !self.outline(row).is_multiple_of(16 * arrangements);
-        let engine = &mut self.engine;
+        let (is_past_trial, mut is_sampled) = (self.states > TRIED / arrangements, None);
+        let mut is_trusted = || {
+            let sample = || self.outlines.of(world, row).is_multiple_of(16 * arrangements);
+            is_past_trial && !*is_sampled.get_or_insert_with(sample)
+        };
         for Judged { id, marks, guarded, property, looks } in &mut self.judged {
-            if self.reached >> *id & 1 == 1 {
-                continue;
+            match &property.kind {
+                Kind::Sometimes(_) if self.reached >> *id & 1 == 1 => continue,
+                Kind::AtMostNotified(most) if usize::from(most_notified) > *most => violated |= 1 << *id,
+                Kind::Eventually(goal) if ends_timed_run && looked.missed.load(Relaxed) >> *id & 1 == 0 => {
+                    let is_missed = engine.any_arrangement(row, |row| !goal(&world.view(row)));
+                    looked.missed.fetch_or(u64::from(is_missed) << *id, Relaxed);
+                }
+                _ => {}
             }
             if let (Some(marks), Some(guard)) = (marks, &property.guard) {
                 let carried = engine.marked(row, *marks);
@@ -341,7 +369,7 @@ impl Worker for WorldWorker<'_> {
                 let view = world.view(row);
                 check.is_some_and(|check| check(&view).is_err()) || reach.is_some_and(|reach| reach(&view))
             };
-            let hit = looks.note(|| match is_trusted && property.symmetric {
+            let hit = looks.note(|| match !engine.permutes() || property.symmetric && is_trusted() {
                 true => is_hit(row),
                 false => engine.any_arrangement(row, is_hit),
             });

@@ -1,8 +1,11 @@
-//! The set of visited states: 64-bit fingerprints in one open table, shared by all threads.
+//! The set of visited states: 64-bit fingerprints in open addressing, shared by all threads.
+//!
+//! A large table consists of segments. Growing frees each old segment as soon as it is moved, so the old and the new
+//! table are never in memory together.
 
 mod probing;
 
-use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 
 use overtake_platform::Refusal;
 use overtake_platform::memory::AtomicWords;
@@ -10,12 +13,19 @@ use overtake_platform::memory::AtomicWords;
 /// Fingerprints of states, 8 bytes each. Grows between batches, when nobody else looks.
 #[derive(Debug)]
 pub struct Table {
-    slots: AtomicWords,
+    /// All have the same number of slots, which is a power of two.
+    segments: Vec<AtomicWords>,
     len: AtomicUsize,
 }
 
-/// The table is doubled when more than 3/4 of it is full.
+/// The table grows when more than 3/4 of it is full.
 const FULL: (usize, usize) = (3, 4);
+
+/// The slots in a cache line. Probing starts at the first, so it rarely needs a second line.
+const LINE: usize = 8;
+
+/// The slots of a full-size segment.
+const SEGMENT: usize = 1 << 19;
 
 fn zeroed(len: usize) -> AtomicWords {
     AtomicWords::zeroed(len).unwrap_or_else(|error| {
@@ -32,24 +42,31 @@ impl Default for Table {
 impl Table {
     /// A table with room for a few thousand states.
     pub fn new() -> Self {
-        Self { slots: zeroed(1 << 13), len: AtomicUsize::new(0) }
+        Self { segments: vec![zeroed(1 << 13)], len: AtomicUsize::new(0) }
     }
 
+    /// The segment of a fingerprint, by its high half, and its first slot there, by its low half.
     #[inline]
-    fn place(&self, fingerprint: u64) -> usize {
-        (fingerprint >> 16) as usize & (self.slots.get().len() - 1)
+    fn place(&self, fingerprint: u64) -> (&[AtomicU64], usize) {
+        let slots = self.segments[(((fingerprint >> 32) * self.segments.len() as u64) >> 32) as usize].get();
+        (slots, fingerprint as usize & (slots.len() - LINE))
     }
 
     /// Asks for the place of a fingerprint, so that a later [`insert`](Self::insert) does not wait for memory.
     #[inline]
     pub fn touch(&self, fingerprint: u64) {
-        overtake_sim::world::prefetch(&self.slots.get()[self.place(fingerprint)]);
+        let (slots, at) = self.place(fingerprint);
+        overtake_sim::world::prefetch(&slots[at]);
     }
 
     /// Adds a fingerprint (not 0); false when it was there.
     #[inline]
     pub fn insert(&self, fingerprint: u64) -> bool {
-        probing::insert(self.slots.get(), self.place(fingerprint), fingerprint)
+        let (slots, at) = self.place(fingerprint);
+        // Most states are known. This has no branch that depends on where in the line they are.
+        let line = slots[at..at + LINE].iter();
+        let is_known = line.fold(false, |is_known, slot| is_known | (slot.load(Ordering::Relaxed) == fingerprint));
+        !is_known && probing::insert(slots, at, fingerprint)
     }
 
     /// Adds to the count what a thread has inserted.
@@ -62,29 +79,42 @@ impl Table {
         self.len.load(Ordering::Relaxed)
     }
 
+    fn slots(&self) -> usize {
+        self.segments.len() * self.segments[0].get().len()
+    }
+
+    /// The number of slots after growing. Those of a large table alternate between 2ⁿ and 1.5 × 2ⁿ.
+    fn grown_slots(&self) -> usize {
+        let slots = self.slots();
+        if slots <= SEGMENT { 2 * slots } else { slots + (1 << slots.ilog2()) / 2 }
+    }
+
     /// Whether that many more might fill it too far.
     pub fn must_grow(&self, more: usize) -> bool {
-        (self.states() + more) * FULL.1 > self.slots.get().len() * FULL.0
+        (self.states() + more) * FULL.1 > self.slots() * FULL.0
     }
 
     /// Bytes held now.
     pub fn bytes(&self) -> usize {
-        self.slots.get().len() * 8
+        self.slots() * 8
     }
 
     /// Bytes held at the worst moment of growing.
     pub fn bytes_to_grow(&self) -> usize {
-        self.bytes() * 3
+        (self.grown_slots() + self.slots().min(2 * SEGMENT)) * 8
     }
 
-    /// Doubles the table.
+    /// Enlarges the table by a third at least.
     pub fn grow(&mut self) {
-        let grown = zeroed(self.slots.get().len() * 2);
-        let old = std::mem::replace(&mut self.slots, grown);
-        for slot in old.get() {
-            let fingerprint = slot.load(Ordering::Relaxed);
-            if fingerprint != 0 {
-                self.insert(fingerprint);
+        let slots = self.grown_slots();
+        let grown = (0..slots.div_ceil(SEGMENT)).map(|_| zeroed(slots.min(SEGMENT))).collect();
+        // The order of segments is that of their fingerprints, so the new ones are filled, and get memory, in turn.
+        for old in std::mem::replace(&mut self.segments, grown) {
+            for slot in old.get() {
+                let fingerprint = slot.load(Ordering::Relaxed);
+                if fingerprint != 0 {
+                    self.insert(fingerprint);
+                }
             }
         }
     }
@@ -133,7 +163,7 @@ mod tests {
         let mut table = Table::new();
         let mut inserted = 0;
         for round in 0..2 {
-            for i in 0..100_000u32 {
+            for i in 0..1_000_000u32 {
                 if table.must_grow(1) {
                     table.grow();
                 }
@@ -143,7 +173,8 @@ mod tests {
                 inserted += usize::from(new);
             }
         }
-        assert_eq!((inserted, table.states()), (100_000, 100_000));
+        assert_eq!((inserted, table.states()), (1_000_000, 1_000_000));
+        assert_eq!(table.segments.len(), 3);
     }
 
     #[test]

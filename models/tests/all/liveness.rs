@@ -8,7 +8,7 @@ use overtake_checker::finding::replay::judge;
 use overtake_checker::search::{Limits, fair_liveness};
 use overtake_models::properties::{Property, everybody_ends, everybody_is_done};
 use overtake_models::{Options, Scenario, Verdict, all, check, scenario};
-use overtake_recipes::Environment;
+use overtake_recipes::{CreateMode, Environment, ZooKeeper};
 use overtake_sim::program::Context;
 
 use super::graph::Graph;
@@ -98,4 +98,17 @@ fn the_time_of_a_check_includes_the_search_for_runs_without_end() {
     let works = |ctx: Context| async move { ctx.work("work").await };
     let one = scenario("one").client("ann", works).properties([ends, everybody_is_done()]);
     assert!(check(&one, &Options::default()).unwrap().seen.time >= LOOK);
+}
+
+#[test]
+fn symmetry_does_not_hide_a_goal_that_names_one_client() {
+    let race = |ctx: Context| async move {
+        if ctx.zookeeper().create("/winner", b"", CreateMode::Persistent).await.is_ok() {
+            ctx.mark("won");
+        }
+    };
+    for slot in 0..2 {
+        let wins = Property::eventually("it wins", "", move |view| view.client(slot).is_marked("won"));
+        scenario("a race").clients(2, race).property(wins).falsify("it wins");
+    }
 }

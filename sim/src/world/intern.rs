@@ -12,7 +12,8 @@ const SHARDS: usize = 16;
 #[derive(Debug)]
 pub struct Interner<T> {
     items: boxcar::Vec<T>,
-    shards: [Mutex<HashTable<u32>>; SHARDS],
+    /// The number of each value, and half of its hash. Growing a table thus reads no value.
+    shards: [Mutex<HashTable<(u32, u32)>>; SHARDS],
 }
 
 impl<T> Default for Interner<T> {
@@ -24,17 +25,35 @@ impl<T> Default for Interner<T> {
 impl<T: Hash + Eq> Interner<T> {
     /// The number of the value.
     pub fn intern(&self, value: T) -> u32 {
+        self.intern_with(value, |value| value)
+    }
+
+    /// Like [`intern`](Self::intern), but keeps a clone, whose vectors have no spare capacity.
+    pub(super) fn intern_compact(&self, value: T) -> u32
+    where
+        T: Clone,
+    {
+        self.intern_with(value, |value| value.clone())
+    }
+
+    #[inline]
+    fn intern_with(&self, value: T, stored: impl FnOnce(T) -> T) -> u32 {
         let hash = FxBuildHasher.hash_one(&value);
         let mut shard = self.shards[(hash >> 60) as usize].lock().expect("interner");
-        if let Some(&id) = shard.find(hash, |&id| self.items[id as usize] == value) {
+        let half = (hash >> 28) as u32;
+        let widen = |half: u32| u64::from(half) << 32 | u64::from(half);
+        if let Some(&(id, _)) =
+            shard.find(widen(half), |&(id, other)| other == half && self.items[id as usize] == value)
+        {
             return id;
         }
-        let id = self.items.push(value) as u32;
-        shard.insert_unique(hash, id, |&id| FxBuildHasher.hash_one(&self.items[id as usize]));
+        let id = self.items.push(stored(value)) as u32;
+        shard.insert_unique(widen(half), (id, half), |&(_, half)| widen(half));
         id
     }
 
     /// The value with the number.
+    #[inline]
     pub fn get(&self, id: u32) -> &T {
         &self.items[id as usize]
     }

@@ -101,6 +101,7 @@ impl Step {
         Self::new(StepKind::Local, slot, u16::from(pos) | WORK)
     }
 
+    #[inline]
     pub(super) fn new(kind: StepKind, slot: usize, arg: u16) -> Self {
         Self { kind, slot: slot as u8, arg }
     }
@@ -118,6 +119,7 @@ impl Step {
     }
 
     /// In which way it happens; 0 is the usual one.
+    #[inline]
     pub(super) fn way(self) -> u8 {
         use StepKind::{Accept, Apply, Call, Commit, Expire, Lapse, Reconnect, Serve, Write};
         let has_several =
@@ -163,6 +165,7 @@ impl Step {
     }
 
     /// The step in its usual way.
+    #[inline]
     pub(super) fn usual_way(self) -> Self {
         if self.kind == StepKind::Unpolled {
             return Self::arrival(self.slot.into(), self.arrives());
@@ -171,6 +174,7 @@ impl Step {
     }
 
     /// Whether it is a fault, which nothing forces to happen.
+    #[inline]
     pub fn is_fault(self) -> bool {
         matches!(
             self.kind,
@@ -191,6 +195,7 @@ impl Step {
     }
 
     /// The slot of the client that it concerns, if it concerns one.
+    #[inline]
     pub fn client(self) -> Option<usize> {
         (!self.kind.is_of_servers()).then_some(usize::from(self.slot))
     }
@@ -238,6 +243,7 @@ impl Step {
 
 impl StepKind {
     /// Whether no client has a part in it, so that the step's slot is none.
+    #[inline]
     pub fn is_of_servers(self) -> bool {
         matches!(
             self,

@@ -172,6 +172,18 @@ impl Engine<'_> {
         to
     }
 
+    /// Renumbers a service whose own sequence numbers are all that exist, and which was the service `before`. Returns
+    /// the renaming that the clients need, if any.
+    pub(super) fn close_gaps(&mut self, before: u32, service: &mut Services) -> Option<Masks> {
+        let keep = Masks { seq: masks(service, self.literal).seq, zxid: 0 };
+        let has_vanished = self.hot_service(before).seq & !keep.seq != 0;
+        (has_vanished || !is_dense(keep.seq)).then(|| {
+            rename(service, keep);
+            service.normalise();
+            keep
+        })
+    }
+
     pub(super) fn rename_service(&mut self, zid: u32, keep: Masks) -> u32 {
         if let Some(&to) = self.renamed_services.get(&(zid, keep)) {
             return to;
@@ -206,9 +218,10 @@ impl Engine<'_> {
         }
         // Otherwise identical clients may differ in which clients refer to them.
         order.iter_mut().zip(mentioned).for_each(|(place, sum)| place.2 = place.2.wrapping_add(sum));
-        for (place, clock) in order.iter_mut().zip(self.world.clock(next).into_iter().flat_map(|clock| &clock.clients))
-        {
-            place.2 = place.2.wrapping_add(FxBuildHasher.hash_one(clock));
+        if let Some(clock) = self.world.clock(next) {
+            let hashes = || clock.clients.iter().map(|client| FxBuildHasher.hash_one(client)).collect();
+            let views = self.clock_views.entry(next[self.width]).or_insert_with(hashes);
+            order.iter_mut().zip(views).for_each(|(place, view)| place.2 = place.2.wrapping_add(*view));
         }
         order.sort_by_key(|o| (o.0, o.1, o.2));
         let alike = |a: &Place, b: &Place| (a.0, a.1, a.2) == (b.0, b.1, b.2);
@@ -256,8 +269,13 @@ impl Engine<'_> {
             }
         };
         if let Some(clock) = world.clock(next) {
-            let clients = order.iter().map(|slot| clock.clients[usize::from(*slot)].clone()).collect();
-            next[self.width] = world.timekeeping().clocks.intern(Clock { clients, ..clock.clone() });
+            let key = key(next[self.width]);
+            next[self.width] = self.permuted_clocks.get(key).unwrap_or_else(|| {
+                let clients = order.iter().map(|slot| clock.clients[usize::from(*slot)].clone()).collect();
+                let permuted = world.timekeeping().clocks.intern(Clock { clients, ..clock.clone() });
+                self.permuted_clocks.insert(key, permuted);
+                permuted
+            });
         }
         let before = *next;
         for (at, slot) in order.iter().enumerate() {
@@ -285,7 +303,7 @@ impl Engine<'_> {
             return true;
         }
         let clients = self.width - 2;
-        if !self.reductions.symmetry || (1..clients).all(|slot| self.groups[slot - 1] != self.groups[slot]) {
+        if !self.permutes {
             return false;
         }
         let mut words: Words = [0; WORDS];

@@ -404,3 +404,17 @@ fn a_late_start_meets_the_end_of_a_rivals_turn() {
     };
     breaks(scenario("fixed windows").redis().clients(2, limited).property(one_holder()));
 }
+
+#[test]
+fn symmetry_does_not_hide_a_goal_that_names_one_client() {
+    async fn race(host: Context) -> Result<()> {
+        if Redis::connect(&host).await?.call("SET winner x NX").await? == "OK" {
+            host.mark("won");
+        }
+        Ok(())
+    }
+    for slot in 0..2 {
+        let wins = Property::eventually("it wins", "", move |view| view.client(slot).is_marked("won"));
+        scenario("a race").redis().clients(2, race).property(wins).falsify("it wins");
+    }
+}

@@ -7,7 +7,7 @@ use crate::runner::Reordering;
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(in crate::world) struct Clock {
     pub now: u64,
-    pub clients: SmallVec<[ClientClock; 3]>,
+    pub clients: Vec<ClientClock>,
     /// The idle instants since the last visible change.
     pub idle: u32,
     /// How many `work()` steps have taken time, and how often replication has lagged while time passed.
@@ -61,7 +61,7 @@ impl Clock {
     pub fn new(clients: usize) -> Self {
         Self {
             now: 0,
-            clients: SmallVec::from_elem(ClientClock::default(), clients),
+            clients: vec![ClientClock::default(); clients],
             idle: 0,
             long_waits: 0,
             reorderings: 0,

@@ -94,7 +94,8 @@ pub struct Engine<'w> {
     closing: Memo,
     events: Vec<Events>,
     renamings: Vec<Masks>,
-    renamed_clients: Memo,
+    /// For each renaming, what it makes of each client.
+    renamed_clients: Vec<Vec<u32>>,
     /// The service alone decides which names there are, so that only steps that change it rename.
     names_follow_service: bool,
     /// Sequence numbers stay what they are.
@@ -113,7 +114,10 @@ pub struct Engine<'w> {
     selection: Option<Arc<Selection>>,
     /// The last state in which time could pass, and the result.
     advanced: Option<(Words, Advance)>,
+    /// Whether the bounds have cut the last expanded state.
+    was_cut: bool,
     data_prints: FxHashMap<u32, u64>,
+    visible_prints: FxHashMap<u32, u64>,
     push: Memo,
     calls: Memo<Called>,
     answers: Memo,
@@ -124,8 +128,13 @@ pub struct Engine<'w> {
     pub(super) renamed_services: FxHashMap<(u32, Masks), u32>,
     pub(super) permuted_services: Memo,
     pub(super) permuted_clients: Memo,
+    pub(super) permuted_clocks: Memo,
+    /// For each clock, a hash of each client's part.
+    pub(super) clock_views: FxHashMap<u32, SmallVec<[u64; 4]>>,
     /// Clients of one number are interchangeable.
     pub(super) groups: SmallVec<[u8; MOST_CLIENTS]>,
+    /// Symmetry reduction is on, and some clients are interchangeable.
+    pub(super) permutes: bool,
     mark_names: Vec<&'static str>,
     stats: EngineStats,
 }
@@ -153,8 +162,10 @@ impl<'w> Engine<'w> {
             });
             at as u8
         });
+        let groups: SmallVec<_> = groups.collect();
         Self {
-            groups: groups.collect(),
+            permutes: reductions.symmetry && groups.windows(2).any(|pair| pair[0] == pair[1]),
+            groups,
             world,
             reductions,
             hot_clients: Vec::new(),
@@ -169,7 +180,7 @@ impl<'w> Engine<'w> {
             closing: Memo::default(),
             events: Vec::new(),
             renamings: Vec::new(),
-            renamed_clients: Memo::default(),
+            renamed_clients: Vec::new(),
             names_follow_service: reductions.forget_gone && !world.setup.zxids && !world.setup.stores.any(),
             literal,
             shares: false,
@@ -179,7 +190,9 @@ impl<'w> Engine<'w> {
             width: world.width(),
             selection: world.selection(),
             advanced: None,
+            was_cut: false,
             data_prints: FxHashMap::default(),
+            visible_prints: FxHashMap::default(),
             push: Memo::default(),
             calls: Memo::default(),
             answers: Memo::default(),
@@ -190,6 +203,8 @@ impl<'w> Engine<'w> {
             renamed_services: FxHashMap::default(),
             permuted_services: Memo::default(),
             permuted_clients: Memo::default(),
+            permuted_clocks: Memo::default(),
+            clock_views: FxHashMap::default(),
             mark_names: Vec::new(),
             stats: EngineStats::default(),
         }
@@ -211,16 +226,30 @@ impl<'w> Engine<'w> {
         self.reductions
     }
 
+    /// Whether a state stands for other arrangements of its clients.
+    #[doc(hidden)]
+    #[inline]
+    pub fn permutes(&self) -> bool {
+        self.permutes
+    }
+
+    /// Whether the bounds cut every run through the last state given to [`successors`](Self::successors).
+    #[doc(hidden)]
+    #[inline]
+    pub fn was_cut(&self) -> bool {
+        self.was_cut
+    }
+
     /// Work done.
     pub fn stats(&self) -> EngineStats {
-        let small =
-            [&self.answers, &self.inner, &self.push, &self.local, &self.simple, &self.closing, &self.renamed_clients];
+        let small = [&self.answers, &self.inner, &self.push, &self.local, &self.simple, &self.closing];
         let large = [&self.serve, &self.reconnect, &self.end, &self.accept, &self.commit];
         let client = size_of::<Option<ClientInfo>>() + size_of::<HotClient>();
         let service = size_of::<Option<ServiceInfo>>() + size_of::<HotService>();
         let bytes = small.iter().map(|m| m.bytes()).sum::<usize>()
             + large.iter().map(|m| m.bytes()).sum::<usize>()
             + self.calls.bytes()
+            + self.renamed_clients.iter().map(|renamed| size_of_val(&renamed[..])).sum::<usize>()
             + self.clients.len() * client
             + self.services.len() * service;
         EngineStats { bytes, ..self.stats }
@@ -275,6 +304,7 @@ impl<'w> Engine<'w> {
                 self.settle(&mut next, n);
                 emit(self, StepFacts { step, notified }, &next[..=n]);
             }
+            self.was_cut = timed.is_cut;
             timed.forced()
         } else {
             self.each_step(words, n, &mut |engine, step| {

@@ -355,6 +355,7 @@ impl Engine<'_> {
     fn renaming_number(&mut self, keep: Masks) -> u32 {
         let at = self.renamings.iter().position(|m| *m == keep).unwrap_or_else(|| {
             self.renamings.push(keep);
+            self.renamed_clients.push(Vec::new());
             self.renamings.len() - 1
         });
         at as u32 + 1
@@ -394,7 +395,7 @@ impl Engine<'_> {
     }
 
     fn keep(&mut self, before: u32, served: Served) -> Outcome {
-        let Served { services, client, sent } = served;
+        let Served { mut services, client, sent } = served;
         self.stats.computed += 1;
         let world = self.world;
         let mut frames = Events::new();
@@ -411,22 +412,16 @@ impl Engine<'_> {
             }
             frames.extend(world.frames(sent).into_iter().map(|frame| (slot, index, world.frames.intern(frame))));
         }
-        let mut outcome = Outcome {
+        // Most requests only read, and comparing is cheaper than renumbering and interning.
+        let is_unchanged = services == *world.services.get(before);
+        let may_rename = self.names_follow_service && !(is_unchanged && is_dense(self.hot_service(before).seq));
+        let renaming = if may_rename { self.close_gaps(before, &mut services) } else { None };
+        Outcome {
             events: self.events_number(frames),
-            service: world.services.intern(services),
+            service: if is_unchanged && renaming.is_none() { before } else { world.services.intern_compact(services) },
             client: client.map_or(UNKNOWN, |c| world.clients.intern(c)),
-            renaming: 0,
-        };
-        if self.names_follow_service {
-            let keep = self.hot_service(outcome.service).seq;
-            let vanished = self.hot_service(before).seq & !keep != 0;
-            if vanished || !is_dense(keep) {
-                let keep = Masks { seq: keep, zxid: 0 };
-                outcome.service = self.rename_service(outcome.service, keep);
-                outcome.renaming = self.renaming_number(keep);
-            }
+            renaming: renaming.map_or(0, |keep| self.renaming_number(keep)),
         }
-        outcome
     }
 
     /// Puts the service and the events of an outcome into the state; answers how many events there were if nodes went: whom a release
@@ -460,21 +455,24 @@ impl Engine<'_> {
 
     /// Names that have left the service become one, the others move up.
     fn rename_clients(&mut self, renaming: u32, next: &mut Words) {
-        let keep = self.renamings[renaming as usize - 1];
+        let at = renaming as usize - 1;
         for word in &mut next[2..self.width] {
-            if highest_is_dense(self.hot_client(*word).seq, keep.seq) {
-                continue;
-            }
-            let key = u64::from(*word) << 32 | u64::from(renaming);
-            *word = match self.renamed_clients.get(key) {
-                Some(to) => to,
-                None => {
-                    let to = self.rename_client(*word, keep);
-                    self.renamed_clients.insert(key, to);
-                    to
-                }
+            *word = match self.renamed_clients[at].get(*word as usize) {
+                Some(&to) if to != UNKNOWN => to,
+                _ => self.learn_renaming(at, *word),
             };
         }
+    }
+
+    #[cold]
+    fn learn_renaming(&mut self, at: usize, cid: u32) -> u32 {
+        let keep = self.renamings[at];
+        let stays = highest_is_dense(self.hot_client(cid).seq, keep.seq);
+        let to = if stays { cid } else { self.rename_client(cid, keep) };
+        let renamed = &mut self.renamed_clients[at];
+        renamed.resize(renamed.len().max(cid as usize + 1), UNKNOWN);
+        renamed[cid as usize] = to;
+        to
     }
 
     #[inline]

@@ -32,8 +32,9 @@ impl Engine<'_> {
         if has_changed {
             note_timestamps(&scene, &mut clock, services, step);
         }
-        let visible = |row: &Words, slot: usize| world.visible_print(world.clients.get(row[2 + slot]));
-        if has_changed || step.client().is_some_and(|slot| visible(&before, slot) != visible(next, slot)) {
+        let mut visible =
+            |cid: u32| *self.visible_prints.entry(cid).or_insert_with(|| world.visible_print(world.clients.get(cid)));
+        if has_changed || step.client().is_some_and(|slot| visible(before[2 + slot]) != visible(next[2 + slot])) {
             clock.note_change();
             let running = step.client().filter(|slot| event.is_none() && scene.time(*slot).is_some());
             running.into_iter().for_each(|slot| world.cuts_mut().note_wake_up(clock.now - scene.origin(slot)));

@@ -15,7 +15,7 @@ use crate::world::{Fault, Flight, Step, StepKind};
 pub(super) struct TimedSteps {
     pub steps: Vec<(Step, Urgency)>,
     /// A step was left out, because a client has reached the bound on its observations.
-    is_cut: bool,
+    pub is_cut: bool,
     /// Replication is pending, and nobody waits for it.
     is_lagging: bool,
 }
@@ -117,8 +117,7 @@ impl Engine<'_> {
     }
 
     /// Whether the bounds cut every run through this state short.
-    #[doc(hidden)]
-    pub fn is_cut(&mut self, row: &[u32]) -> bool {
+    pub(in crate::world) fn is_cut(&mut self, row: &[u32]) -> bool {
         self.selection.is_some() && self.timed_steps(&super::words(row)).is_cut
     }
 }
