@@ -224,6 +224,14 @@ impl Timeline {
         lanes.clone().find(changes).or_else(|| lanes.find(is_named))
     }
 
+    /// The lane of the parent, if the request fails to create a node because that has been deleted.
+    fn lost_parent(&self, moment: &Moment<'_>, slot: usize, request: &str) -> Option<usize> {
+        let (parent, _) = request.strip_prefix("create ")?.split(' ').next()?.rsplit_once('/')?;
+        let was_deleted = |lane: &Lane| lane.name == parent && lane.bars.iter().any(|bar| bar.to < moment.number);
+        let has_failed = answer(&moment.new_frames(slot))?.to_string() == "NoNode";
+        self.lanes.iter().position(was_deleted).filter(|_| has_failed)
+    }
+
     /// What is sent, from when to when. Requests to ZooKeeper are drawn where they are about a node that has a lane,
     /// and where something else happens in between.
     fn arrows(&mut self, moments: &[Moment<'_>]) {
@@ -251,7 +259,9 @@ impl Timeline {
                         if let Some(effect) = looks_at_its_lock(moment, slot, request) {
                             let (end, what) = ((at, slot), first_word(request));
                             self.arrows.push(Arrow { from: end, to: end, what, effect: (slot, effect), tone });
-                        } else if let Some(lane) = self.stored(at, request) {
+                        } else if let Some(lane) =
+                            self.stored(at, request).or_else(|| self.lost_parent(moment, slot, request))
+                        {
                             let answer = answer(&moment.new_frames(slot)).map_or(String::new(), ToString::to_string);
                             let (from, to, what) = ((from.unwrap_or(at), slot), (at, lane), first_word(request));
                             let effect = answered(request, &answer).map(|effect| (slot, effect));
