@@ -25,7 +25,7 @@ struct Footprint {
     is_lasting: bool,
     /// The hashes of the records that it has written, minus those of the records that it has replaced.
     balance: u64,
-    /// Whether one of its writes was accepted and changed nothing.
+    /// Whether one of its writes was accepted and changed nothing, or blindly replaced that of another client.
     has_rewritten: bool,
     client: OwnerId,
 }
@@ -73,6 +73,18 @@ impl Footprints {
             print.has_rewritten |= change == 0;
         }
         self.prints.retain(|print| print.balance != 0 || print.has_rewritten);
+        self.normalise();
+    }
+
+    /// Records a write that replaces a group whatever it holds. If that was another client's write, it is lost, even if
+    /// this client then happens to arrive at the same value.
+    pub fn record_blind_write(&mut self, slot: usize, group: &str) {
+        let client = who(slot, 0);
+        let mut prints =
+            self.prints.iter_mut().filter(|print| print.group == group && print.is_lasting).collect::<Vec<_>>();
+        if prints.iter().any(|print| print.client != client) {
+            prints.iter_mut().filter(|print| print.client == client).for_each(|print| print.has_rewritten = true);
+        }
         self.normalise();
     }
 

@@ -84,10 +84,12 @@ impl Stores {
         footprints: &mut Footprints,
     ) {
         let Some(ignored) = footprints.ignored().cloned() else { return };
-        let mut written = Vec::new();
+        let (mut written, mut blind) = (Vec::new(), Vec::new());
         for server in 0..self.redis.len() {
             let keys = self.redis[server].take_writes();
-            written.extend(keys.iter().map(|(database, key)| self.redis_name(server, *database, key, &ignored)));
+            let name = |(database, key): &(usize, Data)| self.redis_name(server, *database, key, &ignored);
+            written.extend(keys.iter().map(name));
+            blind.extend(keys.iter().filter(|(_, key)| sets_blindly(exchange.0, key)).map(name));
         }
         for (table, old) in self.dht.iter().zip(&before.dht) {
             let version = |node: Node, key| old.nodes()[usize::from(node.0)].item(key).map(|item| item.version);
@@ -100,7 +102,16 @@ impl Stores {
         if !written.is_empty() || self.data_print() != before.data_print() {
             footprints.record(slot, &before.records(&ignored, 0), &self.records(&ignored, 0), &written);
         }
+        blind.iter().for_each(|group| footprints.record_blind_write(slot, group));
     }
+}
+
+/// Whether the call has a `SET` of this key without any option.
+fn sets_blindly(call: &Call, key: &Data) -> bool {
+    let Call::Redis(redis::Request { ask: redis::Ask::Commands(commands), .. }) = call else { return false };
+    commands
+        .iter()
+        .any(|words| matches!(&words[..], [name, set, _] if set == key && name.text().eq_ignore_ascii_case("SET")))
 }
 
 /// The collection in which the request has set a document or a field, whether or not it had that value already.

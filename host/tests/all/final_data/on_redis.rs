@@ -440,3 +440,19 @@ fn a_request_is_executed_although_its_connection_closes_at_once() {
     };
     passes(scenario("no reply").redis().clients(2, fires_and_forgets).final_check(counter_is(2)));
 }
+
+#[test]
+fn a_client_that_resets_a_counter_and_restores_its_value_has_written() {
+    let seeds = |create: &'static str| {
+        let client = move |host: Context| async move {
+            let mut redis = Connection::open(&host).await?;
+            if !redis.ask::<bool>("EXISTS n").await? {
+                redis.run(create).await?;
+            }
+            redis.run("INCR n").await
+        };
+        scenario("a seeded counter").redis().clients(2, client).serializable()
+    };
+    violates(SERIAL, seeds("SET n 0"));
+    passes(seeds("SETNX n 0"));
+}
