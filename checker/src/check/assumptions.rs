@@ -24,6 +24,8 @@ pub enum Assumption {
     /// Clients share their statics, unlike real processes, and do not depend on that. It is listed where that cannot be
     /// checked, as in an executable without symbols.
     SharedStatics,
+    /// A static that a test has initialised does not lead to per-process state. Only statics themselves are reset.
+    InitialisedStatics,
     /// Faults never hit the named client.
     Spared(String),
     /// Faults hit the named client only while it has the mark.
@@ -46,6 +48,9 @@ impl fmt::Display for Assumption {
             Self::SharedStatics => {
                 f.write_str("no static holds per-process state: the statics of this executable could not all be reset")
             }
+            Self::InitialisedStatics => {
+                f.write_str("no static that a test has initialised holds or points to per-process state")
+            }
             Self::Spared(client) => write!(f, "no fault hits {client}"),
             Self::HitWhile(client, mark) => write!(f, "faults hit {client} only while it has the mark {mark:?}"),
             Self::NotCompared(data) => write!(f, "a serial order may differ in: {}", data.join("; ")),
@@ -63,12 +68,12 @@ pub(super) fn of_proof(searched: &World) -> Vec<Assumption> {
     if searched.has_clock() && automaton.any_runner(|profile| !profile.is_process) && !self_test::reorders_tasks() {
         undetectable.push("the order of tasks in this version of tokio");
     }
+    let statics = if ledger::has_gaps() { Assumption::SharedStatics } else { Assumption::InitialisedStatics };
     let general = [
         (equivalent > 0).then_some(Assumption::EquivalentStates(equivalent)),
         (setup.budget.key_expiries == 0 && searched.ever_had_keys_that_expire()).then_some(no_expiries),
         setup.programs.iter().any(Program::reads_wall_clock).then_some(Assumption::StartDate),
-        (setup.programs.iter().any(Program::is_production_closure) && ledger::has_gaps())
-            .then_some(Assumption::SharedStatics),
+        setup.programs.iter().any(Program::is_production_closure).then_some(statics),
         (!undetectable.is_empty()).then_some(Assumption::Undetectable(undetectable)),
         Some(Judges::left_out(searched)).filter(|data| !data.is_empty()).map(Assumption::NotCompared),
     ];

@@ -89,6 +89,12 @@ fn a_client_initialises_a_static() {
 }
 
 #[test]
+fn a_client_has_no_runtime() {
+    let sleeps = || one(async |_| tokio::time::sleep(Duration::from_secs(1)).await);
+    provoke("missing server", sleeps()).proved_by("`.redis()`", sleeps().redis());
+}
+
+#[test]
 fn a_client_blocks() {
     let blocks = one(async |host| drop(redis::Client::open(host.redis_url()).unwrap().get_connection()));
     provoke("blocking call", on_own_runtime(blocks).pauses(0)).proved_by("asynchronous client", sets_a_key());

@@ -184,5 +184,6 @@ fn a_lease_is_proved() {
 fn prove_prints_its_assumptions() {
     let printed = run_test(&std::env::current_exe().unwrap(), "true", "a_lease_is_proved");
     assert!(printed.contains(&format!("assumes: {}", Assumption::NoEarlyExpiries)), "{printed}");
+    assert!(printed.contains("assumes: no static"), "{printed}");
     assert!(printed.contains("within: 0 pauses") && printed.contains("within: work() of up to 5 s"), "{printed}");
 }

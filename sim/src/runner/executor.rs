@@ -8,6 +8,7 @@ use std::sync::atomic::Ordering;
 use std::task::{Context as TaskContext, Poll};
 
 use overtake_platform::panics::Unwind;
+use overtake_platform::refusal::Cause;
 use overtake_platform::{Refusal, sandbox};
 
 use super::snapshot::{self, Image, Known};
@@ -18,6 +19,9 @@ use crate::client::context::Context;
 use crate::client::observation::Obs;
 use crate::client::operations::{Code, Inner, Kind, Task};
 use crate::names::{PER_CLIENT, who};
+
+/// How tokio's panic begins outside a runtime.
+const NO_RUNTIME: &str = "there is no reactor running";
 
 /// A client that is polled this often after one observation never becomes quiescent.
 const MAX_POLLS: usize = 10_000;
@@ -181,6 +185,13 @@ impl<'a> Execution<'a> {
     fn panicked(&self, payload: &(dyn Any + Send)) -> Result<Outcome, ProgramError> {
         match Refusal::take_recorded().map_or_else(|| Unwind::from_payload(payload), Unwind::Refused) {
             Unwind::Refused(refusal) => Err(self.request.refuse(&refusal)),
+            Unwind::Panicked(panic)
+                if panic.message.starts_with(NO_RUNTIME) && !self.request.program.profile().own_clock =>
+            {
+                let evidence = "the client needs tokio's runtime, which comes only with a server for production code";
+                let help = "add `.redis()`, `.zookeeper()`, `.mongodb()` or `.memcached(…)` to the scenario";
+                Err(self.request.refuse(&Refusal::new(Cause::MissingServer, "missing server", evidence, help)))
+            }
             Unwind::Panicked(panic) => Ok(Outcome::Panicked(without_task_ids(&panic.message))),
         }
     }
