@@ -7,7 +7,7 @@
 mod child;
 
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
-use std::sync::{PoisonError, RwLock};
+use std::sync::{Mutex, PoisonError, RwLock};
 
 #[cfg(elf)]
 pub(crate) use child::extend_deadline;
@@ -16,6 +16,8 @@ pub use child::{become_child, in_child};
 
 internal_static! {
     static CLIENTS: RwLock<()> = RwLock::new(());
+    /// A writer holds this while it waits. A busy client would otherwise take the lock again before the writer wakes.
+    static TURNSTILE: Mutex<()> = Mutex::new(());
     static IS_CHILD: AtomicBool = AtomicBool::new(false);
     static UNSETTLED: AtomicUsize = AtomicUsize::new(0);
 }
@@ -32,11 +34,15 @@ pub fn is_child() -> bool {
 
 /// No fork happens until the result is dropped.
 pub fn client_section() -> impl Sized {
-    (!is_child()).then(|| CLIENTS.read().unwrap_or_else(PoisonError::into_inner))
+    (!is_child()).then(|| {
+        drop(TURNSTILE.lock());
+        CLIENTS.read().unwrap_or_else(PoisonError::into_inner)
+    })
 }
 
 /// No hosted client runs until the result is dropped.
 pub fn exclusive() -> impl Sized {
+    let _turnstile = TURNSTILE.lock();
     CLIENTS.write().unwrap_or_else(PoisonError::into_inner)
 }
 
