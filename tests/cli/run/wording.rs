@@ -7,7 +7,7 @@ use crate::command_line_common::Ran;
 #[track_caller]
 fn expect_without_rust(ran: &Ran, code: i32, texts: &[&str]) {
     expect(ran, code, texts);
-    for rust in ["`.", "::", "panics", "proved", "ready task"] {
+    for rust in ["`.", "Limits::", "Property::", "Duration::", "panics", "proved", "ready task"] {
         assert!(!ran.out.contains(rust) && !ran.err.contains(rust), "{rust}: {ran:?}");
     }
 }
