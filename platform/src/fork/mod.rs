@@ -5,6 +5,8 @@
 
 #[cfg(elf)]
 mod child;
+#[cfg(not(elf))]
+mod portable;
 
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Mutex, PoisonError, RwLock};
@@ -13,6 +15,8 @@ use std::sync::{Mutex, PoisonError, RwLock};
 pub(crate) use child::extend_deadline;
 #[cfg(elf)]
 pub use child::{become_child, in_child};
+#[cfg(not(elf))]
+pub use portable::{become_child, in_child};
 
 internal_static! {
     static CLIENTS: RwLock<()> = RwLock::new(());
@@ -74,10 +78,4 @@ impl Drop for Unsettled {
     fn drop(&mut self) {
         UNSETTLED.fetch_sub(1, Ordering::SeqCst);
     }
-}
-
-/// Fails, because this platform does not fork.
-#[cfg(not(elf))]
-pub fn in_child<G>(_: impl Fn() -> G, _: impl Fn() -> Vec<u8>) -> Result<Vec<u8>, ChildFailed> {
-    Err(ChildFailed)
 }

@@ -45,5 +45,7 @@ pub mod ledger {
 
     pub fn lock_for_fork() -> impl Sized {}
 
+    pub fn reset_all() {}
+
     pub fn reset() {}
 }
