@@ -74,7 +74,7 @@ fn watch() {
 /// # Errors
 /// With a timeout if the thread is stuck.
 pub fn receive<T>(messages: &Receiver<T>, progress: &AtomicU64) -> Result<T, RecvTimeoutError> {
-    // The parent of a forked child takes a thread that wakes up for progress.
+    // A forked child must not poll: its parent would mistake the wake-ups for progress.
     if crate::fork::is_child() {
         return messages.recv().map_err(|_| RecvTimeoutError::Disconnected);
     }

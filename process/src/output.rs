@@ -67,7 +67,12 @@ pub fn obey(ctx: &Context, directive: &str) -> Option<String> {
     match directive.splitn(3, if is_forked { SEPARATOR } else { ' ' }).collect::<Vec<_>>()[..] {
         ["error", error] if is_forked => return Some(error.into()),
         ["panic", message] if is_forked => match message.strip_prefix(PANIC_PREFIX) {
-            Some(refusal) => Refusal::unsupported(refusal, "a client with threads, blocking calls or state in statics runs in a process, where it can use only marks, addresses and local steps of its `Context`").raise(),
+            Some(refusal) => Refusal::unsupported(
+                refusal,
+                "a client with threads, blocking calls or state in statics runs in a process, where it can use only \
+                 marks, addresses and local steps of its `Context`",
+            )
+            .raise(),
             None => std::panic::resume_unwind(Box::new(message.to_owned())),
         },
         ["mark", name] => ctx.mark(interned(name)),

@@ -151,7 +151,7 @@ impl<'w> WorldSpace<'w> {
         self.looked.rested.load(Relaxed)
     }
 
-    /// Under a clock: whether a run came to rest, or was cut, in a state without the goal of that `eventually` property.
+    /// Under a clock: whether a run came to rest, or was cut, without the goal of that `eventually` property.
     pub(crate) fn has_ended_without_goal(&self, id: PropertyId) -> bool {
         self.looked.missed.load(Relaxed) >> id & 1 == 1
     }
