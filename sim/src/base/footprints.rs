@@ -1,7 +1,8 @@
 //! The writes of each client that it has not undone, in worlds that track them.
 //!
 //! A client that takes a lock and releases it leaves no footprint. One that overwrites a value with the same value
-//! does, because that is how an update is lost.
+//! does, because that is how an update is lost. So does one that blindly replaces another client's write, even if it
+//! then happens to arrive at the same value.
 
 use std::collections::BTreeMap;
 use std::hash::{BuildHasher, DefaultHasher, Hash, Hasher};
@@ -30,6 +31,15 @@ struct Footprint {
     client: OwnerId,
 }
 
+/// The groups of records that one step has written.
+#[derive(Clone, Copy)]
+pub(crate) struct Writes<'a> {
+    /// The server has accepted a write to these, which may have changed nothing.
+    pub accepted: &'a [String],
+    /// The step replaces these whatever they hold.
+    pub blind: &'a [String],
+}
+
 /// A world without footprints hashes as if it did not have this field.
 impl Hash for Footprints {
     fn hash<H: Hasher>(&self, state: &mut H) {
@@ -47,8 +57,8 @@ impl Footprints {
         self.ignored.as_ref()
     }
 
-    /// Records a step of the client at `slot`, in which the server has accepted writes to the groups `written`.
-    pub fn record(&mut self, slot: usize, before: &[Record], after: &[Record], written: &[String]) {
+    /// Records a step of the client at `slot`.
+    pub fn record(&mut self, slot: usize, before: &[Record], after: &[Record], writes: Writes<'_>) {
         let hasher = std::hash::BuildHasherDefault::<DefaultHasher>::default();
         let mut changes = BTreeMap::<_, u64>::new();
         for (records, sign) in [(before, u64::MAX), (after, 1)] {
@@ -58,8 +68,14 @@ impl Footprints {
             }
         }
         let client = who(slot, 0);
+        // A client that releases a lock blindly has written there before.
+        let loses_a_write = |group: &&String| {
+            let mut writers = self.prints.iter().filter(|it| it.group == **group).map(|it| it.client).peekable();
+            writers.peek().is_some() && writers.all(|writer| writer != client)
+        };
+        let lost: Vec<_> = writes.blind.iter().filter(loses_a_write).collect();
         for (&(group, is_lasting), &change) in &changes {
-            if change == 0 && !written.contains(group) {
+            if change == 0 && !writes.accepted.contains(group) {
                 continue;
             }
             let is_it = |it: &Footprint| (it.client, &it.group, it.is_lasting) == (client, group, is_lasting);
@@ -70,21 +86,9 @@ impl Footprints {
             });
             let print = &mut self.prints[at];
             print.balance = print.balance.wrapping_add(change);
-            print.has_rewritten |= change == 0;
+            print.has_rewritten |= change == 0 || lost.contains(&group);
         }
         self.prints.retain(|print| print.balance != 0 || print.has_rewritten);
-        self.normalise();
-    }
-
-    /// Records a write that replaces a group whatever it holds. If that was another client's write, it is lost, even if
-    /// this client then happens to arrive at the same value.
-    pub fn record_blind_write(&mut self, slot: usize, group: &str) {
-        let client = who(slot, 0);
-        let mut prints =
-            self.prints.iter_mut().filter(|print| print.group == group && print.is_lasting).collect::<Vec<_>>();
-        if prints.iter().any(|print| print.client != client) {
-            prints.iter_mut().filter(|print| print.client == client).for_each(|print| print.has_rewritten = true);
-        }
         self.normalise();
     }
 

@@ -4,6 +4,7 @@
 //! Other steps can interleave, so the store returns its progress and is called again. A store's own actions, such as an
 //! expiry or a replica catching up, are *inner steps*. Some of them are faults with a budget.
 
+mod blind_writes;
 mod call_log;
 pub(crate) mod clock;
 mod contents;

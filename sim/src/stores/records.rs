@@ -7,7 +7,7 @@ use super::clock::Expiring;
 use super::dht::memcached::payload;
 use super::documents::options::Command;
 use super::{Answer, Call, Stores, Value, documents, redis};
-use crate::base::footprints::Footprints;
+use crate::base::footprints::{Footprints, Writes};
 use crate::base::record::{ANY_ID, Ignored, Life, Record, Shape};
 use crate::names::{Data, Text};
 
@@ -89,7 +89,7 @@ impl Stores {
             let keys = self.redis[server].take_writes();
             let name = |(database, key): &(usize, Data)| self.redis_name(server, *database, key, &ignored);
             written.extend(keys.iter().map(name));
-            blind.extend(keys.iter().filter(|(_, key)| sets_blindly(exchange.0, key)).map(name));
+            blind.extend(keys.iter().filter(|(_, key)| exchange.0.overwrites_key(key)).map(name));
         }
         for (table, old) in self.dht.iter().zip(&before.dht) {
             let version = |node: Node, key| old.nodes()[usize::from(node.0)].item(key).map(|item| item.version);
@@ -97,25 +97,19 @@ impl Stores {
             written.extend(stored.map(|(node, item)| self.item_name(node, item.key, &ignored)));
         }
         if let (Call::Documents(request), Some(Answer::Documents(response))) = exchange {
-            written.extend(overwritten_collection(request, response).map(String::from));
+            written.extend(written_collection(request, response).map(String::from));
         }
+        blind.extend(exchange.0.overwritten_item().map(|(node, key)| self.item_name(node, key, &ignored)));
+        blind.extend(exchange.0.overwritten_collection().map(String::from));
         if !written.is_empty() || self.data_print() != before.data_print() {
-            footprints.record(slot, &before.records(&ignored, 0), &self.records(&ignored, 0), &written);
+            let writes = Writes { accepted: &written, blind: &blind };
+            footprints.record(slot, &before.records(&ignored, 0), &self.records(&ignored, 0), writes);
         }
-        blind.iter().for_each(|group| footprints.record_blind_write(slot, group));
     }
 }
 
-/// Whether the call has a `SET` of this key without any option.
-fn sets_blindly(call: &Call, key: &Data) -> bool {
-    let Call::Redis(redis::Request { ask: redis::Ask::Commands(commands), .. }) = call else { return false };
-    commands
-        .iter()
-        .any(|words| matches!(&words[..], [name, set, _] if set == key && name.text().eq_ignore_ascii_case("SET")))
-}
-
 /// The collection in which the request has set a document or a field, whether or not it had that value already.
-fn overwritten_collection(request: &documents::Request, response: &documents::Response) -> Option<&'static str> {
+fn written_collection(request: &documents::Request, response: &documents::Response) -> Option<&'static str> {
     let command = Command::new(request);
     let overwrites = match &command.op {
         Op::Replace(..) | Op::LegacyUpdate(..) => true,

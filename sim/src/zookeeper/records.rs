@@ -1,8 +1,8 @@
 //! The nodes that outlive their sessions, as records.
 
-use super::ZooKeeper;
 use super::tree::{Kind, Node};
-use crate::base::footprints::Footprints;
+use super::{Request, Write, ZooKeeper};
+use crate::base::footprints::{Footprints, Writes};
 use crate::base::record::{Ignored, Life, Record, Shape};
 
 impl ZooKeeper {
@@ -24,10 +24,18 @@ impl ZooKeeper {
     }
 
     /// Credits what has changed since `before` to the client at `slot`.
-    pub(super) fn note_writes(&self, before: &Self, slot: usize, footprints: &mut Footprints) {
+    pub(super) fn note_writes(&self, before: &Self, slot: usize, request: &Request, footprints: &mut Footprints) {
         let Some(ignored) = footprints.ignored().cloned() else { return };
         let was_set = |node: &&Node| before.find(node.path).is_some_and(|at| before.nodes[at].version != node.version);
         let written: Vec<_> = self.nodes.iter().filter(was_set).map(|node| Ignored::path(node.path)).collect();
-        footprints.record(slot, &before.records(&ignored), &self.records(&ignored), &written);
+        // A multi may test a version with another of its writes.
+        let blind = match request {
+            Request::Write(Write::SetData { path, version: None, .. } | Write::Delete { path, version: None }) => {
+                Some(Ignored::path(*path))
+            }
+            _ => None,
+        };
+        let writes = Writes { accepted: &written, blind: blind.as_slice() };
+        footprints.record(slot, &before.records(&ignored), &self.records(&ignored), writes);
     }
 }

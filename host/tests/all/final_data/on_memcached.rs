@@ -47,3 +47,21 @@ fn items_may_vanish() {
     assert_contains(&passes(counter(true, None).evictions(1).serializable()), "items that may be evicted (n)");
     assert_contains(&passes(counter(true, Some(60)).key_expiries(1).serializable()), "data that expires (n)");
 }
+
+#[test]
+fn a_client_that_resets_a_counter_and_restores_its_value_has_written() {
+    let seeds = |is_blind: bool| {
+        let client = move |host: Context| async move {
+            let mut client = connect(&host).await?;
+            match client.get("n").await? {
+                None if is_blind => client.set("n", "0", None, None).await?,
+                None => _ = client.add("n", "0", None, None).await,
+                Some(_) => {}
+            }
+            client.increment("n", 1).await.map(drop)
+        };
+        scenario("a seeded counter").memcached(1).clients(2, client).serializable()
+    };
+    violates(SERIAL, seeds(true));
+    passes(seeds(false));
+}

@@ -94,3 +94,35 @@ fn generated_ids_need_no_process() {
     passes(scenario.clone());
     assert!(!scenario.has_processes());
 }
+
+#[test]
+fn a_client_that_resets_a_counter_and_restores_its_value_has_written() {
+    let seeds = |operator: &'static str| {
+        let client = move |host: Context| async move {
+            let items = items(&host).await?;
+            if items.find_one(doc! {}).await?.is_none() {
+                items.update_one(doc! { "_id": 1 }, doc! { operator: { "n": 0 } }).upsert(true).await?;
+            }
+            items.update_one(doc! { "_id": 1 }, doc! { "$inc": { "n": 1 } }).await.map(drop)
+        };
+        scenario("a seeded counter").mongodb().clients(2, client).serializable()
+    };
+    violates(SERIAL, seeds("$set"));
+    passes(seeds("$setOnInsert"));
+}
+
+#[test]
+fn a_client_that_only_takes_and_releases_a_flag_may_be_left_out() {
+    let setup = async |host: Context| items(&host).await?.insert_one(doc! { "n": 10, "busy": false }).await.map(drop);
+    let gives_up_if_stale = async |host: Context| {
+        let items = items(&host).await?;
+        let seen = count(&items).await?;
+        if items.update_one(doc! { "busy": false }, doc! { "$set": { "busy": true } }).await?.matched_count == 1 {
+            items.update_one(doc! { "n": seen }, doc! { "$inc": { "n": 1 } }).await?;
+            items.update_one(doc! {}, doc! { "$set": { "busy": false } }).await?;
+        }
+        Result::Ok(())
+    };
+    let pass = passes(scenario("a flag").mongodb().setup(setup).clients(2, gives_up_if_stale).serializable());
+    assert_contains(&pass, "left no write");
+}

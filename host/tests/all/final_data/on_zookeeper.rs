@@ -78,3 +78,25 @@ fn sequence_numbers_are_incidental() {
     };
     passes(scenario("a queue").zookeeper().node("/queue").long_waits(0).clients(2, enqueues).serializable());
 }
+
+#[test]
+fn a_client_that_resets_a_counter_and_restores_its_value_has_written() {
+    let seeds = |is_blind: bool| {
+        let client = move |host: Context| async move {
+            let zk = connect(&host).await;
+            if let (10, version) = read(&zk).await {
+                _ = zk.set_data("/n", (!is_blind).then_some(version), &b"0"[..]).await.unwrap();
+            }
+            loop {
+                let (count, version) = read(&zk).await;
+                if zk.set_data("/n", Some(version), (count + 1).to_string().into_bytes()).await.unwrap().is_ok() {
+                    break;
+                }
+            }
+        };
+        let setup = async |host: Context| _ = create(&connect(&host).await, "/n", "10", CreateMode::Persistent).await;
+        scenario("a seeded counter").zookeeper().long_waits(0).setup(setup).clients(2, client).serializable()
+    };
+    assert_contains(&violates(SERIAL, seeds(true)), "would be \"2\"");
+    passes(seeds(false));
+}

@@ -209,7 +209,7 @@ impl Ensemble {
         if reply.result.is_err() {
             counters.clear();
         } else if let Some(before) = before {
-            self.leader.note_writes(&before, slot_of(session), &mut self.footprints);
+            self.leader.note_writes(&before, slot_of(session), request, &mut self.footprints);
         }
         out.extend(events.into_iter().map(Sent::Event));
         if *request == Request::OpenSession && self.owner(session) != LEADER {
