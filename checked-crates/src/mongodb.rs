@@ -208,7 +208,7 @@ pub fn scenarios() -> Vec<Scenario> {
         mongodb_lock(", a process pauses").pauses(1),
         mongodb_lock(", a connection is lost")
             .connection_losses(1)
-            .longest_work(Duration::ZERO)
+            .start_window(Duration::ZERO)
             .reorderings(0)
             .expect_violation(LEFT),
         mongodb_lock(", a process dies").crashes(1).expect_violation(LEFT),

@@ -418,3 +418,24 @@ fn symmetry_does_not_hide_a_goal_that_names_one_client() {
         scenario("a race").redis().clients(2, race).property(wins).falsify("it wins");
     }
 }
+
+#[test]
+fn a_violation_replays_if_its_work_ends_at_the_bound_on_idle_instants() {
+    let worker = async |host: Context| {
+        let (mut redis, start) = (Redis::connect(&host).await?, Instant::now());
+        host.work("work").await;
+        redis.call("SET done 1").await?;
+        assert!(start.elapsed() < secs(1), "the work was slow");
+        Result::Ok(())
+    };
+    let poller = async |host: Context| {
+        let mut redis = Redis::connect(&host).await?;
+        while redis.call("GET done").await? == "nil" {
+            sleep(Duration::from_millis(50)).await;
+        }
+        Result::Ok(())
+    };
+    let both = scenario("a poller").redis().client("worker", worker).client("poller", poller);
+    let finding = breaks(both.start_window(Duration::ZERO).property(no_program_panics()));
+    assert!(finding.because.contains("the work was slow"), "{}", finding.because);
+}

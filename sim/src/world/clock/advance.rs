@@ -123,6 +123,15 @@ impl Scene<'_> {
             if is_tightest || rounds.iter().zip(&after.clock.clients).any(is_first) {
                 return Some(());
             }
+            // The wait ends before the timers of its last instant fire, because a replay stops there too.
+            let is_last = waits.is_unbounded && advance.to.clock.idle + 1 >= selection.wait_idle;
+            if is_last && !advance.to.scene(world, selection).follows_trace() {
+                advance.to.clock.idle += 1;
+                let mut cuts = world.cuts_mut();
+                cuts.wait_idle = true;
+                waits.unbounded_work.into_iter().for_each(|since| lower(&mut cuts.capped_work, time - since));
+                return (!is_overtime).then_some(());
+            }
             advance.to = after;
             for (slot, round) in rounds.into_iter().enumerate().filter(|(_, round)| round.poll.is_some()) {
                 advance.polls[slot] = (round.poll, advance.polls[slot].1 + 1);
@@ -138,12 +147,6 @@ impl Scene<'_> {
             let scene = advance.to.scene(world, selection);
             if scene.follows_trace() {
                 continue;
-            }
-            if waits.is_unbounded && idle >= selection.wait_idle {
-                let mut cuts = world.cuts_mut();
-                cuts.wait_idle = true;
-                waits.unbounded_work.into_iter().for_each(|since| lower(&mut cuts.capped_work, time - since));
-                return (!is_overtime).then_some(());
             }
             if waits.is_bounded || waits.is_unbounded || scene.is_before_stated_instant() {
                 continue;
