@@ -45,7 +45,6 @@ fn cell<'a>(scenarios: &'a [Scenario], row: &Row, column: Column) -> Result<Cell
             .ok_or_else(|| mistake("names a variant that has no scenario")),
         (None, Some(Gap::NothingExpires)) => Ok(Cell::Reason(rows::NOTHING_EXPIRES)),
         (None, Some(Gap::NoVerdict)) => Ok(Cell::Reason(rows::NO_VERDICT)),
-        (None, Some(Gap::NotCheckable)) => Ok(Cell::Reason(rows::NOT_CHECKABLE)),
         (None, None) => find(scenarios, row.program, Column::NoFaults)
             .filter(|scenario| *scenario.expected() != Expected::Proved)
             .map(|_| Cell::Reason(ALREADY_VIOLATED))

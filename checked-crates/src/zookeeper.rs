@@ -85,6 +85,7 @@ pub fn scenarios() -> Vec<Scenario> {
         two_forked(", a session expires").may_fail().expiries(1),
         two_forked(", no long waits, a process dies").crashes(1).restarts(1).long_waits(0),
         two_forked(", no long waits, a connection is lost").connection_losses(1).long_waits(0),
+        two_forked(", no long waits, a process pauses").may_fail().pauses(1).long_waits(0),
         hangs(forked(", cancelled").clients(1, v0_11::gives_up_once).property(property::nobody_waits_forever())),
         hangs(two_forked(", 2 servers, a connection is lost").servers(2).connection_losses(1)),
     ]

@@ -1,7 +1,7 @@
 //! The rows and columns of the table, and why some cells have no scenario.
 
 use Column::{Death, Expiry, Loss, Pause};
-use Gap::{NoVerdict, NotCheckable, NothingExpires, Only};
+use Gap::{NoVerdict, NothingExpires, Only};
 
 /// The fault that may occur once.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -45,13 +45,10 @@ pub enum Gap {
     Only(&'static str),
     NothingExpires,
     NoVerdict,
-    NotCheckable,
 }
 
 pub const NOTHING_EXPIRES: (&str, &str) = ("n/a", "Nothing that the program stores expires during a run.");
 pub const NO_VERDICT: (&str, &str) = ("?", "The search had no verdict after 10 CPU seconds.");
-pub const NOT_CHECKABLE: (&str, &str) =
-    ("!", "The check ends as *not checkable*: after a pause, a client does not repeat its run.");
 
 /// A crate with a program that uses it.
 pub struct Row {
@@ -73,7 +70,7 @@ pub const ROWS: &[Row] = &[
     row("async-redis-lock 0.4.0", &[(Death, NO_WAITS), (Loss, NO_WAITS)]),
     row("redis-lock 0.5.1", &[(Loss, ONE_TRY)]),
     row("zookeeper-client 0.8.1", &[]),
-    row("zookeeper-client 0.11.2", &[(Death, NO_WAITS), (Loss, NO_WAITS), (Pause, NotCheckable)]),
+    row("zookeeper-client 0.11.2", &[(Death, NO_WAITS), (Loss, NO_WAITS), (Pause, NO_WAITS)]),
     row(
         "zookeeper-client 0.8.1, create or watch",
         &[(Death, NO_WAITS), (Loss, NO_WAITS), (Pause, NO_WAITS), (Expiry, NO_WAITS)],

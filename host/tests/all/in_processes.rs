@@ -241,6 +241,17 @@ fn libraries_have_the_same_seeds_in_every_fork() {
 }
 
 #[test]
+fn a_client_may_use_an_address_as_a_random_number() {
+    async fn client(host: Context) {
+        let blocks = [24, 200, 3000].map(|len| vec![0u8; len]);
+        assert!(blocks.iter().flatten().all(|byte| *byte == 0));
+        host.mark_with("drawn", &format!("{:?}", blocks.each_ref().map(|block| block.as_ptr() as usize % 9973)));
+        host.work("work").await;
+    }
+    assert_eq!(violation(&in_processes().clients(1, client).properties(properties::data())), None);
+}
+
+#[test]
 fn a_client_that_blocks_forever_does_not_end_the_test_binary() {
     let blocks = |_| async { std::thread::park() };
     let verdict = scenario("stuck").redis().clients(1, blocks).properties(properties::data()).check().verdict;

@@ -1,7 +1,9 @@
-//! The global allocator: a model's blocks come from the [`arena`], all others from the allocator beneath.
+//! The global allocator: a model's blocks come from the [`arena`], those of a forked client from the [`fixed_heap`],
+//! and all others from the allocator beneath.
 #![allow(unsafe_code, reason = "an allocator")]
 
 pub mod arena;
+pub mod fixed_heap;
 #[cfg(feature = "own-allocator")]
 mod foreign;
 
@@ -23,33 +25,40 @@ impl<A> Layered<'_, A> {
     }
 }
 
-// SAFETY: the arena's blocks are disjoint, aligned, zeroed and large enough. All other blocks belong to the allocator
-// beneath, and a block's address tells which of the two it came from.
+// SAFETY: the blocks of the arena and of the fixed heap are disjoint, aligned and large enough, and the arena's are
+// zeroed. All other blocks belong to the allocator beneath, and a block's address tells which of the three it came from.
 unsafe impl<A: GlobalAlloc> GlobalAlloc for Layered<'_, A> {
     #[inline]
     unsafe fn alloc(&self, layout: Layout) -> *mut u8 {
+        let own = arena::allocate(layout).or_else(|| fixed_heap::allocate(layout));
         // SAFETY: the caller's contract is passed on.
-        arena::allocate(layout).unwrap_or_else(|| unsafe { self.beneath().alloc(layout) })
+        own.unwrap_or_else(|| unsafe { self.beneath().alloc(layout) })
     }
 
     #[inline]
     unsafe fn alloc_zeroed(&self, layout: Layout) -> *mut u8 {
+        // SAFETY: the block is new, and has at least this size.
+        let clear = |block: &*mut u8| unsafe { block.write_bytes(0, layout.size()) };
+        let own = arena::allocate(layout).or_else(|| fixed_heap::allocate(layout).inspect(clear));
         // SAFETY: the caller's contract is passed on.
-        arena::allocate(layout).unwrap_or_else(|| unsafe { self.beneath().alloc_zeroed(layout) })
+        own.unwrap_or_else(|| unsafe { self.beneath().alloc_zeroed(layout) })
     }
 
     #[inline]
     unsafe fn dealloc(&self, block: *mut u8, layout: Layout) {
-        if !arena::free(block as usize) {
-            // SAFETY: the block is not the arena's, so the allocator beneath returned it.
+        if fixed_heap::contains(block) {
+            // SAFETY: the caller passes the layout with which the block was allocated.
+            unsafe { fixed_heap::free(block, layout) }
+        } else if !arena::free(block as usize) {
+            // SAFETY: the block belongs to neither of the others, so the allocator beneath returned it.
             unsafe { self.beneath().dealloc(block, layout) }
         }
     }
 
     #[inline]
     unsafe fn realloc(&self, block: *mut u8, layout: Layout, size: usize) -> *mut u8 {
-        if arena::is_bypassed_for(block as usize) {
-            // SAFETY: the block is not the arena's, so the allocator beneath returned it.
+        if arena::is_bypassed_for(block as usize) && !fixed_heap::contains(block) {
+            // SAFETY: the block belongs to neither of the others, so the allocator beneath returned it.
             return unsafe { self.beneath().realloc(block, layout, size) };
         }
         // SAFETY: the caller guarantees that `size` is valid for the alignment. Both blocks hold the copied bytes.

@@ -7,6 +7,7 @@ use std::os::fd::{AsRawFd, BorrowedFd, OwnedFd, RawFd};
 use std::os::unix::net::UnixStream;
 
 use overtake_host::forked::{self, System};
+use overtake_platform::allocator::fixed_heap;
 use overtake_platform::fork::become_child;
 use overtake_platform::statics::ledger;
 use overtake_sim::program::machine::{Code, RealServers};
@@ -69,6 +70,7 @@ pub fn spawn(closure: &Closure, launch: &Launch, library: &str, streams: [OwnedF
                 unsafe { become_child() };
                 drop(locks);
                 ledger::reset_all();
+                fixed_heap::start(launch.seed);
                 attach(&library, &streams);
                 let code: Code = Box::new({
                     let closure = closure.0.clone();
