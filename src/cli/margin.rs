@@ -14,6 +14,7 @@ use super::exit::{Exit, Failure, Outcome};
 use super::progress::Watcher;
 use super::result::{ScenarioResult, coverage_json};
 use super::screen::{BAD, BUG, GOOD, STRONG, field, paragraph, quoted, say, styled};
+use super::wording::adapt;
 use super::{CommandLine, check, interrupts};
 
 const TIME_HELP: &str = "Time limit for all searches together; prints the lengths decided by then [default: none]";
@@ -114,13 +115,14 @@ fn details(line: &CommandLine, margin: &Margin, file: Option<String>) -> Outcome
 fn to_json(margin: &Margin, file: Option<String>) -> Value {
     let seconds = |probe: &Option<Probe>| probe.as_ref().map(|probe| probe.length.as_secs_f64());
     let passed = margin.survived.as_ref().map(|probe| &probe.checked);
+    let assumptions = passed.iter().flat_map(|it| it.assumptions());
     json!({
-        "summary": margin.to_string(),
+        "summary": adapt(&margin.to_string()),
         "survived_seconds": seconds(&margin.survived),
         "broken_seconds": seconds(&margin.broken),
         "undecided_seconds": seconds(&margin.undecided),
         "coverage": passed.and_then(|checked| checked.coverage.as_ref()).map(coverage_json),
-        "assumptions": passed.iter().flat_map(|it| it.assumptions()).map(ToString::to_string).collect::<Vec<_>>(),
+        "assumptions": assumptions.map(|it| adapt(&it.to_string())).collect::<Value>(),
         "property": margin.counterexample().map(|finding| finding.property),
         "file": file,
     })

@@ -11,6 +11,7 @@ use serde_json::{Value, json};
 use super::exit::{Exit, Outcome};
 use super::files;
 use super::names::typed_bounds;
+use super::wording::adapt;
 
 /// A finding and its file.
 pub(super) struct Written {
@@ -116,7 +117,7 @@ impl ScenarioResult {
         let findings = self.findings.iter().map(|f| {
             json!({
                 "property": f.trace.violates,
-                "because": f.trace.because,
+                "because": adapt(&f.trace.because),
                 "steps": f.trace.all_steps(),
                 "cycle": f.cycle,
                 "shortest": f.shortest,
@@ -129,7 +130,7 @@ impl ScenarioResult {
             "expected": self.expected,
             "verdict": self.verdict,
             "as_expected": self.unexpected.is_none(),
-            "why": self.why,
+            "why": self.why.as_deref().map(adapt),
             "states": self.seen.states,
             // No search begins with a depth-first probe.
             "probed": 0,
@@ -140,7 +141,7 @@ impl ScenarioResult {
             "collision_odds": self.collision_odds,
             "program_runs": self.program_runs,
             "taken_to_be_alike": self.taken_to_be_alike,
-            "assumptions": self.assumptions,
+            "assumptions": self.assumptions.iter().map(|it| adapt(it)).collect::<Value>(),
             "coverage": self.coverage.as_ref().map(coverage_json),
             "findings": findings.collect::<Vec<_>>(),
         })

@@ -7,7 +7,7 @@ use overtake_sim::world::{Cuts, Selection, World, seconds};
 
 use crate::scenario::Scenario;
 
-/// What a pass on production code covers, besides the scenario's clients and faults.
+/// The bounds that a pass on production code covers, besides the scenario's clients and faults.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Coverage {
@@ -175,7 +175,8 @@ impl Coverage {
         let others = [
             Some(format!("clock skew of {}", time(self.clock_skew))),
             threads.is_none().then(|| format!("{reorderings} of tasks or select! branches")),
-            Some(format!("{} of random numbers", count(self.random_streams, "sampled stream"))),
+            (self.random_streams > 0)
+                .then(|| format!("{} of random numbers", count(self.random_streams, "sampled stream"))),
         ];
         let others = others.into_iter().flatten().collect::<Vec<_>>();
         let overtakes = self.overtakes.map(|most| {

@@ -41,11 +41,23 @@ pub enum ExploreError {
 /// initial state if there is none. The scenario must already have the trace's bounds. Port 0 picks a free port.
 ///
 /// # Errors
-/// When it does not start, or a step of the trace is no longer possible.
+/// If it does not start, or a step of the trace is no longer possible.
 pub fn explore(
     scenario: &Scenario,
     trace: Option<&Trace>,
     port: u16,
+    ready: impl FnOnce(&str),
+) -> Result<Infallible, ExploreError> {
+    explore_with_wording(scenario, trace, port, str::to_owned, ready)
+}
+
+/// Like [`explore`], and passes each note on a property through `wording` before it is shown.
+#[doc(hidden)]
+pub fn explore_with_wording(
+    scenario: &Scenario,
+    trace: Option<&Trace>,
+    port: u16,
+    wording: fn(&str) -> String,
     ready: impl FnOnce(&str),
 ) -> Result<Infallible, ExploreError> {
     // Only runs reveal how production code must be run, for example in processes.
@@ -67,7 +79,7 @@ pub fn explore(
     let other_routes = stateright::routes(scenario).map_err(ExploreError::Scenario)?;
     #[cfg(not(feature = "explorer"))]
     let other_routes = |_: &Request| None;
-    Explorer { scenario, world: &world, recorded: recorded.zip(trace) }.serve(port, other_routes, ready)
+    Explorer { scenario, world: &world, recorded: recorded.zip(trace), wording }.serve(port, other_routes, ready)
 }
 
 /// Serves a counterexample in the world in which the check found it, whose bounds may exceed the scenario's.
@@ -79,7 +91,7 @@ pub(crate) fn explore_finding(
     ready: impl FnOnce(&str),
 ) -> Result<Infallible, ExploreError> {
     let taken = replay(world, &trace.all_steps()).map_err(ExploreError::Stale)?;
-    Explorer { scenario, world, recorded: Some((taken, trace)) }.serve(port, |_| None, ready)
+    Explorer { scenario, world, recorded: Some((taken, trace)), wording: str::to_owned }.serve(port, |_| None, ready)
 }
 
 /// The status code, content type and body of an HTTP response.
@@ -91,6 +103,7 @@ struct Explorer<'a> {
     scenario: &'a Scenario,
     world: &'a World,
     recorded: Option<(Vec<Taken>, &'a Trace)>,
+    wording: fn(&str) -> String,
 }
 
 impl Explorer<'_> {
@@ -166,6 +179,7 @@ impl Explorer<'_> {
         let cycle = recorded.map(|trace| trace.cycle.clone()).unwrap_or_default();
         let mut notes = self.judged(taken, cycle.len());
         notes.extend(self.world.error().map(|error| (true, error.to_string())));
+        notes.iter_mut().for_each(|(_, note)| *note = (self.wording)(note));
         let bad = notes.iter().find(|(bad, _)| *bad).map(|(_, note)| note.trim_start_matches("✘ ").to_owned());
         let shown = Trace {
             title: format!("{} ({})", self.scenario.name(), self.scenario.bounds()),

@@ -54,7 +54,7 @@ fn lost(moment: &Moment<'_>) -> Vec<String> {
         Frame::Event(kind, path) => format!("{name} never hears that {}", event(&path.short(), kind)),
         Frame::Session(_) => format!("{name} is not told what became of the connection"),
         Frame::Reply(_) => {
-            format!("the answer ({frame}) never reaches {name}, though ZooKeeper has done what it was asked")
+            format!("the reply ({frame}) never reaches {name}, though ZooKeeper has done what it was asked")
         }
     });
     requests.chain(frames).collect()

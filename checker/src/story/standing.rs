@@ -118,7 +118,7 @@ fn waits(client: &ClientView<'_>, end: &View<'_>, known: &History<'_>, told: &mu
     let calls = client
         .unanswered()
         .filter(|_| client.outcome().is_none())
-        .map(|call| format!("{} waits for the answer to {call}", named(client.name())));
+        .map(|call| format!("{} waits for the reply to {call}", named(client.name())));
     paths.into_iter().map(fact).chain(calls).collect()
 }
 

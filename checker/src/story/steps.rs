@@ -15,8 +15,8 @@ pub(super) fn step(moment: &Moment<'_>) -> String {
         Action::Reply { asked, answer } if asked.starts_with("create ") && answer.starts_with("created ") => {
             format!("{name} learns that it has {answer}")
         }
-        Action::Reply { asked, answer } if asked.is_empty() => format!("{name} gets the answer: {answer}"),
-        Action::Reply { asked, answer } => format!("{name} gets the answer to {asked}: {answer}"),
+        Action::Reply { asked, answer } if asked.is_empty() => format!("{name} gets the reply: {answer}"),
+        Action::Reply { asked, answer } => format!("{name} gets the reply to {asked}: {answer}"),
         Action::Event { path, kind } => format!("{name} is told that {}", event(path, *kind)),
         Action::Connection(state) => format!("{name} {}", learns(*state)),
         Action::Notice => format!("{name} {}", learns(SessionState::Expired)),
@@ -36,7 +36,7 @@ pub(super) fn step(moment: &Moment<'_>) -> String {
             }
         }
         Action::AskAndLeave { server } => {
-            format!("{name} asks {} for its session and goes away before the answer", server_name(*server))
+            format!("{name} asks {} for its session and goes away before the reply", server_name(*server))
         }
         Action::GiveUp => {
             format!("{name}'s library declares the session expired by its own clock; ZooKeeper does not know")
@@ -78,8 +78,8 @@ pub(super) fn step(moment: &Moment<'_>) -> String {
         Action::Call { call, outcome, .. } => {
             format!("the store carries out {name}'s call: {call}{}", outcome_text(outcome.as_deref()))
         }
-        Action::Answer { call, answer } => format!("{name} gets the answer to {call}: {answer}"),
-        Action::NoAnswer { call, why } => format!("{name} gets no answer to {call}; {}", unanswered(*why)),
+        Action::Answer { call, answer } => format!("{name} gets the reply to {call}: {answer}"),
+        Action::NoAnswer { call, why } => format!("{name} gets no reply to {call}; {}", unanswered(*why)),
         Action::Duplicate { call } => format!("{name}'s call is sent twice: {call}"),
         Action::Ring { .. } | Action::Commit { .. } | Action::Resync { .. } => {
             detail.to_string().replacen(": ", " ", 1)
@@ -121,7 +121,7 @@ fn outcome_text(outcome: Option<&str>) -> String {
 
 fn unanswered(why: Unanswered) -> &'static str {
     match why {
-        Unanswered::Done => "it was carried out, but the answer is lost",
+        Unanswered::Done => "it was carried out, but the reply is lost",
         Unanswered::Lost => "it never arrived",
         Unanswered::Late => "it may still arrive",
     }

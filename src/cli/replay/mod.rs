@@ -157,7 +157,9 @@ fn replay_scenario(line: &CommandLine, file: &Path, trace: &Trace, how: &Replayi
     }
     if let (true, Replayed::Violates(run)) = (how.html, &replay.outcome) {
         let command = format!("{} replay {}", line.program, quoted(&file.display().to_string()));
-        write_page(file, &page_with_command(&run.world, &run.taken, &replay.trace, &command), how)?;
+        let (title, because) = (wording::adapt(&replay.trace.title), wording::adapt(&replay.trace.because));
+        let shown = Trace { title, because, ..replay.trace.clone() };
+        write_page(file, &page_with_command(&run.world, &run.taken, &shown, &command), how)?;
     }
     let judged = how.guard.then(|| guarded(|| judge_scenario(&line.scenarios, &replay, &how.options())));
     let report = conclude(Report::of(&replay, judged.transpose().map_err(Failure::bad_input)?), &replay.trace, how)?;

@@ -11,6 +11,7 @@ use overtake_checker::{Trace, Verdict};
 use serde_json::{Value, json};
 
 use crate::cli::exit::{Exit, Failure};
+use crate::cli::wording::adapt;
 
 pub(super) struct Report {
     pub exit: Exit,
@@ -118,7 +119,7 @@ impl Report {
         json!({
             "file": file.display().to_string(),
             "outcome": self.outcome,
-            "sentence": self.sentence,
+            "sentence": adapt(&self.sentence),
             "exit": self.exit as u8,
             "notes": self.notes,
             "search": search,

@@ -14,7 +14,7 @@ pub(super) fn scenario(name: &str, rest: &str) -> String {
 }
 
 /// The only file in `findings` with this extension.
-fn finding(folder: &Folder, extension: &str) -> String {
+pub(super) fn finding(folder: &Folder, extension: &str) -> String {
     let [name] = &folder.files("findings").into_iter().filter(|name| name.ends_with(extension)).collect::<Vec<_>>()[..]
     else {
         panic!("{:?}", folder.files("findings"))

@@ -1,8 +1,12 @@
 //! Messages about commands use the terms of flags and `overtake.toml`, and none of Rust.
 
-use super::config::{scenario, with_config};
-use super::{expect, run};
-use crate::command_line_common::Ran;
+use std::io::{BufRead, BufReader, Read, Write};
+use std::net::TcpStream;
+use std::process::Stdio;
+
+use super::config::{finding, scenario, with_config};
+use super::{command, expect, folder, run};
+use crate::command_line_common::{Ran, overtake, ran};
 
 #[track_caller]
 fn expect_without_rust(ran: &Ran, code: i32, texts: &[&str]) {
@@ -28,6 +32,50 @@ fn a_file_names_keys() {
     expect_without_rust(&folder.run(&["check", "count"]), 1, &[&advice[..], &["(expected: holds)"]].concat());
     expect_without_rust(&folder.run(&[]), 1, &advice);
     expect_without_rust(&folder.run(&["list"]), 0, &["count holds"]);
+}
+
+#[track_caller]
+fn names_without_rust(text: &str, advice: &str) {
+    assert!(text.contains(advice) && !text.contains("`.") && !text.contains("Limits::"), "{text}");
+}
+
+#[test]
+fn json_and_junit_name_flags() {
+    for (flags, client, advice) in [("", "racy", "`--check CMD`"), ("--time 1ms", "lock 2", "raise --time,")] {
+        let folder = folder();
+        let found = ran(&mut command(&folder, &format!("--json --junit report.xml {flags}"), client));
+        names_without_rust(&found.json().to_string(), advice);
+        names_without_rust(&folder.read("report.xml"), advice);
+    }
+}
+
+#[test]
+fn pages_and_replays_name_keys() {
+    let folder = with_config(&scenario("count", "command = './client racy'"));
+    expect(&folder.run(&["check", "count"]), 1, &[]);
+    let trace = finding(&folder, ".trace");
+    names_without_rust(&folder.run(&["replay", &trace, "--html", "--json"]).out, "`check = ");
+    names_without_rust(&folder.read(&finding(&folder, ".html")), "`check");
+
+    let mut explorer =
+        overtake(&folder).args(["explore", &trace, "--port", "0"]).stdout(Stdio::piped()).spawn().unwrap();
+    let mut lines = BufReader::new(explorer.stdout.take().unwrap()).lines().map(Result::unwrap);
+    let page = lines.find_map(|line| {
+        let (address, path) = line.trim().strip_prefix("http://")?.split_once('/')?;
+        let (mut stream, mut page) = (TcpStream::connect(address).ok()?, String::new());
+        write!(stream, "GET /{path} HTTP/1.0\r\nHost: {address}\r\n\r\n").ok()?;
+        stream.read_to_string(&mut page).ok().map(|_| page)
+    });
+    explorer.kill().unwrap();
+    explorer.wait().unwrap();
+    names_without_rust(&page.unwrap(), "`check = ");
+}
+
+#[test]
+fn a_failing_client_is_not_a_fault() {
+    let found = run("--clients 1 -v", "expect 1");
+    expect(&found, 1, &["■ ends with", "■ a client fails", "gets the reply to GET count"]);
+    assert!(!found.out.contains('✕'), "{}", found.out);
 }
 
 #[test]

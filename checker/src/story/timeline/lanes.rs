@@ -83,7 +83,7 @@ pub(super) fn client_lane(views: &[View<'_>], moments: &[Moment<'_>], slot: usiz
             StepKind::Interrupt if moment.taken.detail.action == Action::Pause => "✕ paused for two minutes",
             StepKind::Interrupt => "✕ call interrupted",
             StepKind::GiveUp => "✕ declares its session expired",
-            StepKind::NoAnswer => "✕ gets no answer",
+            StepKind::NoAnswer => "✕ gets no reply",
             StepKind::Duplicate => "✕ call sent twice",
             _ => continue,
         };
@@ -92,7 +92,7 @@ pub(super) fn client_lane(views: &[View<'_>], moments: &[Moment<'_>], slot: usiz
     for moment in moments {
         let (was, is) = (moment.before.client(slot), moment.after.client(slot));
         if let (None, Some(Outcome::Failed(why) | Outcome::Panicked(why))) = (was.outcome(), is.outcome()) {
-            lane.notes.push(Note { at: moment.number, text: format!("✕ ends with {why}"), tone: Tone::Bad });
+            lane.notes.push(Note { at: moment.number, text: format!("■ ends with {why}"), tone: Tone::Bad });
         }
     }
     lane.pauses = pauses(moments, slot);

@@ -55,7 +55,14 @@ impl Timeline {
         if let Some(ids) = self.ids() {
             out += &format!("{:MARGIN$}({ids})\n", "");
         }
-        let signs = [('┃', "lasts"), ('┊', "not connected"), ('╏', "paused"), ('✕', "a fault"), ('✗', "the violation")];
+        let signs = [
+            ('┃', "lasts"),
+            ('┊', "not connected"),
+            ('╏', "paused"),
+            ('✕', "a fault"),
+            ('■', "a client fails"),
+            ('✗', "the violation"),
+        ];
         let signs = signs.iter().filter(|(sign, _)| out.contains(*sign)).map(|(sign, what)| format!("{sign} {what}"));
         let signs = signs.collect::<Vec<_>>().join("   ");
         if signs.is_empty() { out } else { format!("{out}\n{signs}\n") }

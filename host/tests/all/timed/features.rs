@@ -249,6 +249,17 @@ fn ready_tasks_run_in_another_order() {
 }
 
 #[test]
+fn a_pass_does_not_mention_random_numbers_if_no_client_draws_any() {
+    let worker = alone(async |host| {
+        host.work("work").await;
+        Ok(())
+    });
+    let coverage = holds(worker.redis().longest_work(Duration::ZERO));
+    assert_eq!(coverage.random_streams, 0);
+    assert!(!coverage.lines().concat().contains("random"), "{:?}", coverage.lines());
+}
+
+#[test]
 fn random_streams_include_the_extremes() {
     for extreme in [0, 999] {
         let draws = alone(move |host| async move {
