@@ -39,7 +39,7 @@ pub fn check_for_expected(scenario: &Scenario, options: &Options) -> Result<Chec
     check(scenario, &options)
 }
 
-/// The finding that the scenario is expected to end with, if it is there.
+/// Returns the finding that the scenario expects, if the check produced it.
 pub fn expected_finding<'a>(scenario: &Scenario, checked: &'a Checked) -> Option<&'a Finding> {
     let Expected::Falsified(property) = scenario.expected() else {
         return None;
@@ -69,7 +69,7 @@ pub fn as_expected(scenario: &Scenario, checked: &Checked) -> Result<(), String>
     Err(format!("expected {}, but {instead}", scenario.expected()))
 }
 
-/// One scenario.
+/// The manifest's entry for one scenario.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Entry {
     /// The name.
@@ -78,19 +78,20 @@ pub struct Entry {
     pub bounds: String,
     /// [`Expected`] as text.
     pub expected: String,
-    /// Distinct states; `None` where the scenario must break, or is too large to be counted.
+    /// The number of distinct states. It is `None` if a violation is expected, or the state space is too large to
+    /// count.
     pub states: Option<usize>,
-    /// Pairs of them with a step between; `None` likewise.
+    /// The number of pairs of states that a step connects. It is `None` in the same cases.
     pub transitions: Option<usize>,
     /// The distance to the farthest state (0 if states are not counted), or the length of the shortest counterexample.
     pub depth: usize,
 }
 
 impl Entry {
-    /// The entry of a scenario that was just checked.
+    /// Creates the entry for a scenario that was just checked.
     ///
     /// # Errors
-    /// A sentence, when the verdict is not the expected one.
+    /// If the verdict is not the expected one.
     pub fn of(scenario: &Scenario, checked: &Checked) -> Result<Self, String> {
         as_expected(scenario, checked).map_err(|why| format!("{:?}: {why}", scenario.name()))?;
         let story = expected_finding(scenario, checked);
@@ -110,7 +111,7 @@ impl Entry {
 /// States up to which a world is counted.
 const COUNTED: usize = 50_000;
 
-/// The size of a world without reductions, where that can be counted.
+/// Returns the size of a world's unreduced state space, if it can be counted.
 pub fn size_of(world: &World) -> Option<Behaviours> {
     let reductions = Reductions { renumber: true, ..Reductions::NONE };
     behaviours(&WorldSpace::new(world, reductions, &[]), COUNTED)
@@ -162,7 +163,7 @@ impl FromStr for Entry {
     }
 }
 
-/// Every scenario, in the order of the registry.
+/// The entries of all scenarios, in the order of the catalogue.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Manifest {
     /// The scenarios.
@@ -202,7 +203,7 @@ impl FromStr for Manifest {
 }
 
 impl Manifest {
-    /// The entry of that name.
+    /// Returns the entry with this name.
     pub fn get(&self, name: &str) -> Option<&Entry> {
         self.entries.iter().find(|entry| entry.name == name)
     }
@@ -219,7 +220,7 @@ impl Manifest {
         self
     }
 
-    /// Where a fresh manifest differs from this one, one sentence a scenario. The order does not count.
+    /// Describes how a fresh manifest differs from this one, in one sentence per scenario. Order is ignored.
     pub fn differences(&self, fresh: &Manifest) -> Vec<String> {
         let mut differences = Vec::new();
         for entry @ Entry { name, .. } in &fresh.entries {

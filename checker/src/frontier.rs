@@ -18,9 +18,9 @@ pub struct Frontier {
     pub breaking: Vec<(Budget, Vec<&'static str>)>,
     /// The maximal sets that it survives: proved by exhaustive search.
     pub surviving: Vec<Budget>,
-    /// Sets that were not decided, and why. Those that break it may not be minimal then.
+    /// The undecided sets, each with the reason. If there are any, the breaking sets may not be minimal.
     pub undecided: Vec<(Budget, String)>,
-    /// Searches done.
+    /// The number of searches.
     pub searches: usize,
 }
 
@@ -51,7 +51,7 @@ fn budgets(bounds: Budget, most: u32) -> Vec<Budget> {
 /// kinds of faults that cannot occur.
 ///
 /// # Errors
-/// A sentence, when a program breaks the rules.
+/// If a program cannot be checked.
 pub fn frontier(
     scenario: &Scenario,
     bounds: Budget,

@@ -14,7 +14,7 @@ use crate::scenario::Scenario;
 /// The longest time that is tried, unless the scenario states a longer one. All times here are milliseconds.
 const DEFAULT_LIMIT: u64 = 120_000;
 
-/// What a margin is measured in.
+/// The quantity that a margin measures.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Dimension {
@@ -92,7 +92,7 @@ impl Probe {
 #[derive(Debug)]
 #[non_exhaustive]
 pub struct Margin {
-    /// What was varied.
+    /// The quantity that was varied.
     pub dimension: Dimension,
     /// The longest length at which nothing was found; `None` if there is none.
     pub survived: Option<Probe>,

@@ -1,4 +1,4 @@
-//! Everything that is checked: scenarios on locks and data, public bugs, mutants, and the properties.
+//! The built-in properties, and the catalogue of scenarios on locks, data, public bugs and mutants.
 #[cfg(feature = "catalogue")]
 pub mod bugs;
 mod compat;

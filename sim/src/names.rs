@@ -1,9 +1,9 @@
-//! Names: the parts of a value that matter only by equality or by order.
+//! Ids: the parts of a value that matter only by equality or by order.
 //!
-//! Three kinds occur in a world with ZooKeeper: **sequence numbers** (the ten digits behind a
-//! sequential node), **zxids**, and **owners** (a session or a unique id, both of which belong to a
-//! client). Values keep them apart from their text, so that a whole world can be renumbered without
-//! looking into strings, and so that two worlds that differ only in such numbers can be made one.
+//! A world with ZooKeeper has three kinds: **sequence numbers** (the ten digits at the end of a sequential node),
+//! **zxids**, and **owners** (a session or a unique id, each of which belongs to a client). Values store ids separately
+//! from their text. A whole state can thus be renumbered without parsing strings, and states that differ only in such
+//! ids can be merged.
 
 mod bytes;
 mod data;
@@ -62,7 +62,7 @@ pub fn who(slot: usize, index: usize) -> OwnerId {
     (slot as u16) * PER_CLIENT + index as u16
 }
 
-/// The client's place in the world.
+/// The slot of the client that owns the id.
 pub fn slot_of(who: OwnerId) -> usize {
     (who / PER_CLIENT) as usize
 }
@@ -79,8 +79,8 @@ pub(crate) fn session_behind(digits: OwnerId) -> OwnerId {
     if is_turned { !digits } else { digits }
 }
 
-/// The number that a program sees as the id of a session. All but the last four hexadecimal digits are fixed,
-/// so that the id is found again in a program's memory, and nothing else is taken for one.
+/// The session id that a program sees. All but the last four hexadecimal digits are fixed, so that the id can be found
+/// in a program's memory without false matches.
 pub fn session_number(session: OwnerId) -> i64 {
     0x01A7_3C59_E1D4_0000 | i64::from(session)
 }
@@ -105,7 +105,7 @@ const WIDE_BITS: u32 = 20;
 /// to 2²⁰ of them. The first [`PER_CLIENT`] are the same as in a world.
 ///
 /// # Panics
-/// When the client has drawn all of its ids, or the slot is above 4094.
+/// If the client has drawn all of its ids, or the slot is above 4094.
 pub fn many_ids(slot: usize, index: usize) -> u32 {
     assert!(slot < 4095 && index < 1 << WIDE_BITS, "client {slot} has drawn all of its 2^{WIDE_BITS} unique ids");
     match index < PER_CLIENT.into() {
@@ -114,20 +114,20 @@ pub fn many_ids(slot: usize, index: usize) -> u32 {
     }
 }
 
-/// One name inside a value.
+/// One id inside a value.
 #[derive(Debug)]
 pub enum Id<'a> {
     /// A sequence number; renumbering keeps the order.
     Sequence(&'a mut i32),
-    /// A transaction number; renumbering keeps the order. 0 stands for "not tracked".
+    /// A transaction id; renumbering keeps the order. It is 0 if zxids are not tracked.
     Zxid(&'a mut u32),
     /// A session or unique id; renumbering follows the permutation of the clients.
     Owner(&'a mut OwnerId),
 }
 
-/// A value whose names can be visited, always in the same order.
+/// A value whose ids can be visited, always in the same order.
 pub trait VisitIds {
-    /// Calls `visit` for every name.
+    /// Calls `visit` for every id.
     fn names(&mut self, visit: &mut dyn FnMut(Id<'_>));
 }
 
@@ -147,11 +147,11 @@ impl<T: VisitIds> VisitIds for Option<T> {
     }
 }
 
-/// Most sequence numbers, and most owners, in one text.
+/// The maximum number of sequence numbers, and of owners, in one text.
 pub const HOLES: usize = 4;
 
-/// A text (a path, a child's name, a node's data) with its names kept apart. Copied and compared
-/// as a few numbers; the fixed pieces are interned for the life of the process.
+/// A string, such as a path or a node's data, whose ids are stored separately. It is copied and compared as a few
+/// integers. Its fixed parts are interned until the process ends.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub struct Text {
     template: u32,
@@ -161,7 +161,7 @@ pub struct Text {
     pub who: [OwnerId; HOLES],
 }
 
-/// The name of a node that no service holds any more, when the world forgets such names.
+/// The sequence number of a deleted node, in a search that forgets the names of deleted nodes.
 pub const GONE: i32 = -1;
 
 /// The number of a template depends on what the process has seen before; what is hashed must not, because symmetry
@@ -187,7 +187,7 @@ impl Text {
     /// [`full`](Self::full) gives any text back as it was.
     ///
     /// # Panics
-    /// When one text holds more than [`HOLES`] sequence numbers or owners.
+    /// If one text holds more than [`HOLES`] sequence numbers or owners.
     pub fn new(text: &str) -> Self {
         let found = sandbox::forever(|| Self::parse(text));
         found.unwrap_or_else(|| {
@@ -247,7 +247,7 @@ impl Text {
     /// finished text.
     ///
     /// # Panics
-    /// When it holds [`HOLES`] sequence numbers already.
+    /// If it holds [`HOLES`] sequence numbers already.
     pub fn with_seq(self, number: i32) -> Self {
         let t = template(self.template);
         let used = t.seqs;
@@ -308,7 +308,7 @@ impl Text {
         template(self.template).seqs.checked_sub(1).map(|i| self.seq[i])
     }
 
-    /// The text with short names, for people: `/lock/n-3`, `/lock/id 2.0-lock-3`.
+    /// The text with abbreviated ids, for display: `/lock/n-3`, `/lock/id 2.0-lock-3`.
     pub fn short(self) -> String {
         self.render(
             |seq| {

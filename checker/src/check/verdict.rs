@@ -10,7 +10,7 @@ use super::coverage::Coverage;
 use super::reason::Reason;
 use crate::search::{Limits, Seen};
 
-/// How to check.
+/// The options of a check.
 #[derive(Clone, Debug)]
 pub struct Options {
     /// The state-space reductions to use.
@@ -32,7 +32,7 @@ impl Options {
     }
 }
 
-/// What a check has established.
+/// The verdict of a check.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Verdict<F = Vec<Finding>> {
     /// Every state within the bounds was visited, every property holds, and every `sometimes` was reached.
@@ -108,7 +108,7 @@ impl Checked {
         }
     }
 
-    /// What a proof rests on besides the scenario's [bounds](crate::Scenario::bounds). Other verdicts have none.
+    /// The assumptions of a proof, besides the scenario's [bounds](crate::Scenario::bounds). Other verdicts have none.
     pub fn assumptions(&self) -> &[Assumption] {
         &self.assumptions
     }

@@ -16,7 +16,7 @@ use crate::property::Property as Rule;
 use crate::scenario::Scenario;
 use crate::story::Timeline;
 
-/// A world without reductions as a model of stateright's. Its world is not freed before the process ends.
+/// An unreduced world as a stateright model. The world is leaked, so it lives until the process ends.
 pub struct WorldModel {
     /// The world.
     pub world: &'static World,
@@ -24,7 +24,7 @@ pub struct WorldModel {
     engine: Mutex<Engine<'static>>,
 }
 
-/// A step, by the name that it has in traces.
+/// A step, identified by its text in traces.
 #[derive(Clone)]
 pub struct Action(Taken);
 
@@ -57,10 +57,10 @@ impl Hash for State {
 }
 
 impl WorldModel {
-    /// The model of a scenario.
+    /// Creates the model of a scenario.
     ///
     /// # Errors
-    /// A sentence, when the scenario makes no world.
+    /// If the scenario is invalid.
     pub fn new(scenario: &Scenario) -> Result<Self, String> {
         let world: &World = Box::leak(Box::new(scenario.world()?));
         let rules = scenario.all_properties().to_vec();

@@ -1,4 +1,4 @@
-//! From a path in a reduced space to steps in the world as it is, and back from the text of a trace.
+//! Converts paths in a reduced state space, and the text of traces, to steps of the unreduced world.
 
 use std::fmt;
 
@@ -21,9 +21,9 @@ pub struct Taken {
     pub step: Step,
     /// Its text in a trace.
     pub text: String,
-    /// The same as a value.
+    /// Its structured description.
     pub detail: Detail,
-    /// Watch events that it sent.
+    /// The number of watch events that it sent.
     pub notified: u8,
     /// The state after it.
     pub state: Vec<u32>,
@@ -34,7 +34,7 @@ pub struct Taken {
 pub struct Enabled {
     /// The steps.
     pub steps: Vec<Taken>,
-    /// Whether nothing but faults is among them.
+    /// Whether the state is quiescent, that is, only faults are enabled.
     pub at_rest: bool,
 }
 
@@ -102,7 +102,7 @@ fn strike_late(plain: &mut Engine<'_>, taken: &mut [Taken]) {
     }
 }
 
-/// Takes the steps, one after the other; `None` when one of them is not enabled.
+/// Takes the steps in order. Returns `None` if one of them is not enabled.
 pub fn take(plain: &mut Engine<'_>, state: &[u32], steps: impl Iterator<Item = Step>) -> Option<Vec<Taken>> {
     let mut taken: Vec<Taken> = Vec::new();
     for step in steps {
@@ -116,11 +116,11 @@ pub fn take(plain: &mut Engine<'_>, state: &[u32], steps: impl Iterator<Item = S
 /// Why a trace no longer applies.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Stale {
-    /// Number of the step in the trace, from 1.
+    /// The number of the step in the trace, starting at 1.
     pub number: usize,
     /// The step that is not enabled.
     pub step: String,
-    /// The steps that are.
+    /// The steps that are enabled instead.
     pub enabled: Vec<String>,
 }
 
@@ -176,7 +176,7 @@ pub fn replay(world: &World, steps: &[String]) -> Result<Vec<Taken>, Stale> {
     Ok(taken)
 }
 
-/// Why a run violates the property; `None` when it does not. The last `cycle` steps are those that repeat for ever.
+/// Describes how a run violates the property, or returns `None`. The last `cycle` steps repeat forever.
 pub fn judge(world: &World, taken: &[Taken], cycle: usize, property: &Property) -> Option<String> {
     let mut engine = Engine::new(world, Reductions::NONE);
     let initial = engine.initial();

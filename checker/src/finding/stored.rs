@@ -22,7 +22,7 @@ pub enum Replayed<R = Run> {
     ViolatesNothing(R),
     /// A step cannot be taken any more.
     Stale(Stale),
-    /// A program broke the rules on the way.
+    /// A program turned out not to be checkable.
     NotCheckable(String),
 }
 
@@ -35,7 +35,7 @@ pub struct Run {
     pub world: World,
     /// The steps.
     pub taken: Vec<Taken>,
-    /// How many of the last steps repeat for ever.
+    /// How many of the last steps repeat forever.
     pub cycle: usize,
 }
 
@@ -97,7 +97,7 @@ pub fn matching_note(trace: &Trace, kept: usize, inserted: usize) -> String {
 /// Steps are matched by their structure, and former names of built-in scenarios and properties are understood.
 ///
 /// # Errors
-/// A sentence, when there is no such scenario, no such property, or no world with such bounds.
+/// If the scenario or the property does not exist, or the trace's bounds are invalid.
 pub fn replay(scenarios: &[Scenario], trace: &Trace) -> Result<Replayed, String> {
     Ok(replay_stored(scenarios, trace)?.outcome)
 }
@@ -269,7 +269,7 @@ fn dropped_property<'a>(scenarios: &'a [Scenario], trace: &Trace) -> Option<&'a 
 /// The scenario that a trace names, with the trace's clients and faults.
 ///
 /// # Errors
-/// A sentence, when there is no such scenario, or no world with such bounds.
+/// If the scenario does not exist, or the trace's bounds are invalid.
 pub fn bounded_as(scenarios: &[Scenario], trace: &Trace) -> Result<Scenario, String> {
     let scenario = scenario_of(scenarios, trace)?;
     let mut budget = Budget::default();

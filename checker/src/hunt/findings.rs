@@ -1,4 +1,4 @@
-//! Findings of a hunt: written at once as they are found, and shrunk at the end.
+//! The findings of a hunt. Each is written as soon as it is found, and shrunk when the hunt ends.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -26,15 +26,15 @@ const AS_FOUND: &str = "found";
 /// The first run that violates a property.
 #[derive(Clone, Debug)]
 pub struct Finding {
-    /// Number of the run.
+    /// The number of the run.
     pub run: u64,
-    /// The trace as it was found.
+    /// The trace before shrinking.
     pub found: Trace,
     /// The shrunk trace.
     pub shrunk: Option<Trace>,
-    /// Why it may not be minimal, or was not shrunk.
+    /// The reasons why the trace may not be minimal, or was not shrunk.
     pub doubts: Vec<String>,
-    /// The file of the shrunk trace, or else of the found one.
+    /// The file of the shrunk trace, or of the original one if it was not shrunk.
     pub file: PathBuf,
 }
 
@@ -158,7 +158,7 @@ impl Finding {
         Ok(())
     }
 
-    /// The file of the trace as it was found, in the folder of its hunt.
+    /// The file of the original trace in the hunt's directory.
     pub fn found_file(&self, folder: &Path) -> PathBuf {
         let mut stored = traces(&folder.join(AS_FOUND)).into_iter();
         stored

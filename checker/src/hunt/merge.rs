@@ -6,12 +6,12 @@ use std::path::{Path, PathBuf};
 use super::sampling::Shard;
 use super::{Finding, Progress, Trouble, findings};
 
-/// Merges hunts that did shards or adjoining ranges of the same runs into the folder `to`. Its files are then those of
-/// one hunt that did all the runs.
+/// Merges hunts that covered shards or adjoining ranges of the same runs into the directory `to`. The resulting files
+/// equal those of a single hunt over all the runs.
 ///
 /// # Errors
-/// When a folder holds no hunt, the hunts differ, runs between them are missing, `to` holds runs that would be lost, or
-/// a file cannot be written.
+/// If a directory holds no hunt, the hunts differ, runs between them are missing, `to` holds runs that would be lost,
+/// or a file cannot be written.
 pub fn merge(folders: &[PathBuf], to: &Path) -> Result<(Progress, BTreeMap<String, Finding>), Trouble> {
     let mut parts: Vec<Progress> = Vec::new();
     for folder in folders {

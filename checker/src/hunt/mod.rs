@@ -1,8 +1,8 @@
-//! Hunts: many simulated runs of a scenario, for spaces that are too large to be searched. They can be killed and go on later.
+//! Hunts: many random runs of a scenario whose state space is too large to search. A hunt can be killed and resumed.
 //!
-//! Runs are numbered, and the seed of a run follows from the hunt's seed and its number. They are done in blocks, on all threads. A
-//! trace is written as soon as a run violates a property, and the progress after each block, so the files end up the same whatever
-//! the number of threads, and however often the hunt was killed.
+//! Runs are numbered, and each run's seed is derived from the hunt's seed and that number. Threads execute runs in
+//! blocks. A trace is written as soon as a run violates a property, and the progress is saved after each block. The
+//! final files therefore depend neither on the number of threads nor on interruptions.
 
 mod findings;
 mod merge;
@@ -37,56 +37,57 @@ pub use sampling::{Sampling, Shard, Strategy};
 /// Runs in a block.
 const BLOCK: u64 = 256;
 
-/// What to hunt for, how, and until when.
+/// The configuration of a hunt.
 #[derive(Debug)]
 pub struct Hunt<'a> {
     /// The scenario, with its bounds.
     pub scenario: &'a Scenario,
-    /// The scenario with the repaired program, for shrinking.
+    /// The scenario with the fixed program, which shrinking uses.
     pub repair: Option<&'a Scenario>,
-    /// The seed.
+    /// The seed from which each run's seed is derived.
     pub seed: u64,
-    /// The first run.
+    /// The number of the first run.
     pub from: u64,
-    /// The number of runs; `None`: until the time is up.
+    /// The number of runs. With `None`, the hunt continues until the time limit or an interruption.
     pub runs: Option<u64>,
-    /// How long.
+    /// The time limit.
     pub time: Option<Duration>,
-    /// Threads.
+    /// The number of threads.
     pub threads: usize,
-    /// Where everything is written.
+    /// The directory for the progress file and the traces.
     pub folder: PathBuf,
-    /// What must be typed to see one run again, without `--from` and `--runs`. Hunts with the same command do the same runs.
+    /// The command that reproduces a run, without `--from` and `--runs`. Hunts with the same command execute the same
+    /// runs.
     pub command: String,
-    /// Raised from outside (Ctrl-C) to end the hunt.
+    /// Set this flag to stop the hunt, for example on Ctrl-C.
     pub stop: Arc<AtomicBool>,
-    /// Where a watcher can read how far it is.
+    /// The progress so far, which another thread can read.
     pub watched: Arc<Watched>,
-    /// Limits of the searches that shrink findings; `None`: findings stay as they are.
+    /// The limits of the searches that shrink findings. With `None`, findings are not shrunk.
     pub shrink: Option<Limits>,
 }
 
-/// Why a hunt cannot go on.
+/// An error that ends a hunt.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Trouble {
     /// A file cannot be written.
     File(String),
-    /// The folder holds another hunt, or the scenario makes no world.
+    /// The directory holds a different hunt or unreadable progress, or the scenario is invalid.
     Mismatch(String),
-    /// A program broke the rules under which it can be checked.
+    /// A program cannot be checked.
     Broken(String),
 }
 
 /// The outcome of a hunt.
 #[derive(Debug)]
 pub struct Hunted {
-    /// All runs so far, those of earlier sessions included.
+    /// The totals of all runs, including those before the hunt was resumed.
     pub tally: Tally,
-    /// For each violated property the first run that violates it.
+    /// The first violating run for each violated property.
     pub findings: BTreeMap<String, Finding>,
-    /// Names of the `sometimes` properties that no run reached.
+    /// The names of the `sometimes` properties that no run reached.
     pub unreached: Vec<&'static str>,
-    /// Runs that were done before.
+    /// The number of runs that were already complete when the hunt was resumed.
     pub resumed: u64,
 }
 
@@ -110,11 +111,11 @@ struct Done {
     findings: BTreeMap<String, Finding>,
 }
 
-/// Hunts, or goes on with the hunt in the folder.
+/// Starts a hunt, or resumes the one in its directory.
 ///
 /// # Errors
-/// When a file cannot be written, the folder holds another hunt, or a program breaks the rules. Whatever was written until
-/// then stays, and the same hunt goes on from there.
+/// If a file cannot be written, the directory holds a different hunt, or a program cannot be checked. The files written
+/// so far remain, and the hunt can be resumed from them.
 pub fn hunt(hunt: &Hunt<'_>) -> Result<Hunted, Trouble> {
     hunt_with(hunt, &Sampling::default()).map(|(hunted, _)| hunted)
 }

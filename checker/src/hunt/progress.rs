@@ -1,4 +1,4 @@
-//! How far a hunt has come: a small JSON file, rewritten after each block of runs.
+//! The progress of a hunt: a small JSON file that is rewritten after each block of runs.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -22,27 +22,27 @@ const WALKS: u64 = 48;
 /// Random walks that are replayed under perturbations before a hunt of production code.
 const VERIFIED_WALKS: u64 = 16;
 
-/// How often a property was violated.
+/// The violations of one property.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Violated {
-    /// Runs that violated it.
+    /// The number of runs that violated it.
     pub runs: u64,
-    /// The first of them.
+    /// The run number of the first violation.
     pub first: u64,
 }
 
-/// What some runs add up to.
+/// The totals of a set of runs.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Tally {
-    /// Runs.
+    /// The number of runs.
     pub runs: u64,
-    /// Steps of all runs.
+    /// The number of steps in all runs.
     pub steps: u64,
-    /// Runs that ended because a program needed more ids or sessions than a world can name.
+    /// The number of runs that ended because a program needed more ids or sessions than a world supports.
     pub outgrown: u64,
-    /// Bits of the `sometimes` properties that were reached.
+    /// The `sometimes` properties that were reached, as a bit set of their indices.
     pub reached: u64,
-    /// Violated properties by name.
+    /// The violated properties, by name.
     pub violated: BTreeMap<String, Violated>,
 }
 
@@ -78,13 +78,13 @@ impl Tally {
     }
 }
 
-/// How long some runs were.
+/// Statistics on the lengths of runs.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Lengths {
-    /// Steps of the longest run.
+    /// The number of steps in the longest run.
     pub longest: u64,
-    /// Runs that were cut off at the step limit.
+    /// The number of runs that were cut off at the step limit.
     pub limited: u64,
 }
 
@@ -94,10 +94,10 @@ impl Lengths {
     }
 }
 
-/// A hunt, and the runs that are done.
+/// The stored state of a hunt.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Progress {
-    /// Name of the scenario.
+    /// The name of the scenario.
     pub scenario: String,
     /// What must be typed to do the same runs.
     pub(super) command: String,
@@ -110,15 +110,15 @@ pub struct Progress {
     pub(super) shard: Shard,
     /// Where each shard stopped, after a merge of shards of which some had come further than `to`.
     pub(super) shard_ends: Vec<u64>,
-    /// The first run.
+    /// The number of the first run.
     pub from: u64,
-    /// The run behind the last one that is done.
+    /// The end of the completed range of runs, exclusive.
     pub to: u64,
-    /// What the runs add up to.
+    /// The totals of the completed runs.
     pub tally: Tally,
-    /// How long the runs were, unless an earlier release did some without recording that.
+    /// The lengths of the runs, or `None` if an earlier release executed some without recording them.
     pub lengths: Option<Lengths>,
-    /// How many of the runs come from a state of version 2.
+    /// The number of runs that were migrated from format version 2.
     pub migrated_runs: u64,
 }
 
@@ -216,10 +216,10 @@ impl Progress {
         run % self.shard.of + 1 == self.shard.index && merged_shard.is_none_or(|at| run >= self.shard_ends[at as usize])
     }
 
-    /// Reads the progress in a folder, in any version; `None` when there is none.
+    /// Reads the progress in a directory, in any supported format version. Returns `None` if there is none.
     ///
     /// # Errors
-    /// When the file is damaged, or a later release wrote it.
+    /// If the file is damaged, or a later release wrote it.
     pub fn read(folder: &Path) -> Result<Option<Self>, Trouble> {
         match read_file(&folder.join(FILE), Self::parse)? {
             None => read_file(&folder.join(migrate::FILE), migrate::parse),

@@ -3,7 +3,7 @@
 use std::fmt;
 use std::str::FromStr;
 
-/// What picks the next step of a run.
+/// The strategy that picks the next step of a run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Strategy {
@@ -15,18 +15,19 @@ pub enum Strategy {
     Timed,
 }
 
-/// One of several interleaved parts of a hunt, written `2/8`. Shard `i/n` has every `n`th run from run `i - 1` on.
+/// One of several interleaved parts of a hunt, written as `2/8`. Shard `i/n` has every `n`th run, starting at run `i -
+/// 1`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 #[non_exhaustive]
 pub struct Shard {
-    /// Its number, from 1.
+    /// The shard's number, starting at 1.
     pub index: u64,
     /// The number of shards.
     pub of: u64,
 }
 
 impl Shard {
-    /// All runs.
+    /// The shard that contains all runs.
     pub const WHOLE: Self = Self { index: 1, of: 1 };
 }
 
@@ -51,13 +52,13 @@ impl FromStr for Shard {
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct Sampling {
-    /// What picks the steps.
+    /// The strategy that picks the steps.
     pub strategy: Strategy,
     /// The number of steps after which a run is cut off.
     pub max_steps: usize,
-    /// Which runs to do.
+    /// The runs to execute.
     pub shard: Shard,
-    /// Bytes that all threads together may cache. A thread that exceeds its share clears its cache.
+    /// The size in bytes of all threads' caches together. A thread that exceeds its share clears its cache.
     pub memory: usize,
 }
 
@@ -68,7 +69,7 @@ impl Default for Sampling {
 }
 
 impl Sampling {
-    /// The flags for those settings that decide a run and differ from the default.
+    /// Returns the command-line flags for the settings that affect a run and differ from the default.
     pub fn flags(&self) -> Vec<String> {
         let strategy = match self.strategy {
             Strategy::Random => None,

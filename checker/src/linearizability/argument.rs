@@ -10,7 +10,7 @@ use super::spec::Spec;
 /// The number of states and calls that an explanation lists.
 const MAX_SHOWN: usize = 6;
 
-/// Why a history is not linearizable, whatever the calls do that are pending at the end of its shortest violating
+/// The explanation of a violation. It holds whatever the calls do that are pending at the end of the shortest violating
 /// prefix.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]

@@ -12,9 +12,9 @@ const LEAST_EFFECTIVE: f64 = 100.0;
 pub struct Estimate {
     /// The estimate.
     pub value: f64,
-    /// The lower end.
+    /// The lower bound of the interval.
     pub low: f64,
-    /// The upper end.
+    /// The upper bound of the interval.
     pub high: f64,
     /// The number of runs behind the estimate, or 0 if it is exact.
     pub runs: u64,
@@ -25,13 +25,13 @@ impl Estimate {
         Self { value, low: value, high: value, runs: 0 }
     }
 
-    /// Half of the interval's width, as a share of the estimate.
+    /// Half the interval's width, relative to the estimate.
     pub fn relative(&self) -> f64 {
         if self.value > 0.0 { 0.5 * (self.high - self.low) / self.value } else { f64::INFINITY }
     }
 }
 
-/// The share of `hits` among the runs, with the interval of Wilson (1927), which is meaningful even without hits.
+/// Estimates the proportion `hits / runs` with the Wilson score interval (1927), which is meaningful even without hits.
 pub fn share(hits: u64, runs: u64) -> Estimate {
     let (n, p) = (runs as f64, hits as f64 / runs as f64);
     let spread = Z * (p * (1.0 - p) / n + Z * Z / (4.0 * n * n)).sqrt();

@@ -27,21 +27,21 @@ pub use study::{Approach, Sample, Study};
 pub struct Question<'a> {
     /// The scenario.
     pub scenario: &'a Scenario,
-    /// How long everything takes. Nothing but time is at work here: no process dies and no message is lost.
+    /// The durations. Only timing varies here: no process crashes and no message is lost.
     pub timing: Timing,
     /// The mean gap in nanoseconds between clients that arrive as a Poisson process. With `None`, all start at once.
     pub every: Option<u64>,
-    /// The interval that is wanted: plus and minus this share of the estimate.
+    /// The target precision: sampling stops once the interval is within this fraction of the estimate.
     pub within: f64,
-    /// Most runs.
+    /// The number of runs after which sampling stops, even if the target precision is not reached.
     pub runs: u64,
     /// The seed of all runs.
     pub seed: u64,
     /// The number of threads, which does not affect the result.
     pub threads: usize,
-    /// Raised from outside (Ctrl-C) to end it.
+    /// Set this flag to interrupt the computation, for example on Ctrl-C.
     pub stop: Arc<AtomicBool>,
-    /// Where a watcher can read how far it is.
+    /// The progress so far, which another thread can read.
     pub watched: Arc<Progress>,
 }
 
@@ -50,25 +50,25 @@ pub struct Question<'a> {
 pub enum Method {
     /// An exhaustive search has found no violation.
     Search,
-    /// The scenario is a Markov chain, which was solved.
+    /// The scenario was solved as a Markov chain.
     Exact,
-    /// Simulated runs.
+    /// Monte Carlo simulation.
     Sampling,
-    /// Simulated runs in which clients arrive close together, each weighted by how rare that is.
+    /// Importance sampling: clients arrive close together, and each run is weighted by its likelihood ratio.
     RareEvents,
 }
 
 /// The probability that one run fails.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Odds {
-    /// The probability. Where it is exact, the interval has no width.
+    /// The probability. An exact result has an interval of zero width.
     pub probability: Estimate,
-    /// How it was found.
+    /// The method that computed it.
     pub method: Method,
 }
 
 impl<'a> Question<'a> {
-    /// A question about clients that start at once on a healthy local network.
+    /// Creates a question with the defaults: all clients start at once, on a healthy local network.
     pub fn about(scenario: &'a Scenario) -> Self {
         Self {
             scenario,

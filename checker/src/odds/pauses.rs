@@ -1,8 +1,9 @@
-//! How often a pause of a lock's holder (a Full GC) makes two clients hold the lock, for a session time-out.
+//! The probability that a pause of a lock's holder, such as a Full GC, breaks mutual exclusion under a given session
+//! timeout.
 //!
 //! A sample is one pause of one holder, at any point in its critical section. If the session expires, a waiter gets the
-//! lock. Two clients hold it if the first is then still in its critical section and has not learnt of the expiry. Two
-//! clients write if the first resumes and writes before it learns of it.
+//! lock. Two clients hold the lock if the first is then still in its critical section and has not learnt of the expiry.
+//! Two clients write if the first resumes and writes before it learns of the expiry.
 
 use overtake_sim::time::duration::SECOND;
 use overtake_sim::time::{Distribution, Rng};
@@ -10,19 +11,19 @@ use overtake_sim::time::{Distribution, Rng};
 use super::{Estimate, share};
 use crate::simulation::Timing;
 
-/// Session time-outs that are worth comparing.
+/// The session timeouts to compare by default, in nanoseconds.
 pub const TIMEOUTS: [u64; 6] = [2 * SECOND, 4 * SECOND, 6 * SECOND, 10 * SECOND, 20 * SECOND, 40 * SECOND];
 
-/// The shares of pauses that did some harm.
+/// The fraction of pauses that had each consequence.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Harm {
-    /// The session time-out, in nanoseconds.
+    /// The session timeout in nanoseconds.
     pub timeout: u64,
     /// The session expired.
     pub expired: Estimate,
     /// Two clients held the lock.
     pub two_holders: Estimate,
-    /// Both wrote to the protected resource. Only fencing prevents that.
+    /// Both clients wrote to the protected resource. Only fencing prevents that.
     pub two_writers: Estimate,
 }
 

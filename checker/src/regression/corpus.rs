@@ -30,12 +30,12 @@ pub fn guard_with(scenarios: &[Scenario], trace: &Trace, options: &Options) -> R
     judge_scenario(scenarios, &replay, options)?.into_test_result(&replay)
 }
 
-/// Whether all steps of a trace can still be taken and no longer violate its property.
+/// Checks that all steps of a trace can still be taken and no longer violate its property.
 ///
-/// This judges one schedule and proves nothing about the others. Use [`guard`] for a regression test.
+/// This checks one schedule and proves nothing about the others. Use [`guard`] for a regression test.
 ///
 /// # Errors
-/// If the property is still violated, the trace is stale or has no steps, or a program broke the rules.
+/// If the property is still violated, the trace is stale or has no steps, or a program cannot be checked.
 pub fn is_repaired<R>(replayed: &Replayed<R>, trace: &Trace) -> Result<(), String> {
     const HELP: &str = "that does not show a repair; `guard` searches the scenario instead";
     match replayed {

@@ -1,7 +1,7 @@
-//! Simulation: single runs of a scenario instead of all of them. The seed of a run decides which way it takes.
+//! Random simulation: single runs of a scenario, each determined by a seed.
 //!
-//! A simulation never proves anything. A violation that it finds is an ordinary run of the world without reductions, so it can be
-//! replayed and shrunk like any other.
+//! A simulation never proves anything. A violation that it finds is an ordinary run of the unreduced world, so it can
+//! be replayed and shrunk like any other counterexample.
 
 mod clocks;
 #[doc(hidden)]
@@ -28,34 +28,34 @@ use crate::search::space::PropertyId;
 /// Steps after which a run is cut off.
 pub(crate) const MOST_STEPS: usize = 1_000;
 
-/// Why a run is over.
+/// The reason why a run ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Ended {
     /// The last state violates a property.
     Violation,
-    /// Nothing can happen any more, or nothing but faults that are not wanted.
+    /// The run is quiescent: no step is enabled, or only faults that the run did not inject.
     AtRest,
-    /// It was cut off: too many steps, or what it waits for never comes.
+    /// The run was cut off, because it reached the step limit or waits for a step that is never due.
     CutOff,
-    /// A program broke the rules; see [`World::error`].
+    /// A program cannot be checked; see [`World::error`].
     Error,
 }
 
 /// One run of a world.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Run {
-    /// The steps, from the start of the world without reductions.
+    /// The steps, from the initial state of the unreduced world.
     pub steps: Vec<Step>,
-    /// When each step happened, in nanoseconds since the start; empty where no clock ran.
+    /// The time of each step in nanoseconds since the start. It is empty unless the run used virtual time.
     pub moments: Vec<u64>,
     /// The property that the last state (or the last step) violates.
     pub violated: Option<PropertyId>,
-    /// Why the run is over.
+    /// The reason why the run ended.
     pub ended: Ended,
 }
 
 impl Run {
-    /// The names of the steps, as a trace has them.
+    /// Returns the text of each step, as it appears in a trace.
     pub fn describe(&self, world: &World) -> Vec<String> {
         let mut engine = Engine::new(world, Reductions::NONE);
         let mut state = engine.initial();
@@ -68,7 +68,7 @@ impl Run {
     }
 }
 
-/// A run as it goes on: the state that it has come to, what may happen next, and the steps so far.
+/// A run in progress: its current state, the enabled steps, and the steps taken so far.
 #[derive(Debug)]
 pub struct Execution<'a, 'w> {
     engine: &'a mut Engine<'w>,
@@ -86,7 +86,7 @@ pub struct Execution<'a, 'w> {
 }
 
 impl<'a, 'w> Execution<'a, 'w> {
-    /// The start of a run. The engine is one without reductions, so that the steps are those of a trace.
+    /// Starts a run. The engine must have no reductions, so that the steps can be stored in a trace.
     pub fn new(engine: &'a mut Engine<'w>, monitor: &'a mut Monitor<'w>) -> Self {
         monitor.begin();
         let mut execution = Self {

@@ -1,4 +1,4 @@
-//! Watches over the properties while runs go on.
+//! Evaluates the properties during simulated runs.
 
 use overtake_sim::world::{Engine, World};
 use rustc_hash::FxHashMap;
@@ -11,10 +11,10 @@ use crate::search::table::fingerprint;
 /// Most states that a monitor remembers; then it starts afresh.
 const MOST_KNOWN: usize = 1 << 21;
 
-/// Checks the states of runs, for one thread.
+/// Checks the properties in each state of one thread's runs.
 ///
-/// What properties say of a state depends on the state alone, so they are asked once for each. Two states that share one of the 64-bit
-/// fingerprints would share the answer: odds of about n²/2⁶⁵ for n states.
+/// A property depends only on the state, so its result is cached by the state's 64-bit fingerprint. Two states with the
+/// same fingerprint would share a result. For n states, the probability of that is about n²/2⁶⁵.
 #[derive(Debug)]
 pub struct Monitor<'w> {
     world: &'w World,
@@ -33,10 +33,10 @@ pub struct Monitor<'w> {
 }
 
 impl<'w> Monitor<'w> {
-    /// A monitor of the properties, for runs of this engine.
+    /// Creates a monitor for the runs of this engine.
     ///
     /// # Panics
-    /// When there are more than 64 properties.
+    /// If there are more than 64 properties.
     pub fn new(engine: &mut Engine<'w>, properties: &'w [Property]) -> Self {
         assert!(properties.len() <= MOST_PROPERTIES, "more properties than a word has bits");
         let guards = properties.iter().map(|p| {
@@ -66,7 +66,7 @@ impl<'w> Monitor<'w> {
         self.missed = self.eventually;
     }
 
-    /// Bits of the `sometimes` properties that any run has reached.
+    /// The `sometimes` properties that any run has reached, as a bit set of their indices.
     pub fn reached(&self) -> u64 {
         self.reached
     }

@@ -1,4 +1,4 @@
-//! The random walk: any enabled step may come next.
+//! A random walk over the enabled steps.
 
 use overtake_sim::time::Rng;
 use overtake_sim::world::{MOST_CLIENTS, Step};
@@ -11,7 +11,8 @@ pub(super) const FAULT_CHANCES: [f64; 6] = [0.0, 1.0 / 32.0, 1.0 / 16.0, 1.0 / 8
 /// stand still while others go on; in the rest all are alike.
 const PACES: [u64; 3] = [1, 4, 16];
 
-/// Takes a run to its end by a walk over the enabled steps, in which faults are rarer. The seed decides it.
+/// Completes a run by choosing enabled steps at random, and faults less often than other steps. The seed determines the
+/// run.
 pub fn random_walk(mut execution: Execution<'_, '_>, seed: u64) -> Run {
     let mut rng = Rng::new(seed);
     let fault_chance = rng.pick(&FAULT_CHANCES);

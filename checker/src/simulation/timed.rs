@@ -1,7 +1,7 @@
-//! Virtual time: everything that may happen has a clock, and what is due first happens.
+//! Discrete-event simulation in virtual time.
 //!
-//! A clock starts when its step becomes possible, and runs until the step happens or is not possible any more. So each step is an
-//! ordinary step of the world, at a moment.
+//! A step gets a due time when it becomes enabled, and keeps it until it is taken or disabled. The step that is due
+//! first is taken next. The result is an ordinary run of the world, with a time for each step.
 
 use overtake_sim::time::Rng;
 use overtake_sim::world::{Step, StepKind};
@@ -11,7 +11,8 @@ use super::conditions::{Conditions, Delay};
 use super::outages::{HORIZON, Outages};
 use super::{Ended, Execution, Run, Timing};
 
-/// Takes a run to its end in virtual time. Each client begins at a moment of its own (those without one at once).
+/// Completes a run in virtual time. `starts` gives each client's start time in nanoseconds; a client without an entry
+/// starts immediately.
 pub fn in_time(execution: Execution<'_, '_>, timing: &Timing, seed: u64, starts: &[u64]) -> Run {
     in_conditions(execution, timing, &Conditions::default(), seed, starts)
 }

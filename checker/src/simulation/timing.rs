@@ -1,4 +1,4 @@
-//! How long things take in virtual time.
+//! The durations of steps in virtual time.
 
 use std::time::Duration;
 
@@ -9,18 +9,18 @@ use overtake_sim::time::duration::SECOND;
 use overtake_sim::time::{Distribution, Rng};
 use overtake_sim::world::{Step, StepKind, View};
 
-/// The lengths of time of a simulation; plain numbers are nanoseconds.
+/// The durations in a simulation. Plain numbers are nanoseconds.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Timing {
-    /// One way between a client and its server or store, with the work there.
+    /// The one-way latency between a client and a server, including the server's processing time.
     pub latency: Distribution,
-    /// A piece of work of a program: what it does between reading and writing, or while it holds a lock.
+    /// The duration of a `work()` step, such as the time between a read and a write, or in a critical section.
     pub work: Distribution,
-    /// From one server to another, and until the end of a session is committed.
+    /// The latency between two servers, and the time to commit the end of a session.
     pub replication: Distribution,
-    /// The session time-out that the server grants.
+    /// The session timeout that the server grants.
     pub session_timeout: u64,
-    /// The server looks for expired sessions once in this time (`tickTime`).
+    /// The interval at which the server checks for expired sessions (`tickTime`).
     pub tick: u64,
 }
 
@@ -42,11 +42,12 @@ impl Default for Timing {
 }
 
 impl Timing {
-    /// When a client that falls silent at the moment loses its connection, and when its session expires.
+    /// For a client that falls silent at time `at`, returns when it loses its connection and when its session expires.
     ///
-    /// A client pings when it has sent nothing for a third of the time-out, so the server has heard of it in that time. The Java library
-    /// gives a connection up after two thirds of the time-out without an answer (`ClientCnxn`). The server puts a session into the
-    /// bucket of the tick after its time-out (`ExpiryQueue`), so it expires within a tick of it.
+    /// A client pings after a third of the timeout without a request, so the server last heard from it within that
+    /// time. The Java library drops a connection after two thirds of the timeout without a reply (`ClientCnxn`). The
+    /// server rounds a session's deadline up to the next tick (`ExpiryQueue`), so the session expires within one tick
+    /// of its timeout.
     pub fn silence(&self, at: u64, rng: &mut Rng) -> (u64, u64) {
         let timeout = self.session_timeout;
         let heard = at.saturating_sub(rng.below(timeout / 3 + 1));

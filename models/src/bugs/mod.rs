@@ -42,26 +42,26 @@ pub struct Bug {
     pub class: Class,
     /// The reports of this bug.
     pub reports: &'static [Report],
-    /// Where it can be seen.
+    /// The scenarios that reproduce it.
     pub shown_by: Evidence,
 }
 
 /// The scenarios that reproduce a bug.
 #[derive(Clone, Copy, Debug)]
 pub enum Evidence {
-    /// `root cause`, `root cause, repaired`, and `root cause, tempting repair: …` where one teaches something.
+    /// The bug's own scenarios: `root cause`, `root cause, repaired`, and possibly `root cause, tempting repair: …`.
     Own(fn() -> Vec<Scenario>),
     /// An existing scenario or threaded program that has the bug and names its fix.
     Of(&'static str),
 }
 
 impl Bug {
-    /// The scenario of the faulty program, which violates that property. `world` needs neither name nor source.
+    /// Returns the scenario of the faulty program, which violates the named property. `world` needs no name or source.
     pub fn faulty(&self, violated: &'static str, world: Scenario) -> Scenario {
         self.named("", world).expect_violation(violated).fixed_by(format!("{}, repaired", self.root_cause))
     }
 
-    /// The scenario of the repaired program.
+    /// Returns the scenario of the fixed program.
     pub fn repaired(&self, world: Scenario) -> Scenario {
         self.named(", repaired", world)
     }
@@ -72,7 +72,7 @@ impl Bug {
         self.named(&format!(", tempting repair: {repair}"), faulty)
     }
 
-    /// A property of every state, as the first report has it.
+    /// An invariant, with the first report as its source.
     pub fn always(
         &self,
         name: &'static str,
@@ -90,7 +90,7 @@ impl Bug {
         Property::at_rest(name, self.reports[0].name, check).seen_to_fail()
     }
 
-    /// No client ever has the mark, which names an action of a client.
+    /// The invariant that no client carries the mark. The mark's name should describe a client's action.
     pub fn never(&self, name: &'static str, mark: &'static [&'static str; 1]) -> Property {
         let check = |view: &View<'_>| match view.clients().find(|client| client.is_marked(mark[0])) {
             None => Ok(()),
@@ -109,15 +109,15 @@ impl Bug {
 pub struct Report {
     /// Its public name, such as `EVCache#58`.
     pub name: &'static str,
-    /// Where it can be read.
+    /// The URL of the report.
     pub link: &'static str,
-    /// How the mistake showed there, in a line.
+    /// The symptom in this report, in one line.
     pub how: &'static str,
     /// Why the report's own fix or request differs from the one that is proved here.
     pub disputed: Option<&'static str>,
 }
 
-/// A report that nothing is disputed about.
+/// Creates a report whose own fix is not disputed.
 pub const fn report(name: &'static str, link: &'static str, how: &'static str) -> Report {
     Report { name, link, how, disputed: None }
 }
@@ -135,13 +135,13 @@ impl Report {
 pub enum Class {
     /// A lock, a lease or a leadership has two holders.
     TwoHolders,
-    /// A former holder still writes, releases or is believed.
+    /// A former holder still writes or releases, or is still trusted.
     FormerHolder,
     /// An acknowledged change is gone.
     LostUpdate,
-    /// A check was true when it was made, and is no longer when its result is used.
+    /// A condition was true when it was checked, but is false when the result is used.
     StaleCheck,
-    /// Something is done or made twice.
+    /// An effect happens twice.
     Duplicate,
     /// Old data is shown, cached or acted on.
     StaleRead,
@@ -149,11 +149,11 @@ pub enum Class {
     WrongOrder,
     /// A caller gets a result that contradicts what happened.
     WrongAnswer,
-    /// Somebody waits forever, for a wake-up or for each other.
+    /// A client waits forever, because of a lost wake-up or a deadlock.
     Hang,
     /// A node, a key or half of a change is left behind.
     LeftBehind,
-    /// Correct, but at the price of needless wake-ups, requests or elections.
+    /// The result is correct, but costs needless wake-ups, requests or elections.
     NeedlessWork,
 }
 
@@ -175,12 +175,12 @@ impl fmt::Display for Class {
     }
 }
 
-/// Every known mistake, those in locks first.
+/// Iterates over all known bugs, starting with those in locks.
 pub fn known() -> impl Iterator<Item = &'static Bug> {
     locks::BUGS.iter().chain(data::BUGS).copied().chain(elsewhere::BUGS)
 }
 
-/// The scenarios of those that have their own.
+/// Returns the scenarios of the bugs that have their own.
 pub fn all() -> Vec<Scenario> {
     let own = |bug: &Bug| match bug.shown_by {
         Evidence::Own(scenarios) => scenarios(),

@@ -153,7 +153,7 @@ fn points(repaired: bool) -> Scenario {
         ])
 }
 
-/// All of them.
+/// The scenarios of this module.
 pub fn scenarios() -> Vec<Scenario> {
     let worth = "the payment is what the cart is worth";
     let payment = |name: &str, about: &str, opens, looks| {

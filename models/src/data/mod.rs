@@ -16,7 +16,7 @@ use overtake_sim::world::View;
 use crate::Scenario;
 use crate::properties::{Property, somebody_is};
 
-/// All of them.
+/// The scenarios of this module.
 pub fn all() -> Vec<Scenario> {
     [
         carts::scenarios(),

@@ -280,7 +280,7 @@ fn picture(atomic: bool) -> Scenario {
     )
 }
 
-/// All of them.
+/// The scenarios of this module.
 pub fn scenarios() -> Vec<Scenario> {
     [
         helpers(),

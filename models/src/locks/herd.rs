@@ -1,4 +1,4 @@
-//! The herd effect: whom a release wakes.
+//! The herd effect: how many waiters a release wakes.
 
 use overtake_checker::scenario::{Scenario, scenario};
 use overtake_recipes::{Lock, ParentLock, PredecessorLock};

@@ -1,7 +1,7 @@
-//! Locks and faults: each lock under each kind of fault, with the verdict that it deserves.
+//! Each lock under each kind of fault, with its expected verdict.
 //!
-//! A column is a `Case`, a row is a lock, and each field is a scenario `lock, case`. The whole table is at the end of
-//! this file.
+//! The table at the end of this file has a row for each lock and a column for each `Case`. Each cell is a scenario
+//! named `lock, case`.
 
 use overtake_checker::scenario::{Scenario, scenario};
 use overtake_recipes::client::library::RetryPolicy;
@@ -185,7 +185,7 @@ async fn impatient(ctx: Context) -> Result<(), LockError> {
     Ok(())
 }
 
-/// The table, and one that does not fit into it.
+/// The scenarios of the table, and one that does not fit into it.
 pub fn scenarios() -> Vec<Scenario> {
     const PREDECESSOR: Named =
         ("predecessor lock", "https://zookeeper.apache.org/doc/r3.8.0/recipes.html#sc_recipes_Locks");

@@ -1,4 +1,4 @@
-//! Ways of writing that do not keep an overtaken holder out.
+//! Writes that fail to keep a former holder out.
 
 use overtake_recipes::client::names::suffix;
 use overtake_recipes::client::retry::{PAUSE, is_loss};
@@ -7,7 +7,7 @@ use overtake_recipes::{
     Acquired, CreateMode, Environment, FencedResource, LockError, Token, ZkError, ZooKeeper, fencing_token,
 };
 
-/// Shows nothing to the resource, as if holding the lock were enough. *Fix:* show the czxid.
+/// Sends no token to the resource, as if holding the lock were enough. *Fix:* send the czxid.
 pub async fn write_without_token(resource: &impl FencedResource, held: &Acquired) -> Written {
     resource.write(&held.path, Token::None).await
 }
@@ -22,16 +22,16 @@ pub async fn write_after_a_look<E: Environment>(
     Ok(resource.write(&held.path, Token::None).await)
 }
 
-/// Shows the number behind the lock node's name. It starts again when the lock's parent is created again, so a later
-/// holder may have the lower one. *Fix:* show the czxid.
+/// Sends the lock node's sequence number. That restarts when the parent is recreated, so a later holder can have a
+/// lower one. *Fix:* send the czxid.
 pub async fn write_with_suffix(resource: &impl FencedResource, held: &Acquired) -> Written {
     let number =
         suffix(&held.path).and_then(|number| i32::try_from(number).ok()).expect("a lock node ends in its number");
     resource.write(&held.path, Token::Suffix(number)).await
 }
 
-/// Looks whether the lock node still exists, and then creates another: two calls where one transaction is needed.
-/// *Fix:* a transaction with a check.
+/// Checks that the lock node still exists, and then creates another node in a second call. *Fix:* use one transaction
+/// with a check.
 pub async fn create_after_a_look<E: Environment>(
     env: &E,
     held: &Acquired,

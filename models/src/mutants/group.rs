@@ -1,4 +1,4 @@
-//! Groups, each wrong in one thing. Most are ways to read the loop in the post on distributed hash tables.
+//! Mutants of the group recipe. Most are plausible readings of the loop in the post on distributed hash tables.
 
 use std::collections::BTreeMap;
 
@@ -59,7 +59,7 @@ pub async fn unbounded(ctx: &Context, group: &str, key: &str) -> Result<(), Grou
     }
 }
 
-/// A key under which nothing is found is taken for deleted, and is not written back. Its node was down.
+/// Drops the keys whose items it cannot read, although their node may only be down.
 pub async fn found_written_back(ctx: &Context, group: &str, key: &str) -> Result<(), GroupError> {
     let dht = ctx.hash_table();
     let Some((keys, version)) = keys(&dht, group).await? else { return Err(StoreError::BadRequest.into()) };
@@ -85,7 +85,7 @@ pub async fn items_for_keys(ctx: &Context, group: &str, key: &str) -> Result<(),
     Ok(())
 }
 
-/// The key is added before the item is stored: a crash between the two leaves a key that leads nowhere.
+/// Adds the key before it stores the item, so a crash in between leaves a dangling key.
 pub async fn key_before_item(ctx: &Context, group: &str, key: &str, item: Value) -> Result<(), GroupError> {
     add(ctx, group, key, 2).await?;
     Ok(ctx.hash_table().set(key, item, Expiration::Never).await?)
@@ -105,7 +105,7 @@ pub async fn in_node_order(ctx: &Context, group: &str) -> Result<Vec<Value>, Sto
     Ok(results)
 }
 
-/// GetGroup with a call for each key: N + 1, whatever nodes they are on.
+/// GetGroup with one call per key: N + 1 calls, regardless of which nodes own the keys.
 pub async fn one_by_one(ctx: &Context, group: &str) -> Result<Vec<Value>, StoreError> {
     let (dht, mut items) = (ctx.hash_table(), Vec::new());
     for key in keys(&dht, group).await?.map_or(Vec::new(), |(keys, _)| keys) {

@@ -6,8 +6,8 @@ use overtake_recipes::locks::leader_latch::{Latch, Leading, Listener};
 use overtake_recipes::locks::{Contender, LockError, Queue, WatchOf};
 use overtake_recipes::{CreateMode, Environment, SessionState, Watch, WatchedEvent, ZooKeeper};
 
-/// Leadership is given up on suspension, as it must be, and never taken up again. *Fix:* list again when the connection
-/// is back.
+/// The candidate correctly gives up leadership on suspension, but never resumes it. *Fix:* list again after
+/// reconnecting.
 #[derive(Clone)]
 pub struct GivesUpForGood<E: Environment>(Queue<E>);
 
@@ -49,8 +49,8 @@ impl<E: Environment> Latch<E> for LeadsThroughSuspension<E> {
     }
 }
 
-/// A lost connection is taken for a lost session: the candidate queues again behind its old node. *Fix:* keep the node
-/// as long as the session lives.
+/// The candidate mistakes a lost connection for a lost session, and queues again behind its old node. *Fix:* keep the
+/// node as long as the session lives.
 #[derive(Clone)]
 pub struct OldNodeKept<E: Environment>(Queue<E>);
 

@@ -1,4 +1,4 @@
-//! Leases, each without one of the things that make them safe.
+//! Mutants of the lease, each without one of its safeguards.
 
 use overtake_recipes::StoreError;
 use overtake_recipes::client::stores::{DataEnvironment, Expiration, HashTableClient as _, Value, doc};

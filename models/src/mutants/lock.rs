@@ -22,13 +22,14 @@ pub enum Mistake {
     BlindCreateRetry,
     /// The node outlives its client. *Fix:* an ephemeral node.
     PersistentNode,
-    /// The first name of the list is taken for the lowest; the server lists in no order. *Fix:* sort by number.
+    /// The client treats the first child as the lowest, although the server lists them in no order. *Fix:* sort by
+    /// number.
     ChildrenNotSorted,
     /// The search for the largest lower number starts at 0, so it misses a holder with number 0, and the waiter spins.
     /// *Fix:* start below every number that the server can assign.
     HotSpinFromZero,
-    /// The event on the predecessor is taken for the grant, although an earlier node may still be there. *Fix:* list
-    /// again.
+    /// The client treats the event on its predecessor as the grant, although an earlier node may still exist. *Fix:*
+    /// list again.
     WakeUpTakenForMyTurn,
     /// `exists` reports that the predecessor is gone, but the client still waits for its event. *Fix:* list again.
     PredecessorGoneIgnored,
@@ -39,7 +40,7 @@ pub enum Mistake {
     /// The create's callback watches the predecessor and waits there for a latch, which a watcher on the same thread
     /// would open: it never runs. *Fix:* never wait in a callback.
     WaitsInsideCallback,
-    /// A waiter whose time is up leaves its node in the queue. *Fix:* delete it on the way out.
+    /// A waiter that times out leaves its node in the queue. *Fix:* delete it before returning.
     NodeLeftAfterTimeout,
     /// The release ignores the result of the delete. *Fix:* retry until the server replies.
     ReleaseWithoutRetry,

@@ -1,4 +1,4 @@
-//! Mutants: recipes that are wrong in one thing each, which their scenarios must find.
+//! Mutants: recipes with one deliberate bug each, which their scenarios must find.
 
 /// Implements `new` and `queue` for a tuple struct around a `Queue`.
 macro_rules! in_queue {

@@ -1,4 +1,4 @@
-//! Consumers that take the queue's order for the order of an order's messages.
+//! Consumers that assume that the queue delivers an order's messages in sequence.
 
 use overtake_recipes::client::stores::documents::eq;
 use overtake_recipes::client::stores::{DataEnvironment, DocumentsClient as _, Expiration, Value};
@@ -7,8 +7,8 @@ use overtake_recipes::data::orders::ORDERS;
 use overtake_recipes::{Environment, StoreError};
 use overtake_sim::program::Context;
 
-/// Reads the order, changes it, writes it back. Of two messages that are handled at the same time one is lost, and the later one may be
-/// handled first: OptimalBits/bull#347.
+/// Reads the order, changes it and writes it back. If two messages are handled concurrently, one update is lost, and
+/// the later message may be handled first: OptimalBits/bull#347.
 pub async fn read_change_replace(ctx: &Context, message: &Value) -> Result<(), StoreError> {
     let this = || eq("_id", message.text("order"));
     let mut order = ctx.documents().find_one(ORDERS, this()).await?.unwrap_or_default();
@@ -19,7 +19,8 @@ pub async fn read_change_replace(ctx: &Context, message: &Value) -> Result<(), S
     ctx.documents().replace_one(ORDERS, this(), order).await.map(drop)
 }
 
-/// The same under a lock for each order. No two messages about an order are handled at once; the later one may still go first.
+/// Like [`read_change_replace`], under a lock for each order. That prevents concurrent handling, but the later message
+/// can still be handled first.
 pub async fn lock_alone(ctx: &Context, message: &Value) -> Result<(), StoreError> {
     let (lock, token) = (format!("lock of {}", message.text("order")), ctx.unique_id());
     let held = acquire(ctx, &lock, &token, Expiration::Never).await?;

@@ -30,7 +30,7 @@ impl<E: Environment> ReadWrite<E> for ReaderFollowsReader<E> {
     }
 }
 
-/// A reader reads as soon as the writer is gone that it watches. *Fix:* list again after every event.
+/// A reader proceeds as soon as the writer that it watches is gone. *Fix:* list again after every event.
 #[derive(Clone)]
 pub struct ReaderWakesAsOwner<E: Environment>(Queue<E>);
 

@@ -7,7 +7,7 @@ use overtake_recipes::locks::{Acquired, LockError, Queue};
 use overtake_recipes::{CreateMode, Environment, Watch, ZooKeeper};
 use overtake_sim::program::Context;
 
-/// The leases are counted before one is made, without the lock. *Fix:* create first, then count.
+/// Counts the leases before it creates one, without the lock. *Fix:* create first, then count.
 pub async fn counts_before_creating(leases: &Queue<Context>, permits: usize) -> Result<Acquired, LockError> {
     let zk = leases.env().zookeeper();
     loop {

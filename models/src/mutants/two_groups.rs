@@ -1,4 +1,4 @@
-//! Two groups that change together: without a cure, and the cures without one of the things that they consist of.
+//! Mutants for two groups that change together: the naive version, and each fix with one part missing.
 
 use overtake_recipes::StoreError;
 use overtake_recipes::client::stores::{DataEnvironment, HashTableClient as _};
@@ -26,14 +26,14 @@ pub async fn one_then_the_other(ctx: &Context, pair: Pair<'_>, key: &str) -> Res
     Ok(())
 }
 
-/// Both groups, each as it is at some moment.
+/// Reads the two groups separately, so they may be from different moments.
 pub async fn read_each(ctx: &Context, pair: Pair<'_>) -> Result<Lists, StoreError> {
     let dht = ctx.hash_table();
     let list = |read: Option<(Vec<String>, _)>| read.map_or(Vec::new(), |(keys, _)| keys);
     Ok((list(keys(&dht, pair.first).await?), list(keys(&dht, pair.second).await?)))
 }
 
-/// Under the leases the groups are written with SET: a holder whose leases are over overwrites the next one.
+/// Writes the groups with SET under the leases, so a holder whose leases have expired overwrites its successor's write.
 pub async fn locked_by_set(ctx: &Context, pair: Pair<'_>, key: &str, token: &str) -> Result<(), StoreError> {
     let held = locked::enter(ctx, pair, token).await?;
     let dht = ctx.hash_table();
@@ -66,8 +66,7 @@ pub async fn redo_by_set(ctx: &Context, pair: Pair<'_>, key: &str) -> Result<(),
     .await
 }
 
-/// A reader takes groups with the same number of changes for the same list. When a group was forgotten, numbers are
-/// given a second time.
+/// Assumes that groups with the same change count hold the same list. Counts are reused after a group is lost.
 pub async fn read_by_numbers_alone(ctx: &Context, pair: Pair<'_>) -> Result<Lists, StoreError> {
     let dht = ctx.hash_table();
     until_done(ctx, async || {

@@ -177,12 +177,12 @@ pub fn one_call_a_node(group: &'static str) -> Property {
     .requires(Requirement::CallCounts)
 }
 
-/// With short names.
+/// Formats a key with abbreviated ids.
 pub fn shown(key: &str) -> String {
     Text::new(key).short()
 }
 
-/// A list with short names.
+/// Formats a list of keys with abbreviated ids.
 pub fn listed(keys: &[String]) -> String {
     let keys: Vec<_> = keys.iter().map(|key| shown(key)).collect();
     format!("[{}]", keys.join(", "))

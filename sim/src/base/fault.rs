@@ -142,7 +142,7 @@ impl Budget {
     /// Packs the budget into the first word of a state and a word of its services.
     ///
     /// # Panics
-    /// When a count exceeds [`Budget::MOST`].
+    /// If a count exceeds [`Budget::MOST`].
     pub fn pack(self) -> (u32, u64) {
         let mut words = (0, 0);
         for (fault, n) in self.iter() {

@@ -61,7 +61,7 @@ pub enum OpView {
     Work(&'static str),
     /// A nondeterministic choice among this many values.
     Choice(u8),
-    /// A write on its way to the resource.
+    /// A write in flight to the resource.
     Effect(Effect),
     /// A store call in flight, and whether the client has dropped its future.
     Call(Call, bool),

@@ -66,7 +66,7 @@ impl Context {
         self.inner.borrow().deployment.has(ServerKind::Documents)
     }
 
-    /// Whether a call to a store may be sent again, since its answer was lost.
+    /// Whether a store call may be sent again because its reply was lost.
     pub fn may_repeat_calls(&self) -> bool {
         self.inner.borrow().deployment.repeats
     }

@@ -9,15 +9,15 @@ use std::str::FromStr;
 use super::duration::{self, LONGEST};
 use super::rng::Rng;
 
-/// How a length of time is spread, in nanoseconds. No draw is longer than ten years ([`LONGEST`]).
+/// A distribution of durations in nanoseconds. No sample exceeds ten years ([`LONGEST`]).
 ///
 /// | text | meaning |
 /// | --- | --- |
-/// | `const:5ms` | always that |
-/// | `uniform:1ms..10ms` | each length from the first to the second, both included, equally likely |
+/// | `const:5ms` | constant |
+/// | `uniform:1ms..10ms` | uniform, including both bounds |
 /// | `exp:5ms` | exponential with that mean: gaps of a Poisson process |
 /// | `lognormal:2ms,0.8` | log-normal: median, and standard deviation of the logarithm |
-/// | `pareto:1ms,1.2,cap=60s` | heavy tail: at least the first; longer than x with probability (first / x)^second; cut at the cap |
+/// | `pareto:1ms,1.2,cap=60s` | Pareto: minimum m, shape a and cap; a sample exceeds x with probability (m / x)^a |
 ///
 /// ```
 /// use overtake_sim::time::distribution::Distribution;
@@ -31,35 +31,35 @@ use super::rng::Rng;
 /// ```
 #[derive(Clone, Debug, PartialEq)]
 pub enum Distribution {
-    /// Always the same.
+    /// A constant duration.
     Constant(u64),
-    /// Each length from the first to the second, both included, equally likely.
+    /// Uniform between the two bounds, inclusive.
     Uniform(u64, u64),
-    /// Exponential with that mean.
+    /// Exponential with this mean.
     Exponential(u64),
     /// Log-normal.
     LogNormal {
-        /// Half of the draws are shorter.
+        /// The median.
         median: u64,
         /// Standard deviation of the natural logarithm.
         sigma: f64,
     },
-    /// Heavy-tailed.
+    /// A heavy-tailed Pareto distribution.
     Pareto {
-        /// The shortest, more than 0.
+        /// The minimum, which must be positive.
         least: u64,
-        /// How quickly longer ones get rarer; with 1 or less the mean is infinite without the cap.
+        /// The tail index. If it is 1 or less, only the cap keeps the mean finite.
         shape: f64,
-        /// Longer draws become this.
+        /// The maximum, to which longer samples are clamped.
         cap: u64,
     },
 }
 
 impl Distribution {
-    /// No time at all.
+    /// The constant duration 0.
     pub const ZERO: Self = Self::Constant(0);
 
-    /// Draws a length, in nanoseconds.
+    /// Samples a duration in nanoseconds.
     pub fn sample(&self, rng: &mut Rng) -> u64 {
         let drawn = match self {
             Self::Constant(n) => *n,

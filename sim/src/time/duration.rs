@@ -1,4 +1,4 @@
-//! Lengths of time as text: `5ms`, `1.5s`, `60s`. Everything is whole nanoseconds.
+//! Durations as text, such as `5ms`, `1.5s` or `60s`. Values are whole nanoseconds.
 
 use std::time::Duration;
 
@@ -12,7 +12,7 @@ pub const SECOND: u64 = 1_000_000_000;
 pub const HOUR: u64 = 3_600 * SECOND;
 /// A day in nanoseconds.
 pub const DAY: u64 = 24 * HOUR;
-/// The longest length of time: ten years. Some fifty of them can be added up before a moment overflows.
+/// The maximum duration: ten years. About fifty of them can be added before a `u64` overflows.
 pub const LONGEST: u64 = 3_650 * DAY;
 
 /// The units, the longest first. The first spelling is the one that is written.
@@ -28,10 +28,10 @@ const UNITS: [(&str, u64); 9] = [
     ("ns", 1),
 ];
 
-/// Reads a length of time: a decimal number and its unit (`ns`, `us` or `µs`, `ms`, `s`, `min`, `h`, `d`).
+/// Parses a duration: a decimal number and its unit (`ns`, `us` or `µs`, `ms`, `s`, `min`, `h`, `d`).
 ///
 /// # Errors
-/// A sentence, when there is no number, no unit, a part of a nanosecond, or more than ten years.
+/// If the number or the unit is missing, or the value has a fraction of a nanosecond or exceeds ten years.
 ///
 /// ```
 /// # use overtake_sim::time::duration;
@@ -75,7 +75,7 @@ pub fn parse_flag(text: &str) -> Result<Duration, String> {
     length.map(Duration::from_nanos).map_err(|_| format!("{text:?} is not a time such as 60s, 500ms or 2m"))
 }
 
-/// Writes a length of time so that [`parse`] gives it back exactly.
+/// Formats a duration so that [`parse`] returns exactly the same value.
 pub fn text(nanoseconds: u64) -> String {
     if nanoseconds == 0 {
         return "0s".into();

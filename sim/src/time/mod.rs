@@ -1,4 +1,4 @@
-//! Time in simulations: a seeded generator, and distributions of lengths of time.
+//! Time in simulations: a seeded random number generator, and distributions of durations.
 
 pub mod distribution;
 pub mod duration;

@@ -68,7 +68,7 @@ impl Rng {
     /// <https://arxiv.org/abs/1805.10941>).
     ///
     /// # Panics
-    /// When `n` is 0.
+    /// If `n` is 0.
     #[inline]
     pub const fn below(&mut self, n: u64) -> u64 {
         assert!(n > 0, "there is no number below 0");

@@ -18,7 +18,8 @@ pub enum Arrival {
 }
 
 impl Client {
-    /// Something reaches the program that wakes it, and it is not polled before more has come. `None` when nothing more is there.
+    /// Delivers an input that wakes the program, but defers polling until the next input. Returns `None` if no other
+    /// input is available.
     pub fn receives_unpolled(mut self, automaton: &Automaton, quirks: Quirks, what: Arrival) -> Option<Self> {
         let obs = match what {
             Arrival::Frame => self.take_frame(automaton, quirks)?,
@@ -46,7 +47,7 @@ impl Client {
         self.arrivals(automaton).any(|what| what != Arrival::Frame || hears_frame())
     }
 
-    /// What can reach the program without any other step.
+    /// The inputs that can reach the program without another step first.
     pub fn arrivals(&self, automaton: &Automaton) -> impl Iterator<Item = Arrival> {
         let frame = (!self.incoming.is_empty()).then_some(Arrival::Frame);
         let is_answered = |flight: &Flight| matches!(flight, Flight::Answered(_));

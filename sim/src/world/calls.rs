@@ -136,7 +136,7 @@ impl World {
 }
 
 impl Client {
-    /// Position, call, and whether the program has dropped it, of the open call of that number.
+    /// Returns the position of the pending call at this index, the call, and whether the program has dropped it.
     pub fn open_call<'a>(&self, automaton: &'a Automaton, at: usize) -> (u8, &'a Call, bool) {
         automaton.node(self.node).calls().nth(at).expect("each flight is an open call")
     }
@@ -154,7 +154,7 @@ impl Client {
         call.outlives_its_caller().then_some(LateCall { call, progress, life: self.lives })
     }
 
-    /// The answer to the open call of that number reaches the program.
+    /// Delivers the reply to the pending call at this index.
     pub fn receive_answer(&mut self, automaton: &Automaton, at: usize, result: Result<Answer, StoreError>) -> Moved {
         let obs = self.take_answer(automaton, at, result);
         self.observe(automaton, obs)
@@ -166,7 +166,7 @@ impl Client {
         Obs::Answer(pos, (!dropped).then_some(result))
     }
 
-    /// The caller of the open call of that number gets no answer. Unless the call (or its answer) is lost it arrives later.
+    /// Makes the pending call at this index time out. Unless the call or its reply is lost, the call arrives later.
     pub fn gives_up(&mut self, automaton: &Automaton, at: usize, lost: bool) {
         if !lost && let Some(late) = self.late_call(automaton, at) {
             self.late_calls.push(late);
@@ -174,7 +174,7 @@ impl Client {
         self.receive_answer(automaton, at, Err(StoreError::Unknown));
     }
 
-    /// A second copy of the open call of that number is on its way.
+    /// Puts a duplicate of the pending call at this index in flight.
     pub fn duplicates(&mut self, automaton: &Automaton, at: usize) {
         let copy = self.late_call(automaton, at);
         self.late_calls.extend(copy.map(|copy| LateCall { progress: None, ..copy }));

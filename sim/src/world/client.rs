@@ -1,4 +1,4 @@
-//! One client inside a world: where its program stands, its connection, and what is on the wire.
+//! The state of one client: its program, its connection, and its messages in flight.
 
 use overtake_recipes::{EventKind, SessionState, StoreError};
 use smallvec::SmallVec;
@@ -10,28 +10,28 @@ use crate::world::resource::{Effect, Receipts};
 use crate::zookeeper::ensemble::Quirks;
 use crate::zookeeper::{Failure, Reply, Request, Response, WatchTable};
 
-/// The node of a client whose process is gone.
+/// The automaton node of a crashed client.
 pub const CRASHED: NodeId = NodeId::MAX;
 
-/// The state of a client's connection, as its library has it.
+/// The state of a client's ZooKeeper connection, as its library sees it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub enum Link {
-    /// Connected, with a session or about to open one.
+    /// The client is connected, and has a session or is about to open one.
     Up,
-    /// Broken; the library will try to reconnect.
+    /// The connection is broken, and the library will try to reconnect.
     Down,
-    /// No session: closed, expired, or the process is gone.
+    /// The client has no session: it was closed or has expired, or the process has crashed.
     Off,
 }
 
-/// Something on its way from the server (or from the library itself) to a program.
+/// A message in flight to a program, from ZooKeeper or from the client library itself.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Frame {
-    /// The answer to the oldest open request.
+    /// The reply to the oldest pending request.
     Reply(Reply),
     /// A watch event.
     Event(EventKind, Text),
-    /// A change of the connection.
+    /// A change of the connection state.
     Session(SessionState),
 }
 
@@ -45,59 +45,59 @@ impl VisitIds for Frame {
     }
 }
 
-/// A client. Owners that are the client itself stand as [`OWN`], so that clients in the same state are
-/// the same value wherever they stand.
+/// The state of one client. Its own ids are stored in a relative form, as [`OWN`], so that clients in the same state
+/// are equal whatever their slots.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Client {
-    /// Where the program is.
+    /// The program's node in the automaton.
     pub node: NodeId,
-    /// What the node's names are in this world.
+    /// Maps the node's ids to those of the world.
     pub bind: Bind,
     /// The connection.
     pub link: Link,
-    /// The server that it goes to, or went to last.
+    /// The server that the client connects to, or last connected to.
     pub server: u8,
-    /// The library's session, 0 for none.
+    /// The library's session, or 0 if it has none.
     pub session: OwnerId,
-    /// How many sessions were opened so far.
+    /// The number of sessions opened so far.
     pub sessions: u8,
-    /// How often its process was started again, in worlds with stores: they tell one life from the next.
+    /// The number of restarts. It is counted only in worlds with stores, which distinguish a process's incarnations.
     pub lives: u8,
-    /// Sent and not yet served.
+    /// The requests that were sent and not served yet.
     pub out: SmallVec<[Request; 1]>,
-    /// On the way in and not yet delivered.
+    /// The frames that have not been delivered yet.
     pub incoming: SmallVec<[Frame; 1]>,
-    /// The last zxid of an ordinary reply, 0 where not tracked.
+    /// The zxid of the last ordinary reply, or 0 if zxids are not tracked.
     pub last_zxid: u32,
-    /// Writes to the resource that a process has sent before it died.
+    /// The writes to the resource that the process sent before it crashed.
     pub late: SmallVec<[Effect; 1]>,
-    /// Answers of the resource on their way.
+    /// The resource's replies in flight.
     pub receipts: Receipts,
-    /// How far the open calls of the node have come, in its order.
+    /// The status of each of the node's pending store calls, in the node's order.
     pub flights: Vec<Flight>,
-    /// Calls on their way that nobody waits for any more: of a dead process, or given up, or a second copy.
+    /// The calls in flight that no client waits for: those of a crashed process, abandoned ones, and duplicates.
     pub late_calls: Vec<LateCall>,
 }
 
-/// How far a call to a store has come.
+/// The status of a store call.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Flight {
-    /// On its way to the store.
+    /// The request is in flight.
     Sent,
-    /// Begun by the store.
+    /// The store has begun to execute the call.
     Going(Progress),
-    /// The answer is on its way back.
+    /// The reply is in flight.
     Answered(Result<Answer, StoreError>),
 }
 
-/// A call on its way that nobody waits for.
+/// A call in flight that no client waits for.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct LateCall {
     /// The call.
     pub call: Call,
-    /// How far the store has come with it.
+    /// The store's progress on the call.
     pub progress: Option<Progress>,
-    /// The life of the process that has made it.
+    /// The incarnation of the process that made the call.
     pub life: u8,
 }
 
@@ -149,7 +149,7 @@ pub struct Moved {
 }
 
 impl Client {
-    /// A client at the start of its program, with its first session open.
+    /// Creates a client at the start of its program, with its first session open.
     pub fn start(automaton: &Automaton, program: u16, slot: usize, session: u8, lives: u8, server: u8) -> Self {
         Self::launch(automaton, program, slot, (session, lives), server, |born| automaton.start(program, slot, born))
     }
@@ -189,22 +189,22 @@ impl Client {
         client
     }
 
-    /// What the program's node holds; `None` when the process is gone.
+    /// The contents of the program's node, or `None` if the process has crashed.
     pub fn key<'a>(&self, automaton: &'a Automaton) -> Option<&'a NodeKey> {
         (self.node != CRASHED).then(|| automaton.node(self.node))
     }
 
-    /// Whether the program is over, and nobody waits but those who may watch for ever.
+    /// Whether the program has finished or crashed. Background tasks may still wait.
     pub fn is_over(&self, automaton: &Automaton) -> bool {
         self.key(automaton).is_none_or(|key| key.idle)
     }
 
-    /// Whether the program is over and none of its tasks is left.
+    /// Whether the program has finished and has no tasks left.
     pub fn has_ended(&self, automaton: &Automaton) -> bool {
         self.key(automaton).is_none_or(|key| key.ended && key.ops.is_empty())
     }
 
-    /// Brings a value of the node into the numbers of the world.
+    /// Translates the ids in a value from the node's numbering to the world's.
     pub fn resolve<T: VisitIds>(&self, automaton: &Automaton, value: &mut T) {
         let naming = automaton.naming();
         value.names(&mut |name| match name {
@@ -238,7 +238,8 @@ impl Client {
         }
     }
 
-    /// The program observes something. What it may see together with what comes next is not silent: it must not come before that.
+    /// Passes an observation to the program. An observation that the program can see together with the next one is not
+    /// silent, because it must not be moved ahead of that one.
     pub fn observe(&mut self, automaton: &Automaton, obs: Obs) -> Moved {
         // When a program has broken a rule nothing counts any more, and what stands for it cannot go on.
         let nothing = Moved { silent: true, made: 0 };
@@ -256,7 +257,7 @@ impl Client {
         Moved { silent: step.silent && !coalesces, made: step.made }
     }
 
-    /// The answer to the oldest open request reaches the program.
+    /// Delivers the reply to the oldest pending request.
     pub fn receive_reply(&mut self, automaton: &Automaton, reply: Reply) -> Moved {
         let obs = self.take_reply(automaton, reply);
         self.observe(automaton, obs)
@@ -297,7 +298,7 @@ impl Client {
         Obs::Reply(pos, waits.then_some(result))
     }
 
-    /// The frame at the head of the wire reaches the program.
+    /// Delivers the oldest frame in flight.
     pub fn deliver(&mut self, automaton: &Automaton, quirks: Quirks) -> Moved {
         match self.take_frame(automaton, quirks) {
             Some(obs) => self.observe(automaton, obs),
@@ -340,7 +341,7 @@ impl Client {
         (!positions.is_empty()).then(|| Obs::Event(positions, kind, foreign.then_some(path)))
     }
 
-    /// The program learns of a change of the connection; open requests fail where it says so.
+    /// Reports a change of the connection state to the program. Pending requests fail if the new state requires it.
     pub fn receive_session(&mut self, automaton: &Automaton, state: SessionState) -> Moved {
         let obs = self.take_news(state);
         self.observe(automaton, obs)
@@ -366,7 +367,7 @@ impl Client {
         Obs::Session(state)
     }
 
-    /// The process dies. What it has sent to the resource is on its way all the same.
+    /// Crashes the process. Its writes to the resource stay in flight.
     pub fn dies(&mut self, automaton: &Automaton, server: u8) {
         let ops = self.key(automaton).map_or(&[][..], |key| &key.ops);
         let mut late = self.late.clone();
@@ -399,19 +400,19 @@ impl Client {
         };
     }
 
-    /// The library takes its session for over, and will tell the program.
+    /// Makes the library treat its session as expired. The program is notified later.
     pub fn loses_session(&mut self) {
         self.link = Link::Off;
         self.incoming.push(Frame::Session(SessionState::Expired));
     }
 
-    /// The connection breaks: what is on the wire is lost.
+    /// Breaks the connection, which loses the messages in flight.
     pub fn cut(&mut self) {
         self.incoming.clear();
         self.closed_by_server();
     }
 
-    /// The server closes the connection: what it has written still arrives.
+    /// Closes the connection from the server's side. Frames that the server has already sent still arrive.
     pub fn closed_by_server(&mut self) {
         self.out.clear();
         self.link = if self.session == 0 { Link::Off } else { Link::Down };

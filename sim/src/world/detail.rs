@@ -1,5 +1,5 @@
-//! What a step is, with all that a reader wants to know of it: one value, printed as a line of a trace here, and in sentences by whoever
-//! explains a run.
+//! Structured descriptions of steps. A description prints as a line of a trace, and explanations build their sentences
+//! from it.
 
 use std::fmt;
 
@@ -15,106 +15,107 @@ use crate::stores::Answer;
 use crate::zookeeper::Request;
 use crate::zookeeper::ensemble::{Commit, Forwarded, LEADER};
 
-/// A step, told in full. Its text is unique among the steps enabled in a state, and is what traces hold.
+/// The full description of a step. Traces store its text, which is unique among the steps enabled in a state.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Detail {
-    /// The client that it is about; empty where it is about servers alone.
+    /// The name of the client. It is empty for a step that involves only servers.
     pub client: String,
-    /// What happens.
+    /// The action.
     pub action: Action,
-    /// In which of several ways it happens, such as the order of a list of children; 0 is the usual one.
+    /// The variant of the action, such as the order of a list of children. The usual variant is 0.
     pub order: u8,
-    /// The client's tasks are polled only once more has come.
+    /// Whether polling the client's tasks is deferred until its next input.
     pub unpolled: bool,
 }
 
-/// In a step's text when a list of children comes, or the nodes of a session that ends go, in another order than usual.
+/// Appears in a step's text if children are listed, or a closed session's nodes are deleted, in an unusual order.
 pub const NODE_FIRST: &str = "node first";
 
-/// The end of a step's text when the client's tasks are polled only once more has come.
+/// Ends a step's text if polling the client's tasks is deferred until its next input.
 pub const UNPOLLED: &str = "; not polled before more has come";
 
-/// What happens in a step.
+/// The action of a step.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[allow(missing_docs, reason = "the fields say what they are")]
 pub enum Action {
-    /// ZooKeeper's answer reaches the client. `asked` is empty where the answer says it by itself.
+    /// ZooKeeper's reply reaches the client. `asked` is empty if the reply identifies the request.
     Reply { asked: String, answer: String },
     /// A watch event reaches the client.
     Event { path: String, kind: EventKind },
-    /// The client learns what became of its connection.
+    /// The client learns of a change of its connection state.
     Connection(SessionState),
-    /// A server takes the client's oldest request; 0 is the leader.
+    /// A server serves the client's oldest request. Server 0 is the leader.
     Request { server: u8, request: String },
-    /// A piece of work is done.
+    /// A `work()` step completes.
     Work(&'static str),
-    /// A free choice.
+    /// The client makes a nondeterministic choice.
     Choice(u16),
-    /// A timer runs out, and which of several.
+    /// A timer fires. The number distinguishes several pending timers.
     Timer(usize),
-    /// A call is interrupted, and which of several.
+    /// A call is interrupted. The number distinguishes several pending calls.
     Interrupt(usize),
-    /// The process stands still, and finds its time-outs over.
+    /// The process pauses, and its timeouts elapse.
     Pause,
-    /// The client's library reaches a server. What it called while it was disconnected may fail with the first attempt.
+    /// The client's library reconnects. Requests made while it was disconnected may fail with the first attempt.
     Reconnect { server: Option<u8>, failed: Vec<String> },
-    /// The client asks a server for its session and goes away before the answer.
+    /// The client asks a server to revalidate its session, and disconnects before the reply.
     AskAndLeave { server: u8 },
-    /// The client's library gives its session up by its own clock.
+    /// The client's library expires the session by its own clock.
     GiveUp,
-    /// The resource takes a write, or refuses it.
+    /// The resource accepts or rejects a write.
     Write { path: String, token: String, taken: bool },
-    /// The resource's delayed answer reaches the client.
+    /// The resource's delayed reply reaches the client.
     Receipt { token: String, taken: bool },
-    /// Where calls are steps: the client learns at once that its session is over.
+    /// The client learns immediately that its session has expired. This occurs only if calls are atomic steps.
     Notice,
-    /// The connection breaks, with what is lost.
+    /// The connection breaks, and the listed messages are lost.
     Disconnect { unserved: Vec<String>, undelivered: Vec<String> },
-    /// The process dies.
+    /// The process crashes.
     Crash,
-    /// The process starts again.
+    /// The process restarts.
     Restart,
-    /// A session expires: `at_once` with its nodes; or they go later.
+    /// A session expires. Its nodes are deleted in the same step if `at_once` is set, and later otherwise.
     Expire { session: String, at_once: bool, by_deposed_leader: bool },
-    /// The nodes of an expired session go.
+    /// The nodes of an expired session are deleted.
     End { session: String },
-    /// A store takes a call, or takes it one step further (no outcome yet).
+    /// A store executes a call. Without an outcome, it has executed one step of several.
     Call { call: String, late: bool, outcome: Option<String> },
-    /// A store's answer reaches the client.
+    /// A store's reply reaches the client.
     Answer { call: String, answer: String },
-    /// The client gets no answer: why.
+    /// The client gets no reply to a call.
     NoAnswer { call: String, why: Unanswered },
-    /// A call is on its way twice.
+    /// A call is duplicated.
     Duplicate { call: String },
     /// The client learns which nodes the hash table has.
     Ring { nodes: Vec<u8> },
-    /// A store does something by itself, or something befalls it.
+    /// A store takes an internal step, or a fault is injected into it.
     Store(String),
-    /// The leader takes what a follower has forwarded, or (0) the only server a write whose connection is gone.
+    /// The leader accepts a request that a follower has forwarded. If `follower` is 0, a standalone server accepts a
+    /// write whose connection has closed.
     Accept { follower: u8, what: String },
     /// A follower applies a commit.
     Commit { follower: u8, what: String },
-    /// The leader changes, or the only server restarts; the clients lose what was on its way to them.
+    /// A new leader is elected, or a standalone server restarts. The frames in flight to clients are lost.
     Elect { alone: bool, losers: Vec<String> },
-    /// A follower falls out and synchronises with the leader.
+    /// A follower drops out and resynchronises with the leader.
     Resync { follower: u8, losers: Vec<String> },
-    /// An empty container is swept away.
+    /// ZooKeeper deletes an empty container.
     Sweep { path: String },
 }
 
-/// What became of a call without an answer.
+/// The reason why a call got no reply.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Unanswered {
-    /// It was carried out; its answer is lost.
+    /// The call was executed, but its reply was lost.
     Done,
-    /// It is lost.
+    /// The call was lost.
     Lost,
-    /// It may still arrive.
+    /// The call is delayed, and may still arrive.
     Late,
 }
 
 impl World {
-    /// The step in full.
+    /// Returns the full description of a step.
     pub fn detail(&self, words: &[u32], step: Step) -> Detail {
         if let Some(event) = ClockEvent::of(step) {
             return self.clock_detail(words, step, event);
@@ -145,7 +146,7 @@ impl World {
         Detail { client: client.into(), action, order, unpolled }
     }
 
-    /// The step as a line of a trace.
+    /// Returns a step's line in a trace.
     pub fn describe(&self, words: &[u32], step: Step) -> String {
         self.detail(words, step).to_string()
     }
@@ -415,7 +416,7 @@ impl fmt::Display for Detail {
 }
 
 impl Detail {
-    /// What is unusual about the way in which it happens, as the end of a sentence.
+    /// Describes the step's unusual variant, if any, as the end of a sentence.
     pub fn way(&self) -> &'static str {
         match (&self.action, self.order) {
             (_, 0) => "",
@@ -444,7 +445,7 @@ fn nodes_text(nodes: &[u8]) -> String {
     }
 }
 
-/// A server as people call it.
+/// Returns the display name of a ZooKeeper server.
 pub fn server_name(server: u8) -> String {
     match server {
         LEADER => "the leader".into(),

@@ -1,12 +1,13 @@
-//! What happens some time in a run that goes on for ever.
+//! Weak fairness: the steps that must eventually happen in an infinite run.
 
 use super::step::OF_WORK;
 use super::{Step, StepKind, World};
 use crate::program::{OpView, local_ops};
 
 impl World {
-    /// Whether the step, which leads from a state to another, takes the class of steps ([`Step::fair_class`]). So does one that begins all work
-    /// of the client anew: a time-out may strike forever before the work is done that it cuts short.
+    /// Whether the step from `before` to `after` satisfies this [fairness class](Step::fair_class). A step that
+    /// restarts all of a client's work also satisfies the class of that work, because a timeout may cancel the work
+    /// every time.
     pub fn takes(&self, class: u16, before: &[u32], step: Step, after: &[u32]) -> bool {
         let slot = class >> 8;
         if self.has_clock() && class & 0xFF == OF_WORK {
@@ -25,12 +26,14 @@ impl World {
                 })
     }
 
-    /// How many keys of Redis have an expiration in the state. In a run that goes on for ever each of them is renewed, or gone some time.
+    /// The number of Redis keys with a TTL in the state, or 0 in a world with a clock. In an infinite run, each of them
+    /// is eventually renewed or deleted.
     pub fn expirations(&self, words: &[u32]) -> usize {
         if self.has_clock() { 0 } else { self.services.get(words[1]).stores.expiring_keys().len() }
     }
 
-    /// Whether the step, which leads from `before` to `after`, renews a key, or it is gone then. `nth`: of those with an expiration in `start`.
+    /// Whether the step from `before` to `after` renews a key, or the key is gone afterwards. `nth` selects one of the
+    /// keys that have a TTL in `start`.
     pub fn renews(&self, start: &[u32], nth: usize, before: &[u32], step: Step, after: &[u32]) -> bool {
         let key = &self.services.get(start[1]).stores.expiring_keys()[nth];
         let Some(until) = self.services.get(after[1]).stores.deadline(key) else { return true };

@@ -1,6 +1,7 @@
-//! States that never were.
+//! Randomised states, which need not be reachable, for detecting vacuous properties.
 //!
-//! A property that holds in them as well looks at nothing that could break it: it misspells a name, or compares with what is never there.
+//! A property that holds in all of them probably reads nothing that can violate it. It may misspell a name, or compare
+//! with a value that never occurs.
 
 use overtake_recipes::client::stores::Field;
 
@@ -8,7 +9,8 @@ use super::{CRASHED, World};
 use crate::stores::Value;
 use crate::time::rng::Rng;
 
-/// Draws states in which each client is as it was in some state, the servers are as they were in another, and data has changed.
+/// An iterator over randomised states. Each combines clients and servers from different visited states, and mutates the
+/// data.
 ///
 /// ```
 /// # use overtake_sim::world::{Imagined, World};
@@ -30,7 +32,7 @@ pub struct Imagined<'w> {
 }
 
 impl<'w> Imagined<'w> {
-    /// From what a search has met. It always draws the same.
+    /// Creates the iterator from the values that a search has visited. The sequence is deterministic.
     pub fn new(world: &'w World) -> Self {
         let known = 0..world.clients.len() as u32;
         let node = |client: u32| world.clients.get(client).node;

@@ -8,7 +8,7 @@ use rustc_hash::{FxBuildHasher, FxHashMap};
 
 const SHARDS: usize = 16;
 
-/// Gives each distinct value a number; shared by all threads, read without a lock.
+/// Assigns an id to each distinct value. All threads share it, and reads take no lock.
 #[derive(Debug)]
 pub struct Interner<T> {
     items: boxcar::Vec<T>,
@@ -23,7 +23,7 @@ impl<T> Default for Interner<T> {
 }
 
 impl<T: Hash + Eq> Interner<T> {
-    /// The number of the value.
+    /// Returns the id of a value, and assigns one if the value is new.
     pub fn intern(&self, value: T) -> u32 {
         self.intern_with(value, |value| value)
     }
@@ -52,31 +52,31 @@ impl<T: Hash + Eq> Interner<T> {
         id
     }
 
-    /// The value with the number.
+    /// Returns the value with this id.
     #[inline]
     pub fn get(&self, id: u32) -> &T {
         &self.items[id as usize]
     }
 
-    /// Number of distinct values.
+    /// The number of distinct values.
     pub fn len(&self) -> usize {
         self.items.count()
     }
 
-    /// Whether there are none.
+    /// Whether no value has been interned.
     pub fn is_empty(&self) -> bool {
         self.len() == 0
     }
 }
 
-/// Asks for a value that will be needed soon, so that reading it does not wait for memory.
+/// Hints the CPU to load a value into its cache.
 #[inline]
 pub fn prefetch<T>(value: &T) {
     overtake_platform::memory::prefetch(value);
 }
 
-/// A table from a 64-bit key to a small value, private to a thread: open addressing, one or two cache lines a hit.
-/// Key `u64::MAX` is not allowed.
+/// A single-threaded hash map from 64-bit keys to small values. It uses open addressing, so a hit reads one or two
+/// cache lines. The key `u64::MAX` is reserved.
 #[derive(Debug)]
 pub struct Memo<V = u32> {
     entries: Vec<(u64, V)>,
@@ -96,7 +96,7 @@ impl<V: Copy + Default> Memo<V> {
         (hash >> 20) as usize & (self.entries.len() - 1)
     }
 
-    /// The value under the key.
+    /// Returns the value for a key.
     #[inline]
     pub fn get(&self, key: u64) -> Option<V> {
         let mut at = self.place(key);
@@ -112,13 +112,13 @@ impl<V: Copy + Default> Memo<V> {
         }
     }
 
-    /// Asks for the place of a key.
+    /// Prefetches the slot of a key.
     #[inline]
     pub fn prefetch(&self, key: u64) {
         prefetch(&self.entries[self.place(key)]);
     }
 
-    /// Puts a value under a key that is not there yet.
+    /// Inserts a value. The key must not be present.
     pub fn insert(&mut self, key: u64, value: V) {
         if (self.len + 1) * 3 > self.entries.len() * 2 {
             let grown = vec![(u64::MAX, V::default()); self.entries.len() * 2];
@@ -139,7 +139,7 @@ impl<V: Copy + Default> Memo<V> {
         self.entries[at] = (key, value);
     }
 
-    /// Bytes held.
+    /// The size of the table in bytes.
     pub fn bytes(&self) -> usize {
         self.entries.len() * size_of::<(u64, V)>()
     }

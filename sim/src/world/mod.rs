@@ -1,7 +1,7 @@
-//! Worlds: a service, clients that run programs, the wires between them, and the faults still allowed.
+//! The transition system: servers, clients, the messages in flight between them, and the remaining fault budget.
 //!
-//! A state is a short row of numbers: the budget, the service, one number per client. Each number stands
-//! for an interned value, and what a step does to a value is worked out once and then looked up.
+//! A state is a short row of integers: the budget, the servers, and one integer per client. The servers and the clients
+//! are interned values, so the effect of a step on a value is computed once and then cached.
 
 mod arrival;
 mod calls;
@@ -53,41 +53,43 @@ use crate::zookeeper::ZooKeeper;
 use crate::zookeeper::ensemble::{Ensemble, Quirks};
 pub use services::Services;
 
-/// Stands, where the engine is asked for marks, for "the program has panicked".
+/// A pseudo-mark that the engine reports for a program that has panicked.
 pub const PANICKED: &str = "(panicked)";
-/// Stands, where the engine is asked for marks, for "the program has ended with an error".
+/// A pseudo-mark that the engine reports for a program that has returned an error.
 pub const FAILED: &str = "(failed)";
 
-/// Most clients in one world.
+/// The maximum number of clients in a world.
 pub const MOST_CLIENTS: usize = 12;
 
-/// A client of a world.
+/// The configuration of one client.
 #[derive(Clone, Debug)]
 pub struct ClientSetup {
-    /// The name in stories.
+    /// The client's name in traces and explanations.
     pub name: String,
-    /// Number of its program.
+    /// The index of the client's program in [`Setup::programs`].
     pub program: u16,
-    /// Whether faults may hit it.
+    /// Whether faults can be injected into the client.
     pub victim: bool,
-    /// The mark that a client carries while faults may hit it; `None`: all the time. A dead process carries none and may be
-    /// started again all the same.
+    /// If set, faults are injected only while the client carries this mark. A crashed client has no marks, but can
+    /// still be restarted.
     pub hit_while: Option<&'static str>,
-    /// Whether its library registers its watches again on reconnecting (Java and Curator do, kazoo does not).
+    /// Whether the client's library registers its watches again when it reconnects. Java's and Curator do; kazoo does
+    /// not.
     pub resends_watches: bool,
-    /// The server that it is attached to at the start.
+    /// The server that the client connects to first.
     pub server: u8,
-    /// Whether it may come back to another server than its first.
+    /// Whether the client may reconnect to a different server.
     pub roams: bool,
-    /// Whether its library gives a session up by its own clock while it is disconnected (Curator, Java from 3.9.3, Rust),
-    /// which may come before or after the server's.
+    /// Whether the client's library expires the session by its own clock while disconnected, as Curator, Java from
+    /// 3.9.3 and Rust do. This can happen before or after the server expires it.
     pub expires_locally: bool,
-    /// Whether its program may end with an error: what it was asked to do may be impossible under the faults.
+    /// Whether the client may return an error, because faults can make its task impossible.
     pub may_fail: bool,
 }
 
 impl ClientSetup {
-    /// A client like most: faults may hit it, it starts at the only server or the leader, and its library is Java's.
+    /// Creates a client with the defaults: it is subject to faults, connects to the leader or the only server, and
+    /// behaves like the Java library.
     pub fn new(name: impl Into<String>, program: u16) -> Self {
         Self {
             name: name.into(),
@@ -103,30 +105,31 @@ impl ClientSetup {
     }
 }
 
-/// What a world is made of.
+/// The configuration of a world.
 #[derive(Clone, Debug)]
 pub struct Setup {
-    /// The service, without sessions.
+    /// ZooKeeper's initial state, without sessions.
     pub zookeeper: ZooKeeper,
-    /// Servers beside the leader.
+    /// The number of ZooKeeper servers besides the leader.
     pub followers: usize,
-    /// What is wrong with servers and client libraries.
+    /// The bugs that the servers and client libraries have.
     pub quirks: Quirks,
     /// Whether there is a resource that the lock protects.
     pub resource: bool,
-    /// The stores for data.
+    /// The initial state of the other servers.
     pub stores: Stores,
     /// The programs.
     pub programs: Vec<Program>,
     /// The clients.
     pub clients: Vec<ClientSetup>,
-    /// The faults.
+    /// The faults that can be injected.
     pub budget: Budget,
-    /// What programs may do with names.
+    /// The ways in which programs may depend on ids.
     pub naming: Naming,
-    /// A call is one step (request, apply, reply), expiry is one step, as in the models of other checkers.
+    /// Whether each call (request, effect and reply) and each expiry is one atomic step, as in models for other
+    /// checkers.
     pub calls_are_steps: bool,
-    /// Whether zxids are kept. Without, nobody may look at them and nobody may reconnect.
+    /// Whether zxids are tracked. If they are not, no client may read them or reconnect.
     pub zxids: bool,
 }
 
@@ -147,8 +150,8 @@ impl Setup {
         }
     }
 
-    /// Whether a standalone server may still take writes whose connection is gone. Until a process has reached the server again, that
-    /// makes a difference only if it can do something that others see: in a store or the resource, or by another life.
+    /// Whether a standalone server can still apply a write after its connection has closed. Before the client
+    /// reconnects, that matters only if the client can do something visible: use a store or the resource, or restart.
     pub fn takes_adrift(&self) -> bool {
         let Budget { disconnects, restarts, .. } = self.budget;
         let is_seen = restarts > 0 || disconnects > 0 && (self.resource || self.stores.any());
@@ -161,29 +164,29 @@ impl Setup {
     }
 }
 
-/// What may be left out of a search without changing a verdict.
+/// The state-space reductions of a search. They do not change its verdict.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct Reductions {
-    /// Names that only matter by order are renumbered.
+    /// Renumbers ids of which only the order matters.
     pub renumber: bool,
-    /// Clients that run the same program are interchangeable.
+    /// Symmetry reduction: clients that run the same program are interchangeable.
     pub symmetry: bool,
-    /// A silent delivery whose only effect is inside its client goes first, at once.
+    /// Partial-order reduction: an invisible delivery that affects only its own client happens immediately.
     pub deliver_first: bool,
-    /// A name that has left the service is one constant. Sound only where calls are steps.
+    /// Replaces the names of deleted nodes with one constant. This is sound only if calls are atomic steps.
     pub forget_gone: bool,
 }
 
 impl Reductions {
-    /// None: every state as it is.
+    /// No reductions.
     pub const NONE: Self = Self { renumber: false, symmetry: false, deliver_first: false, forget_gone: false };
-    /// All that are sound in every world.
+    /// All reductions that are sound in every world.
     pub const ALL: Self = Self { renumber: true, symmetry: true, deliver_first: true, forget_gone: false };
-    /// Those under which the number of steps to a state stays what it was.
+    /// The reductions that preserve the number of steps to each state.
     pub const EXACT: Self = Self { renumber: true, symmetry: true, deliver_first: false, forget_gone: false };
 }
 
-/// A world, with the tables that its searches share.
+/// A transition system, with the tables that its searches share.
 #[derive(Debug)]
 pub struct World {
     setup: Setup,
@@ -205,7 +208,7 @@ impl World {
     /// Builds the world and starts every program.
     ///
     /// # Panics
-    /// When there are more than [`MOST_CLIENTS`] clients or none, or when faults that break a connection are
+    /// If there are more than [`MOST_CLIENTS`] clients or none, or if faults that break a connection are
     /// allowed in a world without zxids.
     pub fn new(setup: Setup) -> Self {
         Self::build(setup, None)
@@ -252,14 +255,15 @@ impl World {
         Self { timekeeping: bounds.map(clock::Timekeeping::new), ..Self::with(setup, automaton) }
     }
 
-    /// The same world, with states of programs that are known to go on in the same way taken for one. `None` when it could
-    /// not be found out: a program's memory never repeats, or a program was caught breaking a rule.
+    /// Returns a copy of the world in which equivalent client states are merged. Returns `None` if the equivalence
+    /// could not be established, because a program's state never repeats or a program is not checkable.
     pub fn learnt(&self, effort: Effort, takes_alike: bool) -> Option<Self> {
         let automaton = self.automaton.learnt(effort, takes_alike)?;
         Some(Self::with(self.setup.clone(), automaton))
     }
 
-    /// Whether a client has observed something of which nothing had been learnt, so that a search decides nothing yet.
+    /// Whether a client has made an observation that the learnt classes do not cover. The search is then not
+    /// conclusive.
     pub fn met_news(&self) -> bool {
         self.automaton.met_news()
     }
@@ -320,7 +324,7 @@ impl World {
         self.attachment.as_ref()?.downcast_ref()
     }
 
-    /// Whether some state had a key in a store that may expire.
+    /// Whether any state visited so far had a key that can expire.
     pub fn ever_had_keys_that_expire(&self) -> bool {
         let expires = |inner: &Inner| inner.fault() == Some(Fault::KeyExpiry);
         let imagined = self.imagined_services.lock().expect("imagined services");
@@ -328,39 +332,39 @@ impl World {
         reached.any(|at| self.services.get(at).stores.inner().iter().any(expires))
     }
 
-    /// What the world is made of.
+    /// The world's configuration.
     pub fn setup(&self) -> &Setup {
         &self.setup
     }
 
-    /// The programs as a table.
+    /// The cache of the clients' transitions.
     pub fn automaton(&self) -> &Automaton {
         &self.automaton
     }
 
-    /// The first rule that a program was caught breaking, if any.
+    /// The first reason found why a program cannot be checked, if any.
     pub fn error(&self) -> Option<&ProgramError> {
         self.automaton.error()
     }
 
-    /// The state at the start.
+    /// The initial state.
     pub fn initial(&self) -> &[u32] {
         &self.initial
     }
 
-    /// A state as values.
+    /// Returns a view of a state.
     pub fn view<'a>(&'a self, words: &'a [u32]) -> View<'a> {
         View::new(self, words)
     }
 
-    /// Bytes held by the tables that all searches share, roughly.
+    /// The approximate size in bytes of the tables that all searches share.
     pub fn bytes(&self) -> usize {
         let service = 4 * size_of::<Services>() + 1536;
         let client = 2 * size_of::<Client>() + 128;
         self.services.len() * service + self.clients.len() * client + self.automaton.bytes()
     }
 
-    /// Number of distinct values of (services, clients).
+    /// The number of distinct server states and of distinct client states.
     pub fn values(&self) -> (usize, usize) {
         (self.services.len(), self.clients.len())
     }

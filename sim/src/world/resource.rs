@@ -1,4 +1,4 @@
-//! The resource that a lock protects: it takes writes and compares their tokens.
+//! The resource that a lock protects. It compares the fencing token of each write with the latest one.
 
 use std::hash::{Hash, Hasher};
 
@@ -10,7 +10,8 @@ pub use crate::base::fenced_write::{Effect, Token};
 use crate::names::{Id, OwnerId, Text, VisitIds};
 use crate::program::{Automaton, Obs, OpView};
 
-/// The resource's answers on their way to a client: whether each of its open writes was taken, `None` while it has not arrived.
+/// The resource's replies in flight to a client: for each pending write, whether it was accepted, or `None` if the
+/// write has not arrived.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Receipts(SmallVec<[Option<bool>; 4]>);
 
@@ -49,7 +50,7 @@ impl Client {
     }
 }
 
-/// A grant, for the judge: the resource itself sees tokens only.
+/// A grant of the lock. Only properties use it; the resource itself sees only tokens.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct Grant {
     session: OwnerId,
@@ -58,7 +59,7 @@ pub struct Grant {
     czxid: u32,
 }
 
-/// The resource, and beside it what is needed to judge it: which lock nodes there were, and in which order.
+/// The resource, with the history that properties need: the lock nodes in the order of their creation.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Resource {
     /// The latest token of each kind that was taken.
@@ -76,12 +77,13 @@ pub struct Resource {
 }
 
 impl Resource {
-    /// Is told of a sequential node that was created.
+    /// Records the creation of a sequential node.
     pub fn created(&mut self, session: OwnerId, path: Text, czxid: u32) {
         self.grants.push(Grant { session, path, czxid });
     }
 
-    /// Takes the write or refuses it (a holder by a node that no sequential create has made is nobody to the judge): whether a later token of the same kind was taken before.
+    /// Applies a write and returns `true`, or rejects it if a later token of the same kind was accepted before. A write
+    /// whose lock node was not created as a sequential node is left out of the history that properties check.
     pub fn write(&mut self, effect: &Effect) -> bool {
         let kind = std::mem::discriminant(&effect.token);
         let latest = self.latest.iter_mut().find(|t| std::mem::discriminant(*t) == kind);
@@ -113,24 +115,25 @@ impl Resource {
         true
     }
 
-    /// Whether a holder has written.
+    /// Whether a holder's write has been accepted.
     pub fn was_written(&self) -> bool {
         self.writer.is_some()
     }
 
-    /// The node of the earlier holder whose write was taken after one of a later holder, and the later holder's node.
+    /// If an earlier holder's write was accepted after a later holder's, returns their lock nodes in that order.
     pub fn overtaken(&self) -> Option<(Text, Text)> {
         access_log::writes();
         self.overtaken
     }
 
-    /// The node of a holder that was refused although no later holder had written.
+    /// The lock node of a holder whose write was rejected although no later holder had written.
     pub fn wrongly_refused(&self) -> Option<Text> {
         access_log::writes();
         self.refused
     }
 
-    /// The transactions that created the node at the path, the oldest first (several, if its parent was created again).
+    /// The zxids of the transactions that created the node at this path, oldest first. There can be several if its
+    /// parent was recreated.
     pub fn births(&self, path: Text) -> impl Iterator<Item = u32> + '_ {
         self.grants.iter().filter(move |g| g.path == path).map(|g| g.czxid)
     }

@@ -1,4 +1,4 @@
-//! All that clients reach over a wire, as one value of a state.
+//! The state of all servers, as one interned value.
 
 use crate::names::{Id, OwnerId, Text, VisitIds};
 use crate::stores::Stores;
@@ -9,23 +9,24 @@ use crate::zookeeper::{MultiResult, Request, Response, Write, ZooKeeper};
 /// The servers of a world.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Services {
-    /// ZooKeeper: one server or several.
+    /// ZooKeeper, as a standalone server or an ensemble.
     pub ensemble: Ensemble,
-    /// What the lock protects, in worlds that have it.
+    /// The resource that the lock protects, if the world has one.
     pub resource: Option<Box<Resource>>,
-    /// The stores for data.
+    /// The other servers.
     pub stores: Stores,
-    /// The faults that may still happen and are not in the first word of a state, packed ([`Budget::pack`](super::Budget::pack)).
+    /// The part of the remaining fault budget that does not fit into a state's first word; see
+    /// [`Budget::pack`](super::Budget::pack).
     pub faults: u64,
 }
 
 impl Services {
-    /// The tree with all that is committed.
+    /// The leader's state, which has every committed write.
     pub fn zookeeper(&self) -> &ZooKeeper {
         &self.ensemble.leader
     }
 
-    /// Restores the order of everything inside after names were changed.
+    /// Restores the canonical order of the contents after ids were renamed.
     pub fn normalise(&mut self) {
         self.ensemble.normalise();
         self.stores.normalise();

@@ -1,5 +1,5 @@
-//! Hashes of values that are the same in every run and on every machine: the numbers of a row are not, since they count
-//! what a process has met so far.
+//! Hashes that are the same in every run and on every machine. The ids in a state are not, because they depend on the
+//! order in which values were interned.
 
 use std::hash::{BuildHasher, Hash, Hasher};
 use std::mem::discriminant;
@@ -37,13 +37,13 @@ fn shape(key: &NodeKey) -> u64 {
 }
 
 impl World {
-    /// A hash of what the service is that stands behind the number (the second word of a row).
+    /// A stable hash of the servers with this id, which is the second word of a state.
     pub fn service_print(&self, zid: u32) -> u64 {
         FxBuildHasher.hash_one(self.services.get(zid))
     }
 
-    /// A hash of what the client is that stands behind the number (a word of a row from the third on). Which place it
-    /// has is not in it.
+    /// A stable hash of the client with this id, which is a word of a state from the third on. It does not depend on
+    /// the client's slot.
     pub fn client_print(&self, cid: u32) -> u64 {
         let mut client = self.clients.get(cid).clone();
         let node = if client.node == CRASHED { 0 } else { self.automaton.print(client.node) };
@@ -51,7 +51,7 @@ impl World {
         FxBuildHasher.hash_one((node, client))
     }
 
-    /// A hash of what can be seen of the service, whoever made what is there.
+    /// A hash of the servers' observable state, without the ids that tell which client created what.
     pub fn service_outline(&self, zid: u32) -> u64 {
         FxBuildHasher.hash_one(without_names(self.services.get(zid).clone()))
     }
@@ -86,7 +86,7 @@ impl World {
             || !view.stores().deadlines().is_empty()
     }
 
-    /// A hash of what can be seen of the client: what it waits for and is marked with, and what is on its way.
+    /// A hash of the client's observable state: its pending operations, its marks and its messages in flight.
     pub fn client_outline(&self, cid: u32) -> u64 {
         let mut client = self.clients.get(cid).clone();
         client.bind = Bind::default();

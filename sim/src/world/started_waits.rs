@@ -1,4 +1,4 @@
-//! Which waits of a program a step has made: what a clock must know to give each of them its own end.
+//! The waits that a step starts. A simulation in virtual time needs them to give each wait its own deadline.
 
 use overtake_recipes::StoreError;
 
@@ -12,8 +12,8 @@ fn pos_of(step: Step) -> u8 {
 }
 
 impl World {
-    /// How many of the client's last own waits (timers, work, choices, writes, interrupts) the step makes that is taken in the
-    /// state; `None` for a step that does not move the program by itself.
+    /// The number of local waits (timers, work, choices, writes and interrupts) that the client starts in this step.
+    /// They are the last ones in its list. Returns `None` if the step does not advance the program by itself.
     pub fn made(&self, words: &[u32], step: Step) -> Option<usize> {
         let slot = usize::from(step.slot);
         let moves = match step.kind {

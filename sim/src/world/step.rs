@@ -1,82 +1,84 @@
-//! Steps: what can happen next, by number and by name.
+//! Steps, the transitions of a world.
 
 use super::arrival::Arrival;
 use super::serve::LATE;
 use crate::names::PER_CLIENT;
 use crate::zookeeper::ensemble::LEADER;
 
-/// What kind of thing happens.
+/// The kind of a step.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub enum StepKind {
-    /// The frame at the head of a client's wire reaches its program.
+    /// The oldest frame in flight reaches a client's program.
     Deliver,
-    /// The server takes a client's oldest request.
+    /// The server serves a client's oldest request.
     Serve,
-    /// A timer, a piece of work or a choice of a client's own is over.
+    /// A client's timer, `work()` step or choice completes.
     Local,
-    /// What one of the steps `Deliver`, `Answer`, `Receipt` and `Local` brings has come, but the client's tasks are polled only once more has come.
+    /// The input of a `Deliver`, `Answer`, `Receipt` or `Local` step arrives, but polling the client's tasks is
+    /// deferred until its next input.
     Unpolled,
-    /// A call of a client is interrupted.
+    /// A client's call is interrupted.
     Interrupt,
-    /// A client's library reaches the server again.
+    /// A client's library reconnects.
     Reconnect,
-    /// A client learns at once that its session is over (where calls are steps).
+    /// A client learns immediately that its session has expired. This occurs only if calls are atomic steps.
     Notice,
-    /// The connection of a client breaks.
+    /// A client's connection breaks.
     Cut,
-    /// The process of a client dies.
+    /// A client's process crashes.
     Crash,
-    /// The process of a client starts again.
+    /// A client's process restarts.
     Restart,
-    /// The server marks a session as closing.
+    /// The server marks a session as closing. This is an injected fault.
     Expire,
-    /// The server marks a session as closing that nobody keeps alive any more.
+    /// The server marks a session as closing because no client keeps it alive.
     Lapse,
     /// The server applies the end of a session.
     Apply,
-    /// The server sweeps an empty container away.
+    /// The server deletes an empty container.
     Sweep,
-    /// The resource takes a client's write, or refuses it.
+    /// The resource accepts or rejects a client's write.
     Write,
-    /// The resource's answer, which was delayed, reaches a client's program.
+    /// The resource's delayed reply reaches a client's program.
     Receipt,
-    /// A client's library gives its session up by its own clock.
+    /// A client's library expires its session by its own clock.
     GiveUp,
-    /// A client asks a follower for its session and goes away before the answer.
+    /// A client asks a follower to revalidate its session, and disconnects before the reply.
     Ask,
-    /// The leader takes what a follower has forwarded.
+    /// The leader accepts a request that a follower has forwarded.
     Accept,
     /// A follower applies a commit.
     Commit,
-    /// The leader changes; with one server: it restarts.
+    /// A new leader is elected, or a standalone server restarts.
     Elect,
-    /// A follower falls out and synchronises with the leader.
+    /// A follower drops out and resynchronises with the leader.
     Resync,
-    /// A store takes a client's call, or takes it one step further.
+    /// A store executes a client's call, or one step of it.
     Call,
-    /// The answer of a store reaches a client's program.
+    /// A store's reply reaches a client's program.
     Answer,
-    /// A client gets no answer: its call is lost, or arrives later, or the answer is lost.
+    /// A client gets no reply, because its call is lost or delayed, or the reply is lost.
     NoAnswer,
     /// A client's call arrives twice.
     Duplicate,
     /// A client learns which nodes the hash table has.
     Ring,
-    /// A store does something by itself.
+    /// A store takes an internal step.
     Store,
-    /// Something befalls a store.
+    /// A fault is injected into a store.
     StoreFault,
 }
 
-/// One atomic thing that happens in a world.
+/// One atomic transition of a world.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub struct Step {
-    /// What.
+    /// The kind of step.
     pub kind: StepKind,
-    /// To which client; for steps of the servers alone ([`StepKind::is_of_servers`]) which follower or container.
+    /// The client's slot. If [only servers are involved](StepKind::is_of_servers), the index of the follower or
+    /// container.
     pub slot: u8,
-    /// Position of the operation, or number of the call (low byte), and chosen value (high byte); the session, the server, the
-    /// ring, or the number of the store's step.
+    /// The argument, which depends on the kind. For an operation or a call, the low byte is its index and the high byte
+    /// is the chosen value. Otherwise it identifies the session, the server, the ring, or the store's internal step.
     pub arg: u16,
 }
 
@@ -127,7 +129,7 @@ impl Step {
         if has_several { (self.arg >> self.way_shift()) as u8 } else { 0 }
     }
 
-    /// Whether it happens in another way than the usual one, which a world with moments does not take.
+    /// Whether this is an unusual variant of a step. Simulations in virtual time do not take those.
     pub fn is_unusual(self) -> bool {
         self.kind == StepKind::Unpolled || self.way() > 0
     }
@@ -173,7 +175,7 @@ impl Step {
         if self.way() > 0 { Self { arg: self.arg & !(u16::MAX << self.way_shift()), ..self } } else { self }
     }
 
-    /// Whether it is a fault, which nothing forces to happen.
+    /// Whether the step is a fault. Fairness never forces a fault to happen.
     #[inline]
     pub fn is_fault(self) -> bool {
         matches!(
@@ -194,13 +196,14 @@ impl Step {
         )
     }
 
-    /// The slot of the client that it concerns, if it concerns one.
+    /// The slot of the client that the step involves, if any.
     #[inline]
     pub fn client(self) -> Option<usize> {
         (!self.kind.is_of_servers()).then_some(usize::from(self.slot))
     }
 
-    /// The same step in a world without the client at the slot `gone`: the clients behind it have moved up by one.
+    /// Translates the step to a world without the client at slot `gone`, in which the later clients have moved up by
+    /// one.
     pub fn client_moved(self, gone: usize) -> Self {
         let behind = self.client().is_some_and(|slot| slot > gone);
         let sessions = matches!(self.kind, StepKind::Expire | StepKind::Lapse | StepKind::Apply);
@@ -215,7 +218,7 @@ impl Step {
         }
     }
 
-    /// The class for weak fairness: a class that is enabled for ever must be taken.
+    /// The step's class for weak fairness: if a class stays enabled forever, one of its steps must be taken.
     pub fn fair_class(self) -> Option<u16> {
         let class = match self.kind {
             StepKind::Deliver => 0,
@@ -242,7 +245,7 @@ impl Step {
 }
 
 impl StepKind {
-    /// Whether no client has a part in it, so that the step's slot is none.
+    /// Whether the step involves only servers, so that its `slot` is not that of a client.
     #[inline]
     pub fn is_of_servers(self) -> bool {
         matches!(

@@ -1,4 +1,4 @@
-//! A state as values, for properties and stories.
+//! Read-only views of a state, for properties and explanations.
 
 use std::time::Duration;
 
@@ -15,7 +15,7 @@ use crate::world::resource::Resource;
 use crate::zookeeper::ensemble::Ensemble;
 use crate::zookeeper::{Request, ZooKeeper};
 
-/// A state of a world.
+/// A read-only view of one state. Properties read the clients and the servers through it.
 #[derive(Clone, Copy, Debug)]
 pub struct View<'a> {
     world: &'a World,
@@ -23,7 +23,7 @@ pub struct View<'a> {
 }
 
 impl World {
-    /// Whether what a property asks for was there in any state that was met so far.
+    /// Whether the item that a property reads existed in any state visited so far.
     pub fn ever_had(&self, named: &Named) -> bool {
         let met = |is_there: &dyn Fn(&Services) -> bool| {
             (0..self.services.len() as u32).any(|number| is_there(self.services.get(number)))
@@ -51,8 +51,9 @@ impl World {
         }
     }
 
-    /// Whether the data that a property asks for was another one in any state that was met so far; true for what is no data. That some is
-    /// missing says nothing where servers may lose it.
+    /// Whether the data that a property reads differed from its initial value in any state visited so far. Returns
+    /// `true` for an item that is not data. Data that is merely missing does not count as a change if a fault can make
+    /// a server lose it.
     pub fn ever_changed(&self, named: &Named) -> bool {
         let data = |number: u32| -> Vec<_> {
             let stores = &self.services.get(number).stores;
@@ -82,14 +83,14 @@ impl World {
         })
     }
 
-    /// The fault that a step has drawn on, by the states before and after it.
+    /// Returns the fault that was injected between two consecutive states, if any.
     pub fn struck(&self, before: &[u32], after: &[u32]) -> Option<Fault> {
         let left = |state: &[u32]| (state[0], self.services.get(state[1]).faults);
         Fault::spent(left(before), left(after))
     }
 }
 
-/// A client in a state of a world.
+/// A read-only view of one client in a state.
 #[derive(Clone, Copy, Debug)]
 pub struct ClientView<'a> {
     world: &'a World,
@@ -103,12 +104,12 @@ impl<'a> View<'a> {
         Self { world, words }
     }
 
-    /// The world.
+    /// The world that this state belongs to.
     pub fn world(&self) -> &'a World {
         self.world
     }
 
-    /// The server; with several, the tree with all that is committed.
+    /// ZooKeeper's state. In an ensemble this is the leader's, which has every committed write.
     pub fn zookeeper(&self) -> &'a ZooKeeper {
         self.services().zookeeper()
     }
@@ -118,12 +119,12 @@ impl<'a> View<'a> {
         self.world.setup.programs.iter().any(|program| program.has_zookeeper())
     }
 
-    /// All servers.
+    /// All ZooKeeper servers.
     pub fn ensemble(&self) -> &'a Ensemble {
         &self.services().ensemble
     }
 
-    /// What the lock protects, in a world that has it.
+    /// The resource that the lock protects, if the scenario has one.
     pub fn resource(&self) -> Option<&'a Resource> {
         let resource = self.services().resource.as_deref();
         if resource.is_none() {
@@ -132,32 +133,32 @@ impl<'a> View<'a> {
         resource
     }
 
-    /// The stores for data.
+    /// The servers other than ZooKeeper.
     pub fn stores(&self) -> &'a Stores {
         &self.services().stores
     }
 
-    /// The data under a key of the hash table, at the node that owns it.
+    /// Returns the value of a key in the hash table, as stored on the node that owns the key.
     ///
     /// # Panics
-    /// When the world has no hash table.
+    /// If the scenario has no hash table.
     pub fn item(&self, key: &str) -> Option<Value> {
         self.stores().dht.as_ref().expect("the world has a hash table").value(key)
     }
 
-    /// The documents of a collection that are committed, in the order of their making.
+    /// Returns the committed documents of a collection, in insertion order.
     ///
     /// # Panics
-    /// When the world has no document store.
+    /// If the scenario has no document store.
     pub fn documents(&self, collection: &str) -> Vec<Value> {
         let store = self.stores().documents.as_ref().expect("the world has a document store");
         store.all(collection).iter().cloned().map(outside).collect()
     }
 
-    /// The document of that `_id`.
+    /// Returns the committed document with this `_id`.
     ///
     /// # Panics
-    /// When the world has no document store.
+    /// If the scenario has no document store.
     pub fn document(&self, collection: &str, id: impl Into<Value>) -> Option<Value> {
         let store = self.stores().documents.as_ref().expect("the world has a document store");
         let id = inside(id.into());
@@ -165,34 +166,34 @@ impl<'a> View<'a> {
         store.all(collection).iter().find(|document| document.at("_id").is_some_and(is_it)).cloned().map(outside)
     }
 
-    /// The string under a key of the (first) Redis server.
+    /// Returns the string value of a key on the first Redis server.
     ///
     /// # Panics
-    /// When the world has no Redis server.
+    /// If the scenario has no Redis server.
     pub fn redis(&self, key: &str) -> Option<String> {
         self.stores().redis.first().expect("the world has a Redis server").get(key)
     }
 
-    /// The items under a key in all Redis servers, each with the number of its database.
+    /// Returns the items stored under a key on all Redis servers, each with the index of its database.
     pub fn redis_items(&self, key: &str) -> Vec<(usize, &'a redis::Item)> {
         looks::key(Text::new(key));
         let items = self.stores().redis.iter().flat_map(|redis| redis.items());
         items.filter(|(_, name, _)| ***name == *key.as_bytes()).map(|(database, _, item)| (database, item)).collect()
     }
 
-    /// The keys of the (first) Redis server that begin so.
+    /// Returns the keys with this prefix on the first Redis server.
     ///
     /// # Panics
-    /// When the world has no Redis server.
+    /// If the scenario has no Redis server.
     pub fn redis_keys(&self, prefix: &str) -> Vec<String> {
         let redis = self.stores().redis.first().expect("the world has a Redis server");
         redis.items().map(|(_, key, _)| key.text().into_owned()).filter(|key| key.starts_with(prefix)).collect()
     }
 
-    /// What the messages of a queue hold that are not acknowledged, the oldest first.
+    /// Returns the bodies of a queue's unacknowledged messages, oldest first.
     ///
     /// # Panics
-    /// When the world has no queues.
+    /// If the scenario has no queues.
     pub fn messages(&self, queue: &str) -> Vec<Value> {
         let queues = self.stores().messages.as_ref().expect("the world has queues");
         queues.unacknowledged(queue).map(|message| outside(message.body)).collect()
@@ -207,18 +208,21 @@ impl<'a> View<'a> {
         Duration::from_millis(self.world.clock(self.words).map_or(0, |clock| clock.now))
     }
 
-    /// The faults still allowed.
+    /// The faults that can still be injected.
     pub fn budget(&self) -> Budget {
         Budget::unpack((self.words[0], self.services().faults))
     }
 
-    /// The clients, by slot.
+    /// Iterates over the clients in slot order.
     pub fn clients(&self) -> impl Iterator<Item = ClientView<'a>> + use<'a> {
         let view = *self;
         (0..self.world.setup.clients.len()).map(move |slot| view.client(slot))
     }
 
-    /// The client at the slot.
+    /// Returns the client at this slot. Slots start at 0.
+    ///
+    /// # Panics
+    /// If the scenario has no such client.
     pub fn client(&self, slot: usize) -> ClientView<'a> {
         let (wanted, clients) = (slot + 1, self.world.setup.clients.len());
         assert!(wanted <= clients, "a property asks for client {wanted} of {clients}: add clients");
@@ -226,14 +230,15 @@ impl<'a> View<'a> {
         ClientView { world, client, slot, words: self.words }
     }
 
-    /// Whether every program is over and nothing is on the wires but what nobody waits for.
+    /// Whether every client has [finished](ClientView::is_over) or crashed. Calls that no client waits for may still be
+    /// in flight.
     pub fn everybody_is_done(&self) -> bool {
         self.clients().all(|c| c.is_crashed() || c.client.is_over(&self.world.automaton))
     }
 }
 
 impl<'a> ClientView<'a> {
-    /// The client's place.
+    /// The client's index in the scenario, starting at 0.
     pub fn slot(&self) -> usize {
         self.slot
     }
@@ -243,12 +248,12 @@ impl<'a> ClientView<'a> {
         &self.world.setup.clients[self.slot].name
     }
 
-    /// Whether its process is dead.
+    /// Whether the client's process has crashed and not been restarted.
     pub fn is_crashed(&self) -> bool {
         self.client.node == CRASHED
     }
 
-    /// For how long production code has been running in this process; zero before its start and after its end.
+    /// How long the client's process has been running. This is zero before it starts, after it ends, and for models.
     pub fn running_for(&self) -> Duration {
         let clock = self.world.clock(self.words).filter(|_| !self.is_over());
         let started = clock.filter(|clock| clock.clients[self.slot].phase != Phase::Unstarted);
@@ -260,17 +265,18 @@ impl<'a> ClientView<'a> {
         self.world.clock(self.words).is_none_or(|clock| clock.clients[self.slot].phase != Phase::Unstarted)
     }
 
-    /// Whether production code repeats requests forever, without changing anything.
+    /// Whether the client is production code that repeats its requests forever without changing anything.
     pub fn is_polling(&self) -> bool {
         self.world.clock(self.words).is_some_and(|clock| clock.is_stalled && clock.clients[self.slot].has_polled)
     }
 
-    /// Whether its program is over and waits for nothing.
+    /// Whether the client has finished or crashed. A finished client may still have background tasks that wait.
     pub fn is_over(&self) -> bool {
         self.client.is_over(&self.world.automaton)
     }
 
-    /// What its program has logged since it was as in `before`, on a machine of its own; `None`: at its start.
+    /// Returns the lines that production code has logged since the state `before`. With `None`, returns the lines that
+    /// it logged at its start.
     pub fn logged_since(&self, before: Option<&ClientView<'_>>) -> Vec<String> {
         let (was, is) = (before.map(|before| before.client.node), self.client.node);
         match is == CRASHED || was == Some(is) || was == Some(CRASHED) {
@@ -279,23 +285,23 @@ impl<'a> ClientView<'a> {
         }
     }
 
-    /// The server that the client is attached to, or was last.
+    /// The ZooKeeper server that the client is connected to, or was last connected to.
     pub fn server(&self) -> u8 {
         self.client.server
     }
 
-    /// The connection, as the library has it.
+    /// The state of the ZooKeeper connection, as the client's library sees it.
     pub fn link(&self) -> Link {
         self.client.link
     }
 
-    /// The session that the library has, `None` without one.
+    /// The ZooKeeper session that the client's library holds, if any.
     pub fn session(&self) -> Option<OwnerId> {
         let session = self.world.session_of(self.client, self.slot);
         (session != 0).then_some(session)
     }
 
-    /// The node of the automaton; `None` when the process is dead.
+    /// The client's node in the automaton, or `None` if the client has crashed.
     pub fn key(&self) -> Option<&'a NodeKey> {
         looks::details();
         self.stands()
@@ -305,12 +311,13 @@ impl<'a> ClientView<'a> {
         self.client.key(&self.world.automaton)
     }
 
-    /// Whether its program may end with an error.
+    /// Whether the scenario allows this client to return an error.
     pub fn may_fail(&self) -> bool {
         self.world.setup.clients[self.slot].may_fail
     }
 
-    /// The value of a mark, in the world's names; `None` when it is not set.
+    /// Returns the value of a mark, with the world's ids. The result is `None` if the mark is not set, and `Some(None)`
+    /// if it has no value.
     pub fn mark(&self, name: &str) -> Option<Option<Text>> {
         looks::mark(name);
         let mut value = self.stands()?.mark(name)?;
@@ -319,7 +326,8 @@ impl<'a> ClientView<'a> {
         Some(value)
     }
 
-    /// What the program shows under a mark ([`Context::mark_with`](crate::program::Context::mark_with)), as it wrote it.
+    /// Returns the value that the client passed to [`Context::mark_with`](crate::program::Context::mark_with), as a
+    /// string.
     pub fn shown(&self, name: &str) -> Option<String> {
         self.mark(name).flatten().map(|text| text.full())
     }
@@ -340,7 +348,8 @@ impl<'a> ClientView<'a> {
         self.stands()?.outcome.as_ref()
     }
 
-    /// Requests since the last event or change of marks, if the world counts them (at most 15).
+    /// The number of requests since the last event or change of marks, up to 15. This is 0 unless the scenario counts
+    /// requests.
     pub fn requests_since_event(&self) -> u8 {
         self.key().map_or(0, |key| key.since)
     }
@@ -356,7 +365,7 @@ impl<'a> ClientView<'a> {
         })
     }
 
-    /// What the client waits for, in words.
+    /// Describes the operations that the client is waiting for.
     pub fn waits_for(&self) -> Vec<String> {
         let ops = self.operations().filter_map(|op| {
             Some(match op {
@@ -383,7 +392,7 @@ impl<'a> ClientView<'a> {
         self.key().is_some_and(|key| key.ops.iter().any(|op| matches!(op, OpView::Effect(_))))
     }
 
-    /// The paths that the client watches, in the world's names.
+    /// The paths that the client watches, with the world's ids.
     pub fn watched_paths(&self) -> Vec<Text> {
         looks::details();
         let mut paths: Vec<Text> =
@@ -392,19 +401,19 @@ impl<'a> ClientView<'a> {
         paths
     }
 
-    /// Frames that are on their way to the client; owners that are the client itself stand as in [`Client`].
+    /// The frames in flight from ZooKeeper to the client. The client's own ids are in the relative form of [`Client`].
     pub fn frames(&self) -> &'a [Frame] {
         looks::details();
         &self.client.incoming
     }
 
-    /// Requests that the server has not taken; owners that are the client itself stand as in [`Client`].
+    /// The requests that ZooKeeper has not served yet. The client's own ids are in the relative form of [`Client`].
     pub fn requests(&self) -> &'a [Request] {
         looks::details();
         &self.client.out
     }
 
-    /// The open calls of the client to stores, in words, the oldest first.
+    /// Describes the client's pending store calls, oldest first.
     pub fn calls(&self) -> Vec<String> {
         looks::details();
         let calls = (0..self.client.flights.len())
@@ -412,7 +421,7 @@ impl<'a> ClientView<'a> {
         calls.map(|call| call.to_string()).collect()
     }
 
-    /// The calls of the client to stores that are not answered, in the world's names, the oldest first.
+    /// The client's store calls to which no store has replied yet, with the world's ids, oldest first.
     pub fn unanswered(&self) -> impl Iterator<Item = Call> + '_ {
         looks::details();
         let open = |(_, flight): &(usize, &Flight)| !matches!(flight, Flight::Answered(_));
@@ -420,26 +429,26 @@ impl<'a> ClientView<'a> {
         calls.map(|(at, _)| self.world.call_at(self.client, self.slot, at as u8).0.without_options())
     }
 
-    /// The open call of that number, in the world's names, and how far a store has come with it.
+    /// Returns the pending store call at this index, with the world's ids, and the store's progress on it.
     pub fn call(&self, at: usize) -> Option<(Call, Option<Progress>)> {
         looks::details();
         let open = (at < self.client.flights.len()).then(|| self.world.call_at(self.client, self.slot, at as u8));
         open.map(|(call, progress)| (call.without_options(), progress))
     }
 
-    /// How far the calls of the client to stores have come, the oldest first.
+    /// The status of each pending store call, oldest first.
     pub fn flights(&self) -> &'a [Flight] {
         looks::details();
         &self.client.flights
     }
 
-    /// Calls of the client that are on their way although nobody waits for them.
+    /// The store calls that are still in flight although the client no longer waits for them.
     pub fn late_calls(&self) -> &'a [LateCall] {
         looks::details();
         &self.client.late_calls
     }
 
-    /// What is on its way from ZooKeeper to the client, the first to arrive first.
+    /// The frames in flight from ZooKeeper to the client, with the world's ids, in delivery order.
     pub fn incoming(&self) -> Vec<Frame> {
         looks::details();
         let mut frames = self.client.incoming.clone();
@@ -447,7 +456,7 @@ impl<'a> ClientView<'a> {
         frames.into_iter().collect()
     }
 
-    /// Requests that the server has not taken, in words.
+    /// Describes the requests that ZooKeeper has not served yet.
     pub fn outgoing(&self) -> Vec<String> {
         looks::details();
         let requests = self.client.out.iter().map(|request| {

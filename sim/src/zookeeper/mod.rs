@@ -91,7 +91,7 @@ impl Default for ZooKeeper {
 }
 
 impl ZooKeeper {
-    /// A fresh server: the node `/`, no sessions, zxid 0.
+    /// Creates a server with only the node `/`, no sessions, and zxid 0.
     pub fn new(config: Config) -> Self {
         Self {
             nodes: vec![Node::new(order::root(), None, tree::Kind::Persistent, 0)],
@@ -125,7 +125,7 @@ impl ZooKeeper {
         }
     }
 
-    /// Says that transactions up to the zxid are applied, whether or not they are (ZOOKEEPER-2355).
+    /// Records the transactions up to this zxid as applied, even if they are not (ZOOKEEPER-2355).
     pub fn claim_zxid(&mut self, zxid: u32) {
         self.last_zxid = zxid;
     }
@@ -143,8 +143,8 @@ impl ZooKeeper {
         self.last_zxid
     }
 
-    /// Restores the order of everything inside. To be called after names were changed through
-    /// [`VisitIds`], unless the change kept the order of the sequence numbers and did not touch owners.
+    /// Restores the canonical order of the contents. Call it after renaming ids through [`VisitIds`], unless the
+    /// renaming kept the order of the sequence numbers and did not change owners.
     pub fn normalise(&mut self) {
         // Where names were made one (all that are gone, all but one's own), several nodes, watches or sessions can have the same
         // key: what else they are decides then, so that the order never depends on the names that they had.
@@ -166,7 +166,7 @@ impl ZooKeeper {
         self.find(path).map(|at| self.nodes[at].data)
     }
 
-    /// All nodes, `/` included, in an order that is fixed within a process but means nothing.
+    /// Iterates over all nodes, including `/`. The order is arbitrary, but fixed within a process.
     pub fn nodes(&self) -> impl Iterator<Item = (Text, Stat)> + '_ {
         self.nodes.iter().map(|node| (node.path, node.stat()))
     }
@@ -183,13 +183,13 @@ impl ZooKeeper {
         self.find(path).and_then(|at| self.nodes[at].kind.owner())
     }
 
-    /// The counter behind the sequential names of a node's children: the creates since the node itself
-    /// was created. 0 for a missing node.
+    /// The counter from which a node's sequential children are named: the number of children created since the node
+    /// itself was. It is 0 for a missing node.
     pub fn counter(&self, path: Text) -> i32 {
         self.find(path).map_or(0, |at| self.nodes[at].counter)
     }
 
-    /// Whether the node's counter is a name: a sequential child was ever created.
+    /// Whether the node's counter is treated as an id, because a sequential child has been created.
     pub fn counter_is_name(&self, path: Text) -> bool {
         self.find(path).is_some_and(|at| self.nodes[at].sequential)
     }

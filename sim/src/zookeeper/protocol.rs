@@ -250,14 +250,14 @@ pub struct Reply {
     pub result: Result<Response, Failure>,
 }
 
-/// A watch that fires, on its way to a session.
+/// A watch event in flight to a session.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct Notification {
     /// The session that receives it.
     pub session: OwnerId,
     /// The kind of event.
     pub kind: EventKind,
-    /// To which node.
+    /// The path of the node.
     pub path: Text,
 }
 
@@ -277,7 +277,7 @@ pub enum WatchTable {
 }
 
 impl WatchTable {
-    /// Whether a watch of that table on `own` hears of the event.
+    /// Whether a watch in this table, set on the path `own`, receives the event.
     pub fn hears(self, own: Text, kind: EventKind, path: Text) -> bool {
         match self {
             Self::Data | Self::Exist => own == path && kind != EventKind::ChildrenChanged,
@@ -287,7 +287,7 @@ impl WatchTable {
         }
     }
 
-    /// Whether an event uses the watch up.
+    /// Whether an event consumes the watch.
     pub fn is_one_shot(self) -> bool {
         matches!(self, Self::Data | Self::Exist | Self::Child)
     }

@@ -7,7 +7,7 @@ use super::protocol::{Notification, WatchTable};
 use super::watches::{Mode, Table};
 use crate::names::{OwnerId, Text};
 
-/// Why a server does not take a reconnecting client.
+/// The reason why a server refuses a reconnecting client.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Refused {
     /// The session is closing, closed, expired or unknown. The reply has timeout 0 and id 0, and the client treats the
@@ -31,14 +31,15 @@ impl ZooKeeper {
     /// changes go to `out` and precede the reply; the other watches are set again. An empty list models a client that
     /// sends no `setWatches`.
     ///
-    /// The tables are gone through in the order of [`WatchTable`], the paths of a table in the order
-    /// given. An older connection is [taken over](Self::take_over).
+    /// The tables are processed in the order of [`WatchTable`], and the paths of a table in the order given. An older
+    /// connection is [taken over](Self::take_over).
     ///
     /// # Errors
-    /// [`Refused`]; nothing is changed then, but that `SessionOver` cuts an older connection.
+    /// If the server refuses the client. Nothing changes then, except that [`Refused::SessionOver`] closes an older
+    /// connection.
     ///
     /// # Panics
-    /// When a zxid would have to be compared in a world that does not track them.
+    /// If a zxid must be compared in a world that does not track zxids.
     pub fn reconnect(
         &mut self,
         session: OwnerId,

@@ -23,11 +23,11 @@ pub mod permissions {
 }
 
 impl ZooKeeper {
-    /// Puts a node into the tree. Takes no zxid (the node bears the last one) and
-    /// fires no watch, but is counted by its parent as any create is.
+    /// Adds a node to the tree. This uses no new zxid (the node gets the last one) and fires no watch, but the parent
+    /// counts it like any create.
     ///
     /// # Panics
-    /// When the mode is ephemeral or sequential, the node is there, or the parent is missing.
+    /// If the mode is ephemeral or sequential, the node exists, or the parent is missing.
     pub fn seed_node(&mut self, path: Text, data: Option<Text>, mode: CreateMode) {
         let kind = match mode {
             CreateMode::Persistent => Kind::Persistent,
@@ -48,7 +48,7 @@ impl ZooKeeper {
     /// Adds `/zookeeper`, `/zookeeper/config` and `/zookeeper/quota` to a fresh server.
     ///
     /// # Panics
-    /// When they exist already.
+    /// If they exist already.
     pub fn seed_system_nodes(&mut self) {
         for path in ["/zookeeper", "/zookeeper/config", "/zookeeper/quota"] {
             self.seed_node(Text::new(path), Some(Text::new("")), CreateMode::Persistent);
@@ -61,11 +61,11 @@ impl ZooKeeper {
         }
     }
 
-    /// Sets the counter behind the sequential names of a node's children, which is a name from
-    /// then on. Where numbers get renumbered, the last ones before the overflow are numbers like any others.
+    /// Sets the counter from which a node's sequential children are named. The counter is treated as an id from then
+    /// on, so renumbering gives no special meaning to the last values before an overflow.
     ///
     /// # Panics
-    /// When there is no such node.
+    /// If the node does not exist.
     pub fn set_counter(&mut self, path: Text, value: i32) {
         let at = self.seeded(path);
         self.nodes[at].counter = value;
@@ -75,7 +75,7 @@ impl ZooKeeper {
     /// Sets the data version of a node.
     ///
     /// # Panics
-    /// When there is no such node.
+    /// If there is no such node.
     pub fn set_version(&mut self, path: Text, value: i32) {
         let at = self.seeded(path);
         self.nodes[at].version = value;
@@ -84,7 +84,7 @@ impl ZooKeeper {
     /// Sets a node's permissions for all clients.
     ///
     /// # Panics
-    /// When there is no such node.
+    /// If there is no such node.
     pub fn set_permissions(&mut self, path: Text, permissions: u8) {
         let at = self.seeded(path);
         self.nodes[at].permissions = permissions;

@@ -15,7 +15,7 @@ impl ZooKeeper {
     /// but disconnected, the request arrived before the connection broke, so it takes effect but cannot set a watch.
     ///
     /// # Panics
-    /// On [`Request::OpenSession`] of a session that there is.
+    /// On [`Request::OpenSession`] for a session that already exists.
     pub fn apply(&mut self, session: OwnerId, request: &Request, out: &mut Vec<Notification>) -> Reply {
         let result = if *request == Request::OpenSession {
             self.open_session(session);

@@ -26,7 +26,7 @@ impl ZooKeeper {
     /// Opens a connected session with the given id. Returns the zxid that this uses.
     ///
     /// # Panics
-    /// When there is such a session.
+    /// If there is such a session.
     pub fn open_session(&mut self, session: OwnerId) -> u32 {
         let at = match self.sessions.binary_search_by_key(&session, |s| s.id) {
             Ok(_) => panic!("session {session} is open already"),
@@ -41,7 +41,7 @@ impl ZooKeeper {
         self.session(session).is_some_and(|s| !s.closing)
     }
 
-    /// Whether the session is doomed though its ephemeral nodes are still there.
+    /// Whether the session is marked as closing, while its ephemeral nodes still exist.
     pub fn is_closing(&self, session: OwnerId) -> bool {
         self.session(session).is_some_and(|s| s.closing)
     }
@@ -61,9 +61,9 @@ impl ZooKeeper {
         self.sessions.iter().map(|s| s.id)
     }
 
-    /// First stage of an expiry: the session is marked closing. From here on every request of it
-    /// is refused; its nodes stay visible and its watches fire until [`apply_close`](Self::apply_close).
-    /// Does nothing to a session that is closing or gone.
+    /// Marks the session as closing, which is the first stage of an expiry. Its requests are refused from then on. Its
+    /// nodes stay visible and its watches fire until [`apply_close`](Self::apply_close). Does nothing if the session is
+    /// closing or gone.
     pub fn begin_expiry(&mut self, session: OwnerId) {
         if let Some(session) = self.session_mut(session) {
             session.closing = true;
@@ -96,8 +96,8 @@ impl ZooKeeper {
         self.sessions.retain(|s| s.id != session);
     }
 
-    /// In which order the nodes of a session that ends go from now on. A real server has them in a hash set, so they go
-    /// in any. To be set back to 0 before the server is compared with others.
+    /// Sets the order in which the nodes of an ending session are deleted. A real server keeps them in a hash set, so
+    /// any order is possible. Reset it to 0 before comparing the server with another.
     pub fn set_order_of_ends(&mut self, order: u8) {
         self.order_of_ends.0 = order;
     }
@@ -123,7 +123,7 @@ impl ZooKeeper {
         if (1..orders).any(|order| heard(order) != first) { orders } else { 1 }
     }
 
-    /// Whatever connection the client at the slot has is gone, as in [`disconnect`](Self::disconnect).
+    /// Drops any connection of the client at this slot, as [`disconnect`](Self::disconnect) does.
     pub fn disconnect_slot(&mut self, slot: usize) {
         let here = |s: &Session| s.connected && slot_of(s.id) == slot;
         while let Some(session) = self.sessions.iter().find(|s| here(s)).map(|s| s.id) {
@@ -131,8 +131,7 @@ impl ZooKeeper {
         }
     }
 
-    /// The connection is gone: the server forgets its watches. The session and its
-    /// ephemeral nodes stay.
+    /// Drops the session's connection and its watches. The session and its ephemeral nodes remain.
     pub fn disconnect(&mut self, session: OwnerId) {
         if let Some(session) = self.session_mut(session) {
             session.connected = false;

@@ -1,4 +1,4 @@
-//! The rules of `InterProcessMutex` and of its client: time-outs, interrupts, closed clients, lost sessions, listeners.
+//! The rules of `InterProcessMutex` and of its client: timeouts, interrupts, closed clients, lost sessions, listeners.
 
 use std::sync::Arc;
 use std::time::Duration;

@@ -29,11 +29,12 @@ pub struct Trace {
     pub violates: String,
     /// A one-sentence explanation of the violation.
     pub because: String,
-    /// The scenario with the repaired program.
+    /// The name of the scenario with the fixed program.
     pub fixed_by: String,
-    /// The scenario with smaller bounds, where nothing but smaller bounds help; then `fixed_by` is empty.
+    /// The name of a scenario with smaller bounds, if only smaller bounds avoid the violation. `fixed_by` is then
+    /// empty.
     pub holds_within: String,
-    /// The steps by name.
+    /// The text of each step.
     pub steps: Vec<String>,
     /// The cycle of a liveness counterexample.
     pub cycle: Vec<String>,

@@ -20,10 +20,10 @@ use crate::search::Limits;
 
 pub use reason::reason_kind;
 
-/// A finding made as small as possible.
+/// A minimised finding.
 #[derive(Debug)]
 pub struct Shrunk {
-    /// The scenario within the bounds that are left.
+    /// The scenario with the reduced bounds.
     pub scenario: Scenario,
     /// Its world, for explanations.
     pub world: World,

@@ -21,7 +21,7 @@ const ZOOKEEPER: &str = "ZooKeeper";
 /// Lanes of clients and of nodes in a drawing, if there are not more clients.
 const WIDEST: usize = 4;
 
-/// A run as a drawing. Moments are numbers of steps; 0 is the start.
+/// The timeline of a run. Its time axis counts steps, and 0 is the initial state.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Timeline {
     /// The title.

@@ -30,7 +30,7 @@ const STYLE: &str = "<style>
 </style>";
 
 impl Timeline {
-    /// The drawing as a file of its own.
+    /// Renders the timeline as a standalone SVG document.
     pub fn svg(&self) -> String {
         let steps = self.steps();
         let gap = (900 / steps.len().max(1)).clamp(STEP.0, STEP.1);

@@ -1,11 +1,11 @@
-//! A client has written, and then goes on with a copy from before its write: an answer that was on its way, a cache
-//! that follows the store, an object in memory. It shows old data, or conflicts with nobody but itself.
+//! A client writes, and then continues with a copy from before its write: a reply that was in flight, a cache that lags
+//! behind the store, or an object in memory. It shows stale data, or conflicts with its own write.
 //!
-//! After a write the next read must be a new one, at a place that has the write.
+//! After a write, the client must read again, from a source that has the write.
 
 use super::prelude::*;
 
-/// The mistake.
+/// The bug, with its reports and scenarios.
 pub static BUG: Bug = Bug {
     root_cause: "answer from before the write",
     class: Class::StaleRead,

@@ -1,12 +1,12 @@
-//! A reader misses in the cache and reads the store. Before it puts the value into the cache, a writer changes the
-//! store and invalidates the cache. The old value goes in afterwards, and nothing takes it out again.
+//! A reader misses the cache and reads the store. Before it fills the cache, a writer updates the store and invalidates
+//! the cache. The reader then caches the old value, and nothing removes it.
 //!
-//! A miss must leave a lease that every invalidation revokes, and only its owner may fill. What is filled in must come
-//! from the store itself: a replica may still have the old value when the lease is good.
+//! A miss must grant a lease that every invalidation revokes, and only the lease's owner may fill the cache. The value
+//! must come from the primary store, because a replica may still have the old value while the lease is valid.
 
 use super::prelude::*;
 
-/// The mistake.
+/// The bug, with its reports and scenarios.
 pub static BUG: Bug = Bug {
     root_cause: "cache filled after its invalidation",
     class: Class::StaleRead,

@@ -1,12 +1,12 @@
-//! A condition is checked in one step, and what it allows is done in another. Two clients pass the check together: the
-//! last piece is sold twice, a coupon pays for two orders, two writes with the same etag succeed.
+//! A client checks a condition in one step and acts on it in another. Two clients pass the check together: the last
+//! item is sold twice, a coupon pays for two orders, or two writes with the same etag succeed.
 //!
-//! The condition belongs into the write itself, and only the client whose write has changed something may go on. A
-//! transaction at the usual isolation level changes nothing: both read before either writes.
+//! The condition must be part of the write, and only the client whose write took effect may continue. A transaction at
+//! the usual isolation level does not help, because both clients read before either writes.
 
 use super::prelude::*;
 
-/// The mistake.
+/// The bug, with its reports and scenarios.
 pub static BUG: Bug = Bug {
     root_cause: "check and write in two steps",
     class: Class::StaleCheck,

@@ -1,15 +1,15 @@
-//! A client deletes a lock that it takes for its own, or for expired. By now it is somebody else's, and a third one
-//! gets in.
+//! A client deletes a lock that it believes to be its own, or to have expired. The lock now belongs to another client,
+//! so a third one can acquire it.
 //!
-//! Only what was read may be deleted: by its version, by a token of the holder, or by a name that is never used again.
-//! To look once more before deleting only makes the gap smaller. And even then a former holder may still write: what the
-//! lock protects must compare tokens as well.
+//! The delete must be conditional on what was read: a version, the holder's token, or a name that is never reused.
+//! Checking again before the delete only narrows the window. Even with the fix a former holder can still write, so the
+//! protected resource must also compare tokens.
 
 use overtake_recipes::data::lease::{Held, release};
 
 use super::prelude::*;
 
-/// The mistake.
+/// The bug, with its reports and scenarios.
 pub static BUG: Bug = Bug {
     root_cause: "delete hits the next lock",
     class: Class::TwoHolders,

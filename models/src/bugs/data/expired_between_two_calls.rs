@@ -1,14 +1,13 @@
-//! A client makes sure that a key is there, and then uses it. Between the two calls the key expires or is evicted, and
-//! the second call does something else than it was meant to: it creates a counter that never ends, or a lock that
-//! nobody holds.
+//! A client checks that a key exists, and then uses it. The key expires or is evicted between the two calls, so the
+//! second has an unintended effect: it creates a counter that never expires, or a lock that no client holds.
 //!
-//! Each call must be right whether the key is there or not.
+//! Each call must be correct whether or not the key exists.
 
 use std::time::Duration;
 
 use super::prelude::*;
 
-/// The mistake.
+/// The bug, with its reports and scenarios.
 pub static BUG: Bug = Bug {
     root_cause: "expired between two calls",
     class: Class::LeftBehind,

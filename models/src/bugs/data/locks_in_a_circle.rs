@@ -1,11 +1,11 @@
-//! Two clients lock the same rows in different order, and each waits for the other. Or one client waits for itself: it
-//! holds a row, and calls something that locks the same row once more.
+//! Two clients lock the same rows in different orders, and deadlock. Or one client deadlocks with itself: it holds a
+//! row, and calls code that locks the same row again.
 //!
-//! All must lock in one order, and what is called under a lock must know that the lock is held.
+//! All clients must lock in the same order, and code that is called under a lock must know that the lock is held.
 
 use super::prelude::*;
 
-/// The mistake.
+/// The bug, with its reports and scenarios.
 pub static BUG: Bug = Bug {
     root_cause: "locks in a circle",
     class: Class::Hang,

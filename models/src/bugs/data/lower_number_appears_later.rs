@@ -1,12 +1,12 @@
-//! Records get ascending numbers, but not in the order in which they become visible: number 2 may be committed before
-//! number 1. A reader that has seen 2 takes all up to 2 for handled, and skips 1 for good.
+//! Records get ascending numbers, but become visible in a different order: number 2 can commit before number 1. A
+//! reader that has seen 2 assumes that all records up to 2 are handled, and skips 1 permanently.
 //!
-//! Whoever has read some records may only delete, or pass over, exactly those.
+//! A reader may delete or skip only the records that it has actually read.
 
 use super::prelude::*;
 use overtake_recipes::client::stores::documents::{lte, one_of};
 
-/// The mistake.
+/// The bug, with its reports and scenarios.
 pub static BUG: Bug = Bug {
     root_cause: "lower number appears later",
     class: Class::LostUpdate,

@@ -1,4 +1,4 @@
-//! Mistakes with data: in hash tables, documents, caches and queues.
+//! Bugs in code that uses key-value stores, documents, caches and queues.
 
 pub mod answer_from_before_the_write;
 pub mod cache_filled_after_invalidation;
@@ -23,7 +23,7 @@ pub mod whole_value_written_back;
 
 use super::Bug;
 
-/// All of them.
+/// All bugs in this module.
 pub static BUGS: &[&Bug] = &[
     &answer_from_before_the_write::BUG,
     &cache_filled_after_invalidation::BUG,

@@ -1,12 +1,12 @@
-//! Messages about one thing arrive in any order, and the last to arrive wins: an older state replaces a newer one. On a
-//! screen it is the answer to an earlier question, in a store the delivery of an earlier event.
+//! Messages about one entity arrive in any order and the last one wins, so an older state replaces a newer one. On a
+//! screen, this is the reply to an earlier query; in a store, it is the late delivery of an earlier event.
 //!
-//! Each message needs a number or a time of its origin, and the write must compare it. To compare before the write is
-//! not enough when two handlers run at once.
+//! The sender must give each message a sequence number or timestamp, and the write itself must compare it. Comparing
+//! before the write is not enough if two handlers run concurrently.
 
 use super::prelude::*;
 
-/// The mistake.
+/// The bug, with its reports and scenarios.
 pub static BUG: Bug = Bug {
     root_cause: "older message applied last",
     class: Class::WrongOrder,

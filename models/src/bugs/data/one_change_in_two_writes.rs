@@ -1,12 +1,11 @@
-//! An entry and the index that names it are written one after the other. The client may die between the two, and others
-//! may come in between: an entry is left that no index names, or the other way round.
+//! A client writes an entry and its index separately. It can crash between the two writes, or other clients can
+//! interleave with them. That leaves an entry without an index, or an index without an entry.
 //!
-//! The order of the two writes only chooses which half is left behind. They belong into one record, or into one
-//! transaction.
+//! The order of the writes only decides which half is left behind. Both must be in one record or one transaction.
 
 use super::prelude::*;
 
-/// The mistake.
+/// The bug, with its reports and scenarios.
 pub static BUG: Bug = Bug {
     root_cause: "one change in two writes",
     class: Class::LeftBehind,

@@ -1,12 +1,12 @@
-//! Something is announced once. The notice comes before there is anybody to act on it, is acknowledged all the same,
-//! and nobody looks again: the order stays unpaid, the list stays old.
+//! A notification is sent once, and arrives before the record that it refers to exists. The handler acknowledges it
+//! anyway and no client checks again, so an order stays unpaid or a list stays stale.
 //!
-//! Whoever creates what the notice is about must look at the state itself, and after creating it. To look first leaves
-//! the same gap.
+//! The client that creates the record must read the current state itself, after creating it. Reading before leaves the
+//! same race.
 
 use super::prelude::*;
 
-/// The mistake.
+/// The bug, with its reports and scenarios.
 pub static BUG: Bug = Bug {
     root_cause: "only notice used up",
     class: Class::Hang,

@@ -1,13 +1,13 @@
-//! A conditional write has taken effect, but its answer was lost. The client tries again, finds its own write in the
-//! way, and reports a failure: a lock is held by nobody, an insert "failed" and is there.
+//! A conditional write takes effect, but its reply is lost. The client retries, conflicts with its own write, and
+//! reports a failure: a lock is taken but has no holder, or a "failed" insert exists.
 //!
-//! What was written must say who wrote it. To compare the value alone is wrong as soon as two clients write the same
-//! one: then both report success. Where the old value may come back in between, the id must also be part of the
-//! condition, or the write takes effect twice.
+//! A write must identify its writer. Comparing only the value is wrong if two clients write the same one, because both
+//! then report success. If the old value can return in between, the id must also be part of the condition, or the write
+//! takes effect twice.
 
 use super::prelude::*;
 
-/// The mistake.
+/// The bug, with its reports and scenarios.
 pub static BUG: Bug = Bug {
     root_cause: "own write not recognised",
     class: Class::WrongAnswer,

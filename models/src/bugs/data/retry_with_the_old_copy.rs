@@ -1,12 +1,12 @@
-//! A write is refused because the record has changed. The client tries again with the copy that was just refused, and
-//! is refused forever.
+//! A write is rejected because the record has changed. The client retries with the same stale copy, and is rejected
+//! forever.
 //!
-//! Each attempt must begin with a fresh copy, and with nothing that the last one has computed. Worst is to fetch only
-//! the newest version: the check passes, and the other's change is lost.
+//! Each attempt must start from a fresh copy, and reuse nothing that the previous attempt computed. Refreshing only the
+//! version is worse: the check passes, and the other client's update is lost.
 
 use super::prelude::*;
 
-/// The mistake.
+/// The bug, with its reports and scenarios.
 pub static BUG: Bug = Bug {
     root_cause: "retry with the old copy",
     class: Class::Hang,

@@ -1,12 +1,12 @@
-//! A client reads a record, somebody deletes it, and the client saves what it has with an insert-or-update: the record
-//! is there again. Sessions outlive their logout that way, and carts their order.
+//! A client reads a record, another client deletes it, and the first saves its copy with an upsert, which recreates the
+//! record. In this way sessions survive a logout, and carts survive their order.
 //!
-//! Only what creates records may insert. All other writes change what is there, and do nothing where nothing is. To
-//! look first whether the record still exists only makes the gap smaller.
+//! Only the code that creates records may insert. Every other write must update an existing record, and do nothing if
+//! it is missing. Checking first that the record exists only narrows the window.
 
 use super::prelude::*;
 
-/// The mistake.
+/// The bug, with its reports and scenarios.
 pub static BUG: Bug = Bug {
     root_cause: "save brings back what was deleted",
     class: Class::LostUpdate,

@@ -1,12 +1,12 @@
-//! No answer came, so the client, or its library, sends the call again. The first one has arrived as well, and both
-//! take effect.
+//! A call gets no reply, so the client or its library sends it again. The first call has also arrived, and both take
+//! effect.
 //!
-//! A call that may not happen twice needs an id by which the server knows it again. The id must stay while the outcome
-//! is unknown, and only then: a definite refusal would be repeated forever.
+//! A call that is not idempotent needs an id by which the server recognises a retry. The client must keep the id
+//! exactly as long as the outcome is unknown: after a definite rejection, the same id would be rejected forever.
 
 use super::prelude::*;
 
-/// The mistake.
+/// The bug, with its reports and scenarios.
 pub static BUG: Bug = Bug {
     root_cause: "sent again as something new",
     class: Class::Duplicate,

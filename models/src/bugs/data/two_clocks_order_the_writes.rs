@@ -1,12 +1,12 @@
-//! The store keeps the write with the latest time, and the times come from different clocks. A later write with an
-//! earlier time is acknowledged and has no effect.
+//! The store keeps the write with the latest timestamp, and the timestamps come from different clocks. A later write
+//! with an earlier timestamp is acknowledged but has no effect.
 //!
-//! What orders the writes must come from one place: the store's own conditional writes, or a number that follows the
-//! one that was read.
+//! Writes must be ordered by a single source: the store's conditional writes, or a number that follows the one that was
+//! read.
 
 use super::prelude::*;
 
-/// The mistake.
+/// The bug, with its reports and scenarios.
 pub static BUG: Bug = Bug {
     root_cause: "two clocks order the writes",
     class: Class::LostUpdate,

@@ -1,7 +1,7 @@
-//! The server keeps state for a connection (what it watches, which transaction is open), and two tasks share one. The
-//! first to commit ends the watch of both, and the second commits unchecked.
+//! The server keeps state for each connection, such as watched keys and the open transaction, and two tasks share a
+//! connection. The first commit clears the watches of both, so the second commits unchecked.
 //!
-//! Each transaction needs a connection of its own, and a library must not send commands behind its caller's back.
+//! Each transaction needs its own connection, and a library must not send commands that its caller does not know of.
 
 use std::cell::Cell;
 use std::rc::Rc;
@@ -9,7 +9,7 @@ use std::rc::Rc;
 use super::prelude::*;
 use overtake_recipes::client::stores::Version;
 
-/// The mistake.
+/// The bug, with its reports and scenarios.
 pub static BUG: Bug = Bug {
     root_cause: "two transactions on one connection",
     class: Class::LostUpdate,

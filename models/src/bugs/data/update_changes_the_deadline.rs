@@ -1,14 +1,13 @@
-//! A record is to live for some time. An update that is about something else drops the deadline, or moves it, and the
-//! record lives forever.
+//! A record has a time to live. An unrelated update removes or extends its deadline, so the record never expires.
 //!
-//! The store must keep the deadline when it changes the value. To read what is left and write it back revives a record
-//! that has expired in between.
+//! The store must keep the deadline when it changes the value. Reading the remaining time and writing it back revives a
+//! record that has expired in between.
 
 use std::time::Duration;
 
 use super::prelude::*;
 
-/// The mistake.
+/// The bug, with its reports and scenarios.
 pub static BUG: Bug = Bug {
     root_cause: "update changes the deadline",
     class: Class::LeftBehind,

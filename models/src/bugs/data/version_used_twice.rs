@@ -1,12 +1,12 @@
-//! A version stands for one state, until it is used for another one: its counter was evicted and starts again, a
-//! restart forgot it, somebody wrote an older one, or two changes fall into the same second. Whoever still has the
-//! first state passes every check.
+//! A version is reused for a different state: its counter was evicted or lost in a restart, a client wrote an older
+//! version, or two changes fell into the same second. A client that still has the first state then passes every check.
+//! This is the ABA problem.
 //!
-//! A lost counter must start from a value that was never used, and nobody may write a version other than by raising it.
+//! A lost counter must restart from a value that was never used, and a write may only increase a version.
 
 use super::prelude::*;
 
-/// The mistake.
+/// The bug, with its reports and scenarios.
 pub static BUG: Bug = Bug {
     root_cause: "version used twice",
     class: Class::StaleRead,

@@ -1,12 +1,12 @@
-//! A client reads a value, changes it in memory and writes all of it back. What others have written in between is gone.
-//! A request that has changed nothing does the same damage when it saves its session at the end.
+//! A client reads a value, changes it in memory and writes all of it back, which loses other clients' updates in
+//! between. A request that changed nothing does the same damage if it saves its session at the end.
 //!
-//! The write must depend on what was read: by the value's version, or by an operation that the store computes itself
-//! (`$inc`, `$push`). A lock helps only if it is taken before the read, and if everybody takes the same one.
+//! The write must be conditional on the version that was read, or be an operation that the store computes itself
+//! (`$inc`, `$push`). A lock helps only if it is acquired before the read, and all clients use the same one.
 
 use super::prelude::*;
 
-/// The mistake.
+/// The bug, with its reports and scenarios.
 pub static BUG: Bug = Bug {
     root_cause: "whole value written back",
     class: Class::LostUpdate,

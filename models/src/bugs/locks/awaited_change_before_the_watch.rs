@@ -1,8 +1,9 @@
-//! Between the list and the watch the predecessor goes. The watch is set on a node that is never created again, or not at all, and
-//! no event comes: nobody holds the lock, and nobody gets it. A client has to look once more after it has set its watch.
+//! The predecessor is deleted between listing the children and setting the watch. The watch is then set on a node that
+//! is never recreated, or is not set at all. No event arrives, so the lock is free but is never granted. A client must
+//! check again after it has set its watch.
 //!
-//! Looking at the answer of `exists` is not enough: its watch for a creation stays for the life of the session, one more with each
-//! such race. Reading the data sets no watch on a missing node.
+//! Checking the result of `exists` is not enough: each such race leaves a creation watch behind until the session ends.
+//! Reading the data sets no watch on a missing node.
 
 use super::prelude::*;
 

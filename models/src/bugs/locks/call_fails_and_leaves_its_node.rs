@@ -1,8 +1,8 @@
-//! A call ends early, by a time-out, an error or an interrupt, and its node stays in the queue. Once that node is the lowest, the lock
-//! belongs to somebody who has left. Every way out has to take the node away.
+//! A call ends early because of a timeout, an error or an interrupt, and its node stays in the queue. Once that node is
+//! the lowest, the lock belongs to a caller that has left. Every exit path must delete the node.
 //!
-//! A clean-up that begins with the reply of the create comes too late: a call that ends between request and reply leaves a node whose
-//! name it never learns.
+//! A cleanup that is armed by the reply to the create comes too late: a call that ends between request and reply never
+//! learns the name of its node.
 
 use super::prelude::*;
 

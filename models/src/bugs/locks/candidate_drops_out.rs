@@ -1,6 +1,6 @@
-//! A candidate that could not create its node, or has lost it, is to stand again when some event comes. One way to that state is
-//! forgotten: the event does not come, or finds a flag that says that the candidate stands already. The process lives and never competes
-//! again. Every way out of an election has to lead back to its start.
+//! A candidate that failed to create its node, or has lost it, should rejoin the election on some event. On one path
+//! the event never arrives, or a flag claims that the candidate has already joined. The process keeps running but never
+//! competes again. Every path out of an election must lead back to its start.
 
 use super::prelude::*;
 

@@ -1,7 +1,7 @@
-//! The server has created the node when the connection breaks, and the reply is lost. Connected again in the same session, the client
-//! creates another node. Nobody knows the first, which stays as long as the session: its own client waits behind it.
+//! The connection breaks after the server has created the node, so the reply is lost. The client reconnects in the same
+//! session and creates a second node. The first is orphaned until the session ends, and its own client waits behind it.
 //!
-//! The name has to carry an id of the client's choice, which it looks for before it creates again.
+//! The node's name must contain an id that the client chose, and the client must search for it before it retries.
 
 use super::prelude::*;
 

@@ -1,6 +1,6 @@
-//! A client closes its session and, on the same connection, sends a create right behind the close. The server checks the session when a
-//! request comes in, and forgets it only when the close is through: both are committed, and the node belongs to a session that will
-//! never end again. The session has to be marked as closing when the close comes in.
+//! A client closes its session, and immediately sends a create on the same connection. The server validates the session
+//! when a request arrives, but removes it only when the close commits. Both requests commit, and the node belongs to a
+//! session that can never end again. The server must mark the session as closing when the close arrives.
 
 use futures_util::future::join;
 

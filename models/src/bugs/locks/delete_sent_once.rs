@@ -1,5 +1,6 @@
-//! A release, or a leader that steps down because its connection broke, sends the delete once or not at all. The session survives the
-//! break, and so does the node: the lock is held by nobody, and nobody gets it. The delete has to be repeated until it is answered.
+//! A release, or a leader that steps down after a connection loss, sends its delete once or not at all. The session
+//! survives the connection loss, and so does the node. No client holds the lock, and none can get it. The client must
+//! retry the delete until it gets a reply.
 
 use super::prelude::*;
 

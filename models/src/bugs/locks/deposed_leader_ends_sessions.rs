@@ -1,6 +1,7 @@
-//! A server leads, stalls, and another is elected, which keeps the clients' sessions alive. The old one resumes before it notices. By
-//! its clock every session is over; what it proposes is forwarded to the new leader and committed, and a live holder loses its lock.
-//! Proposals of an earlier term must be refused, as ZooKeeper does, where moreover a new leader starts every session afresh.
+//! The leader stalls, and a new leader is elected and keeps the clients' sessions alive. The old leader resumes without
+//! noticing. By its clock every session has expired, and its proposals are forwarded to the new leader and committed,
+//! so a live holder loses its lock. Proposals from an earlier term must be rejected. ZooKeeper does that, and its new
+//! leader also resets every session's timeout.
 
 use overtake_sim::zookeeper::ensemble::Forwarded;
 

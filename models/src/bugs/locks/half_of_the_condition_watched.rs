@@ -1,5 +1,6 @@
-//! A waiter may go on when a lease is given back or when the limit is raised, and watches the leases only. The limit is raised, and it
-//! sleeps beside a free permit. Everything that a condition depends on has to wake those who wait for it.
+//! A waiter can proceed when a lease is returned or the limit is raised, but watches only the leases. When the limit is
+//! raised, it keeps waiting although a permit is free. Every input of a condition must wake the clients that wait for
+//! it.
 
 use futures_util::future::select;
 

@@ -1,6 +1,6 @@
-//! A handler is started for a session and is slow. The session ends, and the library opens another. The handler goes on in it and
-//! creates its node, which the handler of the new session does not expect. What is decided for a session has to be done in that session
-//! or not at all.
+//! A slow handler is started for one session. That session ends and the library opens another, in which the handler
+//! continues and creates its node. The new session's handler does not expect that node. An action that was decided for
+//! one session must run in that session or not at all.
 
 use overtake_sim::names::Text;
 

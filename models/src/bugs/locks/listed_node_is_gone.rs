@@ -1,5 +1,5 @@
-//! A node that was listed may be gone when it is read or deleted. That is no failure: somebody left, and the next node counts. The
-//! caller of a query during a hand-over gets an error; an election that passes the error on ends for good.
+//! A listed node may be gone by the time it is read or deleted. That is not a failure: its owner has left, and the next
+//! node counts. Code that treats it as one fails a query during a handover, or ends an election permanently.
 
 use super::prelude::*;
 

@@ -1,4 +1,5 @@
-//! The lock is a persistent node. Its holder crashes, and nobody deletes it. An ephemeral node goes with its holder's session.
+//! The lock is a persistent node, so it is never deleted if its holder crashes. An ephemeral node is deleted when its
+//! holder's session ends.
 
 use super::prelude::*;
 

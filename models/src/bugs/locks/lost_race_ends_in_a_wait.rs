@@ -1,5 +1,6 @@
-//! Two consumers choose the same item. The one that comes second waits for the list to change, although the next item is free. Nothing
-//! changes, and the item is left beside an idle consumer. It has to try the other items before it waits.
+//! Two consumers choose the same item. The loser waits for the list to change, although the next item is free. The list
+//! never changes, so the item stays unprocessed while a consumer is idle. A consumer must try the other items before it
+//! waits.
 
 use super::prelude::*;
 

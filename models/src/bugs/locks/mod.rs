@@ -1,6 +1,6 @@
-//! Mistakes in locks, in elections and in other clients of ZooKeeper, and in its servers.
+//! Bugs in locks, elections and other ZooKeeper clients, and in the servers.
 //!
-//! Where the mistake is a mutant of a recipe, the recipe is the repaired program. Mistakes between the threads of one process are in
+//! If a bug is a mutant of a recipe, that recipe is the fixed program. Races between the threads of one process are in
 //! `overtake-threads`.
 
 mod awaited_change_before_the_watch;
@@ -30,7 +30,7 @@ mod zxid_taken_from_events;
 
 use super::Bug;
 
-/// All of them.
+/// All bugs in this module.
 pub const BUGS: &[&Bug] = &[
     &order_by_name::BUG,
     &node_of_its_own_not_watched::BUG,

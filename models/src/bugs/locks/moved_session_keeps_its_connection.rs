@@ -1,6 +1,7 @@
-//! A client asks a slow follower for its session, goes away, and reconnects at another server. The follower's question reaches the
-//! leader last, so the leader records the session there and refuses every write over the live connection as SessionMoved, forever. The
-//! server has to close that connection; coming back records the right server.
+//! A client asks a slow follower to revalidate its session, disconnects, and reconnects to another server. The
+//! follower's request reaches the leader last, so the leader assigns the session to that follower. From then on, it
+//! rejects every write on the live connection with `SessionMoved`. The server must close that connection, so that
+//! reconnecting records the right server.
 
 use overtake_sim::world::Link;
 

@@ -1,8 +1,8 @@
-//! A master's session ends, and its work is assigned to another. It opens a new session at a follower that has not heard of that, reads
-//! there that it is the master, and acts beside the other.
+//! A master's session ends, and its work is reassigned. The old master opens a new session on a lagging follower, reads
+//! there that it is still the master, and acts alongside the new one.
 //!
-//! `sync` before the first read cures reads that are behind when they are made. It does not cure an assignment that changes between the
-//! read and the write. So the resource has to compare tokens too: the czxid of the assignment.
+//! A `sync` before the first read prevents that stale read. It does not help if the assignment changes between the read
+//! and the write, so the resource must also compare fencing tokens: the czxid of the assignment.
 
 use overtake_recipes::client::events::appears;
 use overtake_recipes::{FencedResource, Token};

@@ -1,6 +1,6 @@
-//! Waiters watch the node before theirs, and the first watches nothing. When its node goes, because its session ends or because
-//! somebody deletes it, the next in line is granted, and the former holder is never told. To watch the session is not enough, since
-//! others can delete the node too. A client that relies on a node has to watch it.
+//! Each waiter watches its predecessor, and the holder watches nothing. If the holder's node is deleted, by the end of
+//! its session or by another client, the next waiter gets the lock and the holder is never notified. Watching the
+//! session is not enough, because other clients can delete the node too. A client that relies on a node must watch it.
 
 use super::prelude::*;
 

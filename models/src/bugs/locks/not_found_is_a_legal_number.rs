@@ -1,6 +1,6 @@
-//! A search begins with a number that stands for "not found", and the number exists. A waiter looks for the highest number below its
-//! own, from 0 upwards: a holder with number 0 is not found, the watch is asked for a node without a name, and the waiter tries again
-//! at full speed. The search has to begin below every number, or say in another way that it found nothing.
+//! A search uses a valid number as its sentinel for "not found". A waiter searches for the highest number below its
+//! own, starting from 0, and so misses a holder with number 0. It then watches a node with an empty name, and retries
+//! in a busy loop. The search must start below every valid number, or report a miss in another way.
 
 use super::prelude::*;
 

@@ -1,8 +1,9 @@
-//! Names hold more than the number that the server appends. Sorted as texts, a session's id before the number decides: a newcomer
-//! with a small id comes first, beside the holder.
+//! Node names contain more than the sequence number. If they are sorted as strings, a session id in front of the number
+//! decides the order. A newcomer with a small id then comes first, and holds the lock together with the holder.
 //!
-//! Comparing the digits alone is not enough either. The counter has 32 bits; past its limit the names end in `-2147483648`,
-//! `-2147483647` and so on, which fall without their sign. (Servers from 3.8 on refuse to create such nodes; an older one does not.)
+//! Comparing only the digits is not enough either. The counter has 32 bits, and after it overflows, names end in
+//! `-2147483648`, `-2147483647` and so on, which decrease if the sign is dropped. Servers from 3.8 on refuse to create
+//! such nodes; older ones do not.
 
 use super::prelude::*;
 

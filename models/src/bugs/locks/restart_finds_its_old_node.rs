@@ -1,6 +1,6 @@
-//! A process is back before the session it had has ended, or its library has opened another one after a broken connection. Its node
-//! still exists and is about to go with the former session. To rely on it is wrong, and so is to take it for a rival's. The new
-//! session has to delete it and create its own, or wait until it is gone.
+//! A process restarts before its old session has ended, or its library opens a new session after a connection loss. Its
+//! old node still exists, but will be deleted with the old session. The client must neither rely on that node nor
+//! mistake it for a rival's. It must delete the node and create a new one, or wait until the node is gone.
 
 use super::prelude::*;
 

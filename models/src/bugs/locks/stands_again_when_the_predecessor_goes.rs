@@ -1,5 +1,6 @@
-//! A latch that finds its predecessor gone deletes its node and stands again at the end. That is the predecessor of another, who does
-//! the same, and so on: with stable connections nobody ever leads. A candidate has to keep its node and list again.
+//! A latch that finds its predecessor gone deletes its own node and rejoins at the end. Its successor then does the
+//! same, and so on. This is a livelock: no candidate ever leads, even with stable connections. A candidate must keep
+//! its node and list the children again.
 
 use futures_util::future::{Either, select};
 

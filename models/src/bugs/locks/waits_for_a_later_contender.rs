@@ -1,5 +1,5 @@
-//! A reader looks for a writer to wait for among all contenders and finds one behind itself. That writer waits for the reader. Waits
-//! may only point to smaller numbers, or they can form a circle.
+//! A reader searches all contenders for a writer to wait for, and finds one behind itself. That writer waits for the
+//! reader, so they deadlock. A contender may wait only for lower numbers.
 
 use super::prelude::*;
 

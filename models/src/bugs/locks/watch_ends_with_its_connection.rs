@@ -1,6 +1,6 @@
-//! A connection breaks and comes back in the same session. Java's library then registers its watches again; others do not. What
-//! changed meanwhile, and what changes later, is never heard of. With such a library a client has to read again whenever it is
-//! connected again, and with any library after a new session.
+//! A client reconnects in the same session. The Java library then registers its watches again, but others do not, so
+//! their clients miss both the changes in between and all later ones. With such a library, a client must read again
+//! after every reconnect. With any library, it must do so in a new session.
 
 use super::prelude::*;
 

@@ -1,6 +1,7 @@
-//! A follower that synchronises writes down the last zxid before it has read what leads to it, and fails. A session closes meanwhile.
-//! Started again, the follower reports the high zxid, so the leader sends nothing, and the deletion of the session's node is missing:
-//! for its readers, and for everybody once it leads. The zxid may be written down only when the data is in.
+//! A follower that is synchronising records the last zxid before it has the transactions up to it, and crashes. A
+//! session closes in the meantime. After a restart the follower reports the high zxid, so the leader sends nothing, and
+//! the follower never deletes that session's node. Its readers see the node, and so does every client once it leads. A
+//! follower may record a zxid only after it has the data.
 
 use overtake_recipes::client::events::appears;
 

@@ -1,6 +1,6 @@
-//! A client tells the server it reconnects to which zxid it has seen last, and a server that is behind refuses it. The headers of events
-//! and pings carry no zxid. A library that stores what they hold tells a low one: time goes back, and the client's node is missing.
-//! Only replies count.
+//! A reconnecting client sends the last zxid that it has seen, and a server that lags behind it refuses the connection.
+//! The headers of events and pings carry no valid zxid. A library that stores theirs sends one that is too low, so the
+//! client reads an older state in which its node is missing. Only the zxids of replies count.
 
 use super::prelude::*;
 

@@ -31,7 +31,7 @@ const ITEM: &str = "i";
 /// What the customer is told: that it was added, or not; or what the language throws.
 type Told = Result<bool, Box<dyn Error>>;
 
-/// All of them.
+/// The scenarios of this module.
 pub fn scenarios() -> Vec<Scenario> {
     [amount::scenarios(), insert_or_update::scenarios(), legacy_users::scenarios(), close_payments::scenarios()]
         .concat()

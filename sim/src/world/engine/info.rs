@@ -370,7 +370,7 @@ impl Engine<'_> {
         hot
     }
 
-    /// Asks for the table entries that expanding these states will need, so that they are there in time.
+    /// Prefetches the table entries that are needed to expand these states.
     pub fn prepare(&mut self, rows: &[u32], width: usize) {
         for row in rows.chunks_exact(width) {
             if let Some(hot) = self.hot_services.get(row[1] as usize) {

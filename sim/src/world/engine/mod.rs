@@ -1,7 +1,7 @@
-//! Successors of a state, by table look-up.
+//! Computes the successors of a state by table lookup.
 //!
-//! An engine belongs to one thread. It keeps what it has looked up in tables of its own, so that nothing is
-//! locked on the way of a search; only values that are new to the world are interned under a lock.
+//! Each thread has its own engine, which caches lookups in private tables. A search therefore takes a lock only to
+//! intern a value that is new to the world.
 
 mod calls;
 mod info;
@@ -59,25 +59,25 @@ fn end_key(zid: u32, session: OwnerId, applied: bool) -> u64 {
     u64::from(zid) << 32 | u64::from(session) << 1 | u64::from(applied)
 }
 
-/// Work of an engine, for reports.
+/// The statistics of an engine.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct EngineStats {
-    /// Steps that were worked out rather than looked up.
+    /// The number of steps that were computed instead of found in a cache.
     pub computed: u64,
-    /// Bytes of the tables.
+    /// The size of the tables in bytes.
     pub bytes: usize,
 }
 
-/// What a search is told of a step beside the state it leads to.
+/// The facts about a step that a search receives along with the successor state.
 #[derive(Clone, Copy, Debug)]
 pub struct StepFacts {
     /// The step.
     pub step: Step,
-    /// Watch events that the step sent, if it took nodes away.
+    /// The number of watch events that the step sent, if it deleted nodes.
     pub notified: u8,
 }
 
-/// Works out successors for one thread.
+/// Computes successor states for one thread.
 #[derive(Debug)]
 pub struct Engine<'w> {
     pub(super) world: &'w World,
@@ -140,7 +140,7 @@ pub struct Engine<'w> {
 }
 
 impl<'w> Engine<'w> {
-    /// An engine over the world. Reductions that the world's programs do not allow are left out.
+    /// Creates an engine for the world. Reductions that are unsound for this world are turned off.
     pub fn new(world: &'w World, mut reductions: Reductions) -> Self {
         let naming = world.automaton.naming();
         reductions.renumber &= !naming.literal_numbers;
@@ -210,7 +210,7 @@ impl<'w> Engine<'w> {
         }
     }
 
-    /// What the engine works out is kept for other threads too, and theirs is used.
+    /// Makes the engine share its computed steps with the engines of other threads.
     pub fn sharing(mut self) -> Self {
         self.shares = true;
         self
@@ -221,7 +221,7 @@ impl<'w> Engine<'w> {
         self.world
     }
 
-    /// The reductions in force.
+    /// The reductions in use.
     pub fn reductions(&self) -> Reductions {
         self.reductions
     }
@@ -240,7 +240,7 @@ impl<'w> Engine<'w> {
         self.was_cut
     }
 
-    /// Work done.
+    /// The statistics so far.
     pub fn stats(&self) -> EngineStats {
         let small = [&self.answers, &self.inner, &self.push, &self.local, &self.simple, &self.closing];
         let large = [&self.serve, &self.reconnect, &self.end, &self.accept, &self.commit];
@@ -255,19 +255,19 @@ impl<'w> Engine<'w> {
         EngineStats { bytes, ..self.stats }
     }
 
-    /// The state at the start, in its canonical form.
+    /// The initial state, in canonical form.
     pub fn initial(&mut self) -> Vec<u32> {
         self.canonical(&self.world.initial)
     }
 
-    /// The form of a state that stands for it under the reductions in force.
+    /// Returns a state's canonical representative under the reductions in use.
     pub fn canonical(&mut self, state: &[u32]) -> Vec<u32> {
         let mut words = words(state);
         self.settle(&mut words, self.width);
         words[..state.len()].to_vec()
     }
 
-    /// Bit by which a mark's name is known to [`Engine::marked`].
+    /// Returns the bit that represents a mark in [`Engine::marked`].
     pub fn mark_bit(&mut self, name: &'static str) -> u32 {
         let at = self.mark_names.iter().position(|n| *n == name).unwrap_or_else(|| {
             self.mark_names.push(name);
@@ -281,7 +281,7 @@ impl<'w> Engine<'w> {
         1 << at
     }
 
-    /// How many clients of the state carry a mark of those bits.
+    /// Counts the clients that carry any of the marks with these bits.
     #[inline]
     pub fn marked(&mut self, words: &[u32], bits: u32) -> usize {
         let mut count = 0;
@@ -291,8 +291,8 @@ impl<'w> Engine<'w> {
         count
     }
 
-    /// Calls `emit` for every step that is enabled in the state, with the state it leads to. Answers how many of
-    /// them are more than faults: a state without any is at rest.
+    /// Calls `emit` with each enabled step and its successor state. Returns the number of those steps that are not
+    /// faults. A state without any is quiescent.
     pub fn successors(&mut self, row: &[u32], mut emit: impl FnMut(&mut Self, StepFacts, &[u32])) -> usize {
         let (n, words) = (self.width, &words(row));
         _ = counter_was_deleted();

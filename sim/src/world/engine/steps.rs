@@ -12,8 +12,8 @@ use crate::zookeeper::ensemble::LEADER;
 use crate::zookeeper::{Request, orders};
 
 impl Engine<'_> {
-    /// The steps that are enabled in the state, in the order in which the searches take them, without what they lead to.
-    /// Answers how many of them are more than faults: a state without any is at rest.
+    /// Lists the enabled steps in search order, without computing their successors. Returns the number of those that
+    /// are not faults. A state without any is quiescent.
     pub fn enabled(&mut self, row: &[u32], steps: &mut Vec<Step>) -> usize {
         let words = super::words(row);
         if self.selection.is_some() {
@@ -24,7 +24,7 @@ impl Engine<'_> {
         self.each_step(&words, row.len(), &mut |_, step| steps.push(step))
     }
 
-    /// Takes a step that is enabled in the state; answers how many watch events it sent if it took nodes away.
+    /// Applies an enabled step to the state. Returns the number of watch events that it sent, if it deleted nodes.
     pub fn take(&mut self, row: &mut [u32], step: Step) -> u8 {
         let mut words = super::words(row);
         let take = if self.selection.is_some() { Self::take_timed } else { Self::take_step };

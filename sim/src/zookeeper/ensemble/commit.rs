@@ -12,30 +12,30 @@ pub enum Commit {
     /// A request that the leader has processed. A failed one also uses a zxid. A follower that applies the same
     /// requests in the same order gets the same results.
     Write {
-        /// Whose.
+        /// The session that sent the request.
         session: OwnerId,
-        /// Which.
+        /// The request.
         request: Request,
-        /// This server has the connection over which it came, and answers.
+        /// Whether this server has the request's connection, and therefore sends the reply.
         connected: bool,
     },
     /// The leader has ended the session.
     End(OwnerId),
     /// The leader has swept a container.
     Sweep(Text),
-    /// Everything that the leader had proposed when the sync reached it is in front of this.
+    /// The end of a `sync`. It follows everything that the leader had proposed when the `sync` arrived.
     Sync {
-        /// Whose.
+        /// The session that sent the request.
         session: OwnerId,
-        /// The connection over which it came is still there.
+        /// Whether the request's connection is still open.
         connected: bool,
     },
     /// A write of a session that has moved, to which the faulty leader of ZOOKEEPER-710 replies. It goes only to the
     /// server that forwarded it.
     Moved {
-        /// Whose.
+        /// The session that sent the request.
         session: OwnerId,
-        /// The connection over which it came is still there.
+        /// Whether the request's connection is still open.
         connected: bool,
     },
 }

@@ -4,26 +4,26 @@ use super::commit::Sending;
 use crate::names::{Id, OwnerId, VisitIds, slot_of};
 use crate::zookeeper::{Request, ZooKeeper};
 
-/// Something that a follower has sent to the leader and that has not arrived.
+/// A message in flight from a follower to the leader.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Forwarded {
     /// A request of a client.
     Write {
-        /// Whose.
+        /// The session that sent the request.
         session: OwnerId,
-        /// Which.
+        /// The request.
         request: Request,
-        /// The connection that it came over is still there, so that it will be answered.
+        /// Whether the request's connection is still open, so that it will get a reply.
         connected: bool,
     },
-    /// The end of a session, proposed by a server that was the leader and does not know yet that it is no more.
+    /// The end of a session, proposed by a deposed leader that has not learnt of the election yet.
     Expiry {
-        /// Whose.
+        /// The session to expire.
         session: OwnerId,
     },
     /// A request to revalidate a session, from a client that did not wait for the reply.
     Revalidation {
-        /// Whose.
+        /// The session to revalidate.
         session: OwnerId,
     },
 }
@@ -33,9 +33,9 @@ pub enum Forwarded {
 pub struct Follower {
     /// The follower's applied state, with its own clients' connections and watches.
     pub zookeeper: ZooKeeper,
-    /// Commits that it has still to apply, the oldest first.
+    /// The commits that the follower has not applied yet, oldest first.
     pub behind: Vec<Sending>,
-    /// On its way to the leader, the oldest first.
+    /// The messages in flight to the leader, oldest first.
     pub forwarded: Vec<Forwarded>,
 }
 

@@ -25,7 +25,7 @@ use crate::base::footprints::Footprints;
 use crate::names::{Id, OwnerId, Text, VisitIds, slot_of};
 use crate::zookeeper::{Notification, Reply, Request, ZooKeeper};
 
-/// The leader's place among the servers; followers are 1, 2 ….
+/// The index of the leader. Followers are numbered from 1.
 pub const LEADER: u8 = 0;
 
 /// A message from a server to a session's client.
@@ -44,7 +44,7 @@ pub enum Sent {
 pub enum Taken {
     /// The server has replied.
     Answered(Reply),
-    /// It is on its way to the leader.
+    /// The request was forwarded to the leader.
     Forwarded,
     /// The server closes the connection instead.
     Refused,
@@ -53,13 +53,14 @@ pub enum Taken {
 /// A standalone server, or a leader and its followers.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Ensemble {
-    /// All that is committed, and the watches of the leader's own clients.
+    /// The leader's state: every committed write, and the watches of its own clients.
     pub leader: ZooKeeper,
-    /// The others.
+    /// The followers.
     pub followers: Vec<Follower>,
     /// Sessions that the leader has recorded at a follower, by session.
     pub(super) owners: Vec<(OwnerId, u8)>,
-    /// Writes on their way to a standalone server whose connection is gone: it may still take them, or never read them.
+    /// The writes in flight to a standalone server whose connections have closed. The server may still apply them, or
+    /// never read them.
     pub adrift: Vec<(OwnerId, Request)>,
     /// What each client has written, in the stores too. The released types around this one cannot gain a field.
     pub(crate) footprints: Footprints,
@@ -90,17 +91,17 @@ impl Ensemble {
         }
     }
 
-    /// Whether the server has not applied all that a client has seen, so that it will not take it.
+    /// Whether the server lags behind the last zxid that a client has seen, and therefore refuses that client.
     pub fn is_behind(&self, server: u8, last_zxid: u32) -> bool {
         self.at(server).last_zxid() < last_zxid
     }
 
-    /// Whether the server takes the request now: a read waits for the session's own writes (FIFO).
+    /// Whether the server can serve the request now. A read waits for the session's own writes (FIFO order).
     pub fn takes(&self, server: u8, session: OwnerId, request: &Request) -> bool {
         server == LEADER || request.is_write() || !self.followers[server as usize - 1].owes(session)
     }
 
-    /// A server takes a request of a session that is connected to it.
+    /// Makes a server serve a request of a session that is connected to it.
     pub fn serve(
         &mut self,
         server: u8,
@@ -232,7 +233,7 @@ impl Ensemble {
         }
     }
 
-    /// The sweeper takes an empty container away.
+    /// Deletes an empty container.
     pub fn sweep(&mut self, at: usize, out: &mut Vec<Sent>) {
         let path = self.leader.sweepable()[at];
         let mut events = Vec::new();
@@ -267,7 +268,7 @@ impl Ensemble {
         self.followers[server as usize - 1] = Follower { zookeeper, behind: Vec::new(), forwarded: Vec::new() };
     }
 
-    /// Restores the order of everything inside after names were changed.
+    /// Restores the canonical order of the contents after ids were renamed.
     pub fn normalise(&mut self) {
         self.leader.normalise();
         self.followers.iter_mut().for_each(|f| f.zookeeper.normalise());

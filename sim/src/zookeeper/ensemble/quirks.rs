@@ -3,8 +3,8 @@
 /// The bugs of the servers or the client library. The default has none.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Quirks {
-    /// Sessions are expired by a deposed leader only: follower 1 has been the leader, was stalled while another one was
-    /// elected, and its clock of sessions runs on until it notices. No quirk by itself: the situation of etcd#15247.
+    /// Only a deposed leader expires sessions. Follower 1 was the leader and stalled during an election, and its
+    /// session timers keep running until it notices. This is not a bug by itself, but the situation of etcd#15247.
     pub deposed_leader: bool,
     /// A deposed leader's proposal is accepted after its term has ended (etcd#15247). ZooKeeper's new leader rejects
     /// it, and has given every session a fresh timeout.

@@ -107,7 +107,7 @@ impl Ensemble {
         self.followers[server as usize - 1].forwarded.push(Forwarded::Revalidation { session });
     }
 
-    /// The connection of the client at the slot is gone at whatever server had it.
+    /// Drops the connection of the client at this slot, on whichever server has it.
     pub fn disconnect_slot(&mut self, slot: usize) {
         self.leader.disconnect_slot(slot);
         self.followers.iter_mut().for_each(|f| f.disconnect_slot(slot));
