@@ -145,11 +145,14 @@ impl<V: Copy + Default> Memo<V> {
     }
 }
 
+/// The kind of a step, its service, and the step among those.
+type SharedKey = (u8, u32, u32);
+
 /// What threads have worked out, so that none works it out again: a table under a few locks, asked only where a thread's
 /// own [`Memo`] has no answer.
 #[derive(Debug)]
 pub struct Shared<V> {
-    shards: [Mutex<FxHashMap<(u8, u64), V>>; SHARDS],
+    shards: [Mutex<FxHashMap<SharedKey, V>>; SHARDS],
 }
 
 impl<V> Default for Shared<V> {
@@ -159,17 +162,17 @@ impl<V> Default for Shared<V> {
 }
 
 impl<V: Clone> Shared<V> {
-    fn shard(&self, key: (u8, u64)) -> &Mutex<FxHashMap<(u8, u64), V>> {
+    fn shard(&self, key: SharedKey) -> &Mutex<FxHashMap<SharedKey, V>> {
         &self.shards[(FxBuildHasher.hash_one(key) >> 60) as usize]
     }
 
     /// The value under the key.
-    pub fn get(&self, key: (u8, u64)) -> Option<V> {
+    pub fn get(&self, key: SharedKey) -> Option<V> {
         self.shard(key).lock().expect("shared table").get(&key).cloned()
     }
 
     /// Puts a value under a key.
-    pub fn insert(&self, key: (u8, u64), value: V) {
+    pub fn insert(&self, key: SharedKey, value: V) {
         self.shard(key).lock().expect("shared table").insert(key, value);
     }
 }

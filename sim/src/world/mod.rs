@@ -194,7 +194,7 @@ pub struct World {
     services: Interner<Services>,
     clients: Interner<Client>,
     frames: Interner<Frame>,
-    outcomes: intern::Shared<engine::SharedOutcome>,
+    outcomes: engine::Outcomes,
     initial: Vec<u32>,
     /// Set if clients and servers share a clock.
     timekeeping: Option<clock::Timekeeping>,

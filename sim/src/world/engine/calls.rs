@@ -1,7 +1,7 @@
 //! Steps of calls to stores, and of the stores themselves: which are enabled, and what each does.
 
 use super::info::{HotClient, HotService};
-use super::{Engine, UNKNOWN, Words, serve_key};
+use super::{Engine, UNKNOWN, Words, client_key};
 use crate::names::{OwnerId, slot_of};
 use crate::world::Fault::{self, Crash, Disconnect, Election, Expiry, Resync, Timeout};
 use crate::world::calls::caller;
@@ -31,7 +31,7 @@ impl Engine<'_> {
     pub(super) fn called(&mut self, zid: u32, cid: u32, slot: usize, at: u8) -> Option<Called> {
         let place = if at < LATE { u64::from(at) } else { u64::from(at - LATE) + IN_TABLE - 1 };
         let table = place < IN_TABLE && (place < IN_TABLE - 1 || at >= LATE);
-        let key = serve_key(zid, cid, slot) ^ place << 61;
+        let key = (u64::from(zid) << 32 | u64::from(client_key(cid, slot))) ^ place << 61;
         let known = if table { self.calls.get(key) } else { None };
         let called = known.unwrap_or_else(|| {
             self.stats.computed += 1;

@@ -5,7 +5,8 @@ use smallvec::SmallVec;
 use super::super::arrival::Arrival;
 use super::super::client::{CRASHED, Client, Flight, Frame, Link};
 use super::calls::FlightKind;
-use super::{Engine, UNKNOWN, end_key, serve_key};
+use super::outcomes::Involves;
+use super::{Engine, UNKNOWN, client_key};
 use crate::names::{OwnerId, slot_of, who};
 use crate::program::{NodeKey, OpView, Outcome, local_ops};
 use crate::stores::Inner;
@@ -183,10 +184,11 @@ fn opens_by_the_leader(client: &Client, key: Option<&NodeKey>) -> u8 {
 impl Engine<'_> {
     #[inline]
     pub(in crate::world) fn hot_client(&mut self, cid: u32) -> HotClient {
-        match self.hot_clients.get(cid as usize) {
-            Some(hot) if hot.known => *hot,
-            _ => self.look_at_client(cid),
+        // A value returned by the cold path would make the hot one copy through the stack as well.
+        if !self.hot_clients.get(cid as usize).is_some_and(|hot| hot.known) {
+            self.look_at_client(cid);
         }
+        self.hot_clients[cid as usize]
     }
 
     #[inline]
@@ -196,7 +198,7 @@ impl Engine<'_> {
     }
 
     #[cold]
-    fn look_at_client(&mut self, cid: u32) -> HotClient {
+    fn look_at_client(&mut self, cid: u32) {
         let world = self.world;
         let client = world.clients.get(cid);
         let (masks, foreign, sort_key) = self.client_masks(client);
@@ -291,15 +293,14 @@ impl Engine<'_> {
         }
         self.clients[cid as usize] = Some(info);
         self.hot_clients[cid as usize] = hot;
-        hot
     }
 
     #[inline]
     pub(in crate::world) fn hot_service(&mut self, zid: u32) -> HotService {
-        match self.hot_services.get(zid as usize) {
-            Some(hot) if hot.known => *hot,
-            _ => self.look_at_service(zid),
+        if !self.hot_services.get(zid as usize).is_some_and(|hot| hot.known) {
+            self.look_at_service(zid);
         }
+        self.hot_services[zid as usize]
     }
 
     #[inline]
@@ -309,7 +310,7 @@ impl Engine<'_> {
     }
 
     #[cold]
-    fn look_at_service(&mut self, zid: u32) -> HotService {
+    fn look_at_service(&mut self, zid: u32) {
         let services = self.world.services.get(zid);
         let service = services.zookeeper();
         let sessions: SmallVec<[(OwnerId, bool); 8]> = service.sessions().map(|s| (s, service.is_closing(s))).collect();
@@ -367,7 +368,6 @@ impl Engine<'_> {
         }
         self.services[zid as usize] = Some(info);
         self.hot_services[zid as usize] = hot;
-        hot
     }
 
     /// Prefetches the table entries that are needed to expand these states.
@@ -376,15 +376,19 @@ impl Engine<'_> {
             if let Some(hot) = self.hot_services.get(row[1] as usize) {
                 prefetch(hot);
             }
+            self.outcomes[Involves::Serve as usize].prefetch_group(row[1]);
+            self.outcomes[Involves::End as usize].prefetch_group(row[1]);
+        }
+        for row in rows.chunks_exact(width) {
             let expires = row[0] & 15 != 0;
             for (slot, &cid) in row[2..self.width].iter().enumerate() {
                 let hot = self.hot_client(cid);
                 if hot.outgoing {
-                    self.serve.prefetch(serve_key(row[1], cid, slot));
+                    self.outcomes[Involves::Serve as usize].prefetch(row[1], client_key(cid, slot));
                 }
                 if expires && !hot.over {
                     let session = who(slot, hot.session as usize);
-                    self.end.prefetch(end_key(row[1], session, true));
+                    self.outcomes[Involves::End as usize].prefetch(row[1], session.into());
                 }
             }
         }

@@ -9,6 +9,7 @@ mod outcomes;
 mod overtaking;
 mod partial_order;
 mod record;
+mod service_memo;
 mod steps;
 mod timed_effects;
 mod timed_steps;
@@ -22,14 +23,14 @@ use smallvec::SmallVec;
 
 use self::calls::Called;
 use self::info::{ClientInfo, HotClient, HotService, ServiceInfo};
-pub(in crate::world) use self::outcomes::SharedOutcome;
-use self::outcomes::{Events, Outcome};
+pub(in crate::world) use self::outcomes::Outcomes;
+use self::outcomes::{Involves, Outcome};
+use self::service_memo::ServiceMemo;
 use super::clock::{Advance, Selection};
 use super::intern::Memo;
 use super::step::Step;
 use super::symmetry_and_renumbering::Masks;
 use super::{Fault, MOST_CLIENTS, Reductions, World};
-use crate::names::OwnerId;
 use crate::zookeeper::counter_was_deleted;
 
 const UNKNOWN: u32 = u32::MAX;
@@ -49,14 +50,10 @@ fn words(row: &[u32]) -> Words {
     words
 }
 
+/// Identifies a client in a slot.
 #[inline]
-fn serve_key(zid: u32, cid: u32, slot: usize) -> u64 {
-    u64::from(zid) << 32 | u64::from(cid) << 4 | slot as u64
-}
-
-#[inline]
-fn end_key(zid: u32, session: OwnerId, applied: bool) -> u64 {
-    u64::from(zid) << 32 | u64::from(session) << 1 | u64::from(applied)
+fn client_key(cid: u32, slot: usize) -> u32 {
+    cid << 4 | slot as u32
 }
 
 /// The statistics of an engine.
@@ -86,14 +83,8 @@ pub struct Engine<'w> {
     clients: Vec<Option<ClientInfo>>,
     hot_services: Vec<HotService>,
     services: Vec<Option<ServiceInfo>>,
-    serve: Memo<Outcome>,
-    reconnect: Memo<Outcome>,
-    end: Memo<Outcome>,
-    accept: Memo<Outcome>,
-    commit: Memo<Outcome>,
+    outcomes: [ServiceMemo<Outcome>; Involves::COUNT],
     closing: Memo,
-    events: Vec<Events>,
-    renamings: Vec<Masks>,
     /// For each renaming, what it makes of each client.
     renamed_clients: Vec<Vec<u32>>,
     /// The service alone decides which names there are, so that only steps that change it rename.
@@ -172,14 +163,8 @@ impl<'w> Engine<'w> {
             clients: Vec::new(),
             hot_services: Vec::new(),
             services: Vec::new(),
-            serve: Memo::default(),
-            reconnect: Memo::default(),
-            end: Memo::default(),
-            accept: Memo::default(),
-            commit: Memo::default(),
+            outcomes: Default::default(),
             closing: Memo::default(),
-            events: Vec::new(),
-            renamings: Vec::new(),
             renamed_clients: Vec::new(),
             names_follow_service: reductions.forget_gone && !world.setup.zxids && !world.setup.stores.any(),
             literal,
@@ -243,11 +228,10 @@ impl<'w> Engine<'w> {
     /// The statistics so far.
     pub fn stats(&self) -> EngineStats {
         let small = [&self.answers, &self.inner, &self.push, &self.local, &self.simple, &self.closing];
-        let large = [&self.serve, &self.reconnect, &self.end, &self.accept, &self.commit];
         let client = size_of::<Option<ClientInfo>>() + size_of::<HotClient>();
         let service = size_of::<Option<ServiceInfo>>() + size_of::<HotService>();
         let bytes = small.iter().map(|m| m.bytes()).sum::<usize>()
-            + large.iter().map(|m| m.bytes()).sum::<usize>()
+            + self.outcomes.iter().map(ServiceMemo::bytes).sum::<usize>()
             + self.calls.bytes()
             + self.renamed_clients.iter().map(|renamed| size_of_val(&renamed[..])).sum::<usize>()
             + self.clients.len() * client

@@ -6,9 +6,10 @@ use smallvec::SmallVec;
 use super::super::Fault::{Crash, Disconnect, Election, Expiry, Interrupt, Resync};
 use super::super::Services;
 use super::super::client::{Client, Frame, Link};
+use super::super::intern::{Interner, Shared};
 use super::super::serve::Served;
 use super::super::symmetry_and_renumbering::{Masks, highest_is_dense, is_dense};
-use super::{Engine, UNKNOWN, Words, end_key, serve_key};
+use super::{Engine, UNKNOWN, Words, client_key};
 use crate::names::{GONE, Id, OwnerId, VisitIds, slot_of, who};
 use crate::program::{Obs, OpView};
 use crate::world::serve::LATE;
@@ -16,29 +17,37 @@ use crate::world::step::{Step, StepKind};
 use crate::zookeeper::Reply;
 use crate::zookeeper::ensemble::{LEADER, Sent};
 
-/// What a step that involves the service gives; small, so that a look-up is one cache line.
+/// The result of a step that involves the service. Its numbers are valid in every engine of the world.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Outcome {
     pub service: u32,
     pub client: u32,
-    /// Number of the list of events.
-    events: u32,
-    /// Number of the renaming that the clients need, plus one: names have left the service, which is renamed already.
-    renaming: u32,
+    /// The number of its [`SideEffects`], or [`NO_SIDE_EFFECTS`].
+    side_effects: u32,
 }
 
-/// An outcome for all threads: without the numbers that only one of them knows.
-#[derive(Clone, Debug)]
-pub(in crate::world) struct SharedOutcome {
-    service: u32,
-    client: u32,
+const NO_SIDE_EFFECTS: u32 = u32::MAX;
+
+/// What a step does to the other clients.
+#[derive(Debug, PartialEq, Eq, Hash)]
+struct SideEffects {
     events: Events,
-    renaming: Option<Masks>,
+    /// The number of the renaming that clients need because names have left the service, which is renamed already.
+    renaming: Option<u32>,
 }
 
-/// What kinds of steps have shared outcomes.
+/// What the engines of a world share.
+#[derive(Debug, Default)]
+pub(in crate::world) struct Outcomes {
+    /// Filled only by a search on several threads.
+    known: Shared<Outcome>,
+    side_effects: Interner<SideEffects>,
+    renamings: Interner<Masks>,
+}
+
+/// The kinds of steps whose outcomes are memoised.
 #[derive(Clone, Copy)]
-enum Involves {
+pub(super) enum Involves {
     Serve,
     Reconnect,
     End,
@@ -46,11 +55,15 @@ enum Involves {
     Commit,
 }
 
+impl Involves {
+    pub const COUNT: usize = Self::Commit as usize + 1;
+}
+
 /// In place of a frame: the server closes the connection.
 const CLOSED: u32 = u32::MAX;
 
 /// Slot, index of the session (0: whatever it is), and frame of each thing sent.
-pub(super) type Events = SmallVec<[(u8, u8, u32); 4]>;
+type Events = SmallVec<[(u8, u8, u32); 4]>;
 
 /// Changes of a client that depend on nothing else.
 #[derive(Clone, Copy)]
@@ -217,7 +230,7 @@ impl Engine<'_> {
 
     /// The service with the session closing.
     pub(super) fn closing(&mut self, zid: u32, session: OwnerId) -> u32 {
-        let key = end_key(zid, session, false);
+        let key = u64::from(zid) << 32 | u64::from(session);
         if let Some(zid) = self.closing.get(key) {
             return zid;
         }
@@ -231,26 +244,18 @@ impl Engine<'_> {
     /// Applies the end of a session to `next`; the client that has it on an open connection is told.
     pub(super) fn ended(&mut self, zid: u32, step: Step, next: &mut Words) -> u8 {
         let session = step.usual_way().arg;
-        let key = end_key(zid, step.arg, true);
-        let outcome = match self.end.get(key) {
-            Some(outcome) => outcome,
-            None => {
-                let outcome = self.shared(Involves::End, key, |engine| {
-                    let mut services = engine.world.services.get(zid).clone();
-                    let mut sent = Vec::new();
-                    services.ensemble.set_order_of_ends(step.way());
-                    services.ensemble.end_session(session, &mut sent);
-                    services.ensemble.set_order_of_ends(0);
-                    if engine.world.setup.calls_are_steps {
-                        // There the client learns of it by a step of its own.
-                        sent.retain(|s| !matches!(s, Sent::Closed(_)));
-                    }
-                    engine.keep(zid, Served { services, client: None, sent })
-                });
-                self.end.insert(key, outcome);
-                outcome
+        let outcome = self.memoised(Involves::End, zid, step.arg.into(), |engine| {
+            let mut services = engine.world.services.get(zid).clone();
+            let mut sent = Vec::new();
+            services.ensemble.set_order_of_ends(step.way());
+            services.ensemble.end_session(session, &mut sent);
+            services.ensemble.set_order_of_ends(0);
+            if engine.world.setup.calls_are_steps {
+                // There the client learns of it by a step of its own.
+                sent.retain(|s| !matches!(s, Sent::Closed(_)));
             }
-        };
+            engine.keep(zid, Served { services, client: None, sent })
+        });
         self.apply_outcome(outcome, next)
     }
 
@@ -265,31 +270,29 @@ impl Engine<'_> {
     #[inline]
     pub(super) fn served(&mut self, zid: u32, cid: u32, slot: usize, way: u8) -> Outcome {
         if way > 0 {
-            let mut services = self.world.services.get(zid).clone();
-            services.ensemble.set_order_of_ends(way);
-            let mut served = self.world.serve(&services, self.world.clients.get(cid), slot);
-            served.services.ensemble.set_order_of_ends(0);
-            let last = served.client.as_mut().and_then(|client| client.incoming.last_mut());
-            if let Some(Frame::Reply(Reply { result: Ok(response), .. })) = last {
-                response.reorder_children(way);
-            }
-            return self.keep(zid, served);
-        }
-        let key = serve_key(zid, cid, slot);
-        if let Some(outcome) = self.serve.get(key) {
-            return outcome;
+            return self.served_in_another_way(zid, cid, slot, way);
         }
         let world = self.world;
-        let outcome = self.shared(Involves::Serve, key, |engine| {
+        self.memoised(Involves::Serve, zid, client_key(cid, slot), |engine| {
             let served = world.serve(world.services.get(zid), world.clients.get(cid), slot);
             engine.keep(zid, served)
-        });
-        self.serve.insert(key, outcome);
-        outcome
+        })
+    }
+
+    #[inline(never)]
+    fn served_in_another_way(&mut self, zid: u32, cid: u32, slot: usize, way: u8) -> Outcome {
+        let mut services = self.world.services.get(zid).clone();
+        services.ensemble.set_order_of_ends(way);
+        let mut served = self.world.serve(&services, self.world.clients.get(cid), slot);
+        served.services.ensemble.set_order_of_ends(0);
+        let last = served.client.as_mut().and_then(|client| client.incoming.last_mut());
+        if let Some(Frame::Reply(Reply { result: Ok(response), .. })) = last {
+            response.reorder_children(way);
+        }
+        self.keep(zid, served)
     }
 
     pub(super) fn reconnected(&mut self, zid: u32, cid: u32, slot: usize, server: u8, fails_first: bool) -> Outcome {
-        let key = serve_key(zid, cid, slot);
         if server > 0 || fails_first {
             let mut client = self.world.clients.get(cid).clone();
             if fails_first {
@@ -303,93 +306,64 @@ impl Engine<'_> {
             };
             return self.keep(zid, served);
         }
-        if let Some(outcome) = self.reconnect.get(key) {
-            return outcome;
-        }
         let world = self.world;
-        let outcome = self.shared(Involves::Reconnect, key, |engine| {
+        self.memoised(Involves::Reconnect, zid, client_key(cid, slot), |engine| {
             let served = world.reconnect(world.services.get(zid), world.clients.get(cid), slot, 0);
             engine.keep(zid, served)
-        });
-        self.reconnect.insert(key, outcome);
-        outcome
+        })
     }
 
-    /// The outcome that another thread has worked out, or that this one works out for all.
-    fn shared(&mut self, kind: Involves, key: u64, compute: impl FnOnce(&mut Self) -> Outcome) -> Outcome {
-        if !self.shares {
-            return compute(self);
+    /// Looks up the outcome of a step, which the key identifies among those of its kind at the service.
+    #[inline]
+    fn memoised(&mut self, kind: Involves, zid: u32, key: u32, compute: impl FnOnce(&mut Self) -> Outcome) -> Outcome {
+        match self.outcomes[kind as usize].get(zid, key) {
+            Some(outcome) => outcome,
+            None => self.memoise(kind, zid, key, compute),
         }
-        let key = ((kind as u8) << 1 | u8::from(self.names_follow_service), key);
-        if let Some(known) = self.world.outcomes.get(key) {
-            return Outcome {
-                service: known.service,
-                client: known.client,
-                events: self.events_number(known.events),
-                renaming: known.renaming.map_or(0, |keep| self.renaming_number(keep)),
-            };
-        }
-        let outcome = compute(self);
-        let renaming = (outcome.renaming != 0).then(|| self.renamings[outcome.renaming as usize - 1]);
-        self.world.outcomes.insert(
-            key,
-            SharedOutcome {
-                service: outcome.service,
-                client: outcome.client,
-                events: self.events[outcome.events as usize].clone(),
-                renaming,
-            },
-        );
+    }
+
+    /// Takes the outcome from another thread, or computes it for all.
+    #[inline(never)]
+    fn memoise(&mut self, kind: Involves, zid: u32, key: u32, compute: impl FnOnce(&mut Self) -> Outcome) -> Outcome {
+        let outcome = if self.shares {
+            let known = &self.world.outcomes.known;
+            let key = ((kind as u8) << 1 | u8::from(self.names_follow_service), zid, key);
+            known.get(key).unwrap_or_else(|| {
+                let outcome = compute(self);
+                known.insert(key, outcome);
+                outcome
+            })
+        } else {
+            compute(self)
+        };
+        self.outcomes[kind as usize].insert(zid, key, outcome);
         outcome
-    }
-
-    fn events_number(&mut self, events: Events) -> u32 {
-        let at = self.events.iter().position(|e| *e == events).unwrap_or_else(|| {
-            self.events.push(events);
-            self.events.len() - 1
-        });
-        at as u32
-    }
-
-    /// The number of a renaming, from 1.
-    fn renaming_number(&mut self, keep: Masks) -> u32 {
-        let at = self.renamings.iter().position(|m| *m == keep).unwrap_or_else(|| {
-            self.renamings.push(keep);
-            self.renamed_clients.push(Vec::new());
-            self.renamings.len() - 1
-        });
-        at as u32 + 1
     }
 
     /// The leader takes what a follower has forwarded or what is adrift, or a follower applies a commit.
     pub(super) fn replicated(&mut self, zid: u32, step: Step, next: &mut Words) -> u8 {
         let (server, accepts) = (step.slot, step.kind == StepKind::Accept);
-        let key = u64::from(zid) << 32 | u64::from(step.arg) << 8 | u64::from(server);
+        let key = u32::from(step.arg) << 8 | u32::from(server);
         let kind = if accepts { Involves::Accept } else { Involves::Commit };
-        let known = if accepts { self.accept.get(key) } else { self.commit.get(key) };
-        let outcome = known.unwrap_or_else(|| {
-            let outcome = self.shared(kind, key, |engine| {
-                let mut services = engine.world.services.get(zid).clone();
-                let mut sent = Vec::new();
-                services.ensemble.set_order_of_ends(step.way());
-                if accepts && server == LEADER {
-                    let (session, request, reply) = services.ensemble.accept_adrift(usize::from(step.arg), &mut sent);
-                    if let Ok(response) = &reply.result {
-                        services.note_created(session, &request, response);
-                    }
-                } else if accepts {
-                    let decided = services.ensemble.accept(server, &mut sent, engine.world.setup.quirks);
-                    if let Some((session, request, Reply { result: Ok(response), .. })) = decided {
-                        services.note_created(session, &request, &response);
-                    }
-                } else {
-                    services.ensemble.commit(server, &mut sent);
+        let outcome = self.memoised(kind, zid, key, |engine| {
+            let mut services = engine.world.services.get(zid).clone();
+            let mut sent = Vec::new();
+            services.ensemble.set_order_of_ends(step.way());
+            if accepts && server == LEADER {
+                let (session, request, reply) = services.ensemble.accept_adrift(usize::from(step.arg), &mut sent);
+                if let Ok(response) = &reply.result {
+                    services.note_created(session, &request, response);
                 }
-                services.ensemble.set_order_of_ends(0);
-                engine.keep(zid, Served { services, client: None, sent })
-            });
-            if accepts { &mut self.accept } else { &mut self.commit }.insert(key, outcome);
-            outcome
+            } else if accepts {
+                let decided = services.ensemble.accept(server, &mut sent, engine.world.setup.quirks);
+                if let Some((session, request, Reply { result: Ok(response), .. })) = decided {
+                    services.note_created(session, &request, &response);
+                }
+            } else {
+                services.ensemble.commit(server, &mut sent);
+            }
+            services.ensemble.set_order_of_ends(0);
+            engine.keep(zid, Served { services, client: None, sent })
         });
         self.apply_outcome(outcome, next)
     }
@@ -416,11 +390,16 @@ impl Engine<'_> {
         let is_unchanged = services == *world.services.get(before);
         let may_rename = self.names_follow_service && !(is_unchanged && is_dense(self.hot_service(before).seq));
         let renaming = if may_rename { self.close_gaps(before, &mut services) } else { None };
+        let side_effects = if frames.is_empty() && renaming.is_none() {
+            NO_SIDE_EFFECTS
+        } else {
+            let renaming = renaming.map(|keep| world.outcomes.renamings.intern(keep));
+            world.outcomes.side_effects.intern(SideEffects { events: frames, renaming })
+        };
         Outcome {
-            events: self.events_number(frames),
             service: if is_unchanged && renaming.is_none() { before } else { world.services.intern_compact(services) },
             client: client.map_or(UNKNOWN, |c| world.clients.intern(c)),
-            renaming: renaming.map_or(0, |keep| self.renaming_number(keep)),
+            side_effects,
         }
     }
 
@@ -429,10 +408,12 @@ impl Engine<'_> {
     #[inline]
     pub(super) fn apply_outcome(&mut self, outcome: Outcome, next: &mut Words) -> u8 {
         let before = std::mem::replace(&mut next[1], outcome.service);
-        let all = self.events[outcome.events as usize].len();
+        if outcome.side_effects == NO_SIDE_EFFECTS {
+            return 0;
+        }
+        let SideEffects { events, renaming } = self.world.outcomes.side_effects.get(outcome.side_effects);
         let mut count = 0;
-        for i in 0..all {
-            let (slot, session, frame) = self.events[outcome.events as usize][i];
+        for &(slot, session, frame) in events {
             let place = 2 + slot as usize;
             let hot = self.hot_client(next[place]);
             if frame == CLOSED {
@@ -446,16 +427,18 @@ impl Engine<'_> {
                 next[place] = self.pushed(next[place], frame);
             }
         }
-        if outcome.renaming != 0 {
-            self.rename_clients(outcome.renaming, next);
+        if let Some(renaming) = *renaming {
+            self.rename_clients(renaming as usize, next);
         }
         let releases = count > 0 && self.hot_service(outcome.service).nodes < self.hot_service(before).nodes;
         if releases { count as u8 } else { 0 }
     }
 
     /// Names that have left the service become one, the others move up.
-    fn rename_clients(&mut self, renaming: u32, next: &mut Words) {
-        let at = renaming as usize - 1;
+    fn rename_clients(&mut self, at: usize, next: &mut Words) {
+        if self.renamed_clients.len() <= at {
+            self.renamed_clients.resize(at + 1, Vec::new());
+        }
         for word in &mut next[2..self.width] {
             *word = match self.renamed_clients[at].get(*word as usize) {
                 Some(&to) if to != UNKNOWN => to,
@@ -466,7 +449,7 @@ impl Engine<'_> {
 
     #[cold]
     fn learn_renaming(&mut self, at: usize, cid: u32) -> u32 {
-        let keep = self.renamings[at];
+        let keep = *self.world.outcomes.renamings.get(at as u32);
         let stays = highest_is_dense(self.hot_client(cid).seq, keep.seq);
         let to = if stays { cid } else { self.rename_client(cid, keep) };
         let renamed = &mut self.renamed_clients[at];
