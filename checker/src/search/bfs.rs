@@ -134,15 +134,13 @@ fn expand_level<S: Space>(shared: &Shared<'_, S>, worker: &mut S::Worker<'_>, wi
             }
             mine.transitions += prints.len();
             let mut inserted = 0;
-            for (i, &print) in prints.iter().enumerate() {
-                if table.insert(print) {
-                    inserted += 1;
-                    next.push(&rows[i * width..(i + 1) * width]);
-                    if next.is_full(width) {
-                        hand_in(shared, std::mem::replace(&mut next, Piece::reserved()));
-                    }
+            table.insert_all(&prints, |i| {
+                inserted += 1;
+                next.push(&rows[i * width..(i + 1) * width]);
+                if next.is_full(width) {
+                    hand_in(shared, std::mem::replace(&mut next, Piece::reserved()));
                 }
-            }
+            });
             table.count(inserted);
         }
         shared.pieces.fetch_sub(piece.bytes(), Ordering::Relaxed);
@@ -190,7 +188,7 @@ fn make_room<S: Space>(shared: &Shared<'_, S>, more: usize) -> bool {
             shared.watch.stop(Stopped::Memory);
             return false;
         }
-        table.grow();
+        table.grow_on(shared.watch.limits.threads);
     }
     true
 }

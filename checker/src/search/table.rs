@@ -5,10 +5,13 @@
 
 mod probing;
 
+use std::sync::Mutex;
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 
 use overtake_platform::Refusal;
-use overtake_platform::memory::AtomicWords;
+use overtake_platform::memory::{AtomicWords, prefetch};
+
+use super::start_thread;
 
 /// Fingerprints of states, 8 bytes each. Grows between batches, when nobody else looks.
 #[derive(Debug)]
@@ -23,6 +26,9 @@ const FULL: (usize, usize) = (3, 4);
 
 /// The slots in a cache line. Probing starts at the first, so it rarely needs a second line.
 const LINE: usize = 8;
+
+/// The fingerprints that are filtered together. An index among them is a byte.
+const CHUNK: usize = 256;
 
 /// The slots of a full-size segment.
 const SEGMENT: usize = 1 << 19;
@@ -56,17 +62,39 @@ impl Table {
     #[inline]
     pub fn touch(&self, fingerprint: u64) {
         let (slots, at) = self.place(fingerprint);
-        overtake_sim::world::prefetch(&slots[at]);
+        prefetch(&slots[at]);
     }
 
     /// Adds a fingerprint (not 0); false when it was there.
     #[inline]
     pub fn insert(&self, fingerprint: u64) -> bool {
         let (slots, at) = self.place(fingerprint);
-        // Most states are known. This has no branch that depends on where in the line they are.
-        let line = slots[at..at + LINE].iter();
-        let is_known = line.fold(false, |is_known, slot| is_known | (slot.load(Ordering::Relaxed) == fingerprint));
-        !is_known && probing::insert(slots, at, fingerprint)
+        probing::insert(slots, at, fingerprint)
+    }
+
+    /// Calls `on_new` with the index of each fingerprint that it adds, in order. They should have been
+    /// [touched](Self::touch).
+    #[inline]
+    pub(super) fn insert_all(&self, fingerprints: &[u64], mut on_new: impl FnMut(usize)) {
+        for (start, chunk) in (0..).step_by(CHUNK).zip(fingerprints.chunks(CHUNK)) {
+            // Most states are known and in their first line. This loop drops them without a branch, and starts to load
+            // the second line for those that will need it.
+            let (mut open, mut count) = ([0; CHUNK], 0);
+            for (index, &fingerprint) in (0..=u8::MAX).zip(chunk) {
+                let (slots, at) = self.place(fingerprint);
+                let line: [u64; LINE] = std::array::from_fn(|i| slots[at..at + LINE][i].load(Ordering::Relaxed));
+                let is_known = line.iter().fold(false, |is_known, slot| is_known | (*slot == fingerprint));
+                let overflows = !is_known & (line[LINE - 1] != 0);
+                prefetch(&slots[(at + LINE * usize::from(overflows)) & (slots.len() - 1)]);
+                open[count] = index;
+                count += usize::from(!is_known);
+            }
+            for index in open[..count].iter().map(|index| usize::from(*index)) {
+                if self.insert(chunk[index]) {
+                    on_new(start + index);
+                }
+            }
+        }
     }
 
     /// Adds to the count what a thread has inserted.
@@ -106,15 +134,31 @@ impl Table {
 
     /// Enlarges the table by a third at least.
     pub fn grow(&mut self) {
+        self.grow_on(1);
+    }
+
+    /// Like [`grow`](Self::grow), on several threads if the table is large.
+    pub(super) fn grow_on(&mut self, threads: usize) {
         let slots = self.grown_slots();
         let grown = (0..slots.div_ceil(SEGMENT)).map(|_| zeroed(slots.min(SEGMENT))).collect();
+        let old = std::mem::replace(&mut self.segments, grown);
+        // Each thread holds a segment or two in addition, which must stay a small share of the table.
+        let threads = threads.min(old.len() / 4);
         // The order of segments is that of their fingerprints, so the new ones are filled, and get memory, in turn.
-        for old in std::mem::replace(&mut self.segments, grown) {
-            for slot in old.get() {
-                let fingerprint = slot.load(Ordering::Relaxed);
-                if fingerprint != 0 {
-                    self.insert(fingerprint);
-                }
+        let old = Mutex::new(old.into_iter());
+        let next = || old.lock().expect("segments").next();
+        let move_segments = || std::iter::from_fn(next).for_each(|segment| self.copy_from(&segment));
+        std::thread::scope(|scope| {
+            (1..threads).for_each(|_| start_thread(scope, move_segments));
+            move_segments();
+        });
+    }
+
+    fn copy_from(&self, segment: &AtomicWords) {
+        for slot in segment.get() {
+            let fingerprint = slot.load(Ordering::Relaxed);
+            if fingerprint != 0 {
+                self.insert(fingerprint);
             }
         }
     }
@@ -175,6 +219,24 @@ mod tests {
         }
         assert_eq!((inserted, table.states()), (1_000_000, 1_000_000));
         assert_eq!(table.segments.len(), 3);
+    }
+
+    #[test]
+    fn batches_report_each_new_row_once_across_parallel_growth() {
+        let mut table = Table::new();
+        for start in (0..4_000_000u32).step_by(1_000) {
+            if table.must_grow(1_000) {
+                table.grow_on(2);
+            }
+            // Each row comes twice, and then a row of an earlier batch.
+            let rows = (start..start + 1_000).flat_map(|row| [row, row, row / 2]);
+            let fingerprints: Vec<u64> = rows.map(|row| fingerprint(&[row])).collect();
+            let mut new = Vec::new();
+            table.insert_all(&fingerprints, |index| new.push(index));
+            assert!(new.into_iter().eq((0..3_000).step_by(3)));
+            table.count(1_000);
+        }
+        assert_eq!(table.segments.len(), 12);
     }
 
     #[test]
