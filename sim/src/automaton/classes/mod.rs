@@ -54,8 +54,8 @@ struct Member {
 struct Class {
     key: NodeKey,
     print: u64,
-    /// The representative node.
-    first: NodeId,
+    /// The member on which the search takes the steps of the class.
+    representative: NodeId,
     live: Live,
 }
 
@@ -102,10 +102,10 @@ impl Classes {
         self.assumed
     }
 
-    fn add(&self, table: &Table, first: NodeId, live: &Live) -> NodeId {
-        let key = key_of(table, first, live);
+    fn add(&self, table: &Table, representative: NodeId, live: &Live) -> NodeId {
+        let key = key_of(table, representative, live);
         let print = FxBuildHasher.hash_one(&key);
-        self.classes.push(Class { key, print, first, live: live.clone() }) as NodeId
+        self.classes.push(Class { key, print, representative, live: live.clone() }) as NodeId
     }
 
     pub fn len(&self) -> usize {
@@ -157,8 +157,8 @@ impl Classes {
 
     /// Maps a class to its representative. Dead ids are bound to placeholders.
     pub fn leave(&self, table: &Table, class: NodeId, bind: &Bind) -> (NodeId, Bind) {
-        let Class { first, live, .. } = &self.classes[class as usize];
-        let history = &table.nodes[*first as usize].history;
+        let Class { representative, live, .. } = &self.classes[class as usize];
+        let history = &table.nodes[*representative as usize].history;
         let mut whole = Bind {
             seq: history.seq.iter().map(|_| GONE).collect(),
             zxid: history.zxid.iter().map(|_| 0).collect(),
@@ -167,6 +167,6 @@ impl Classes {
         live.seq.iter().zip(&bind.seq).for_each(|(&at, v)| whole.seq[at as usize] = *v);
         live.zxid.iter().zip(&bind.zxid).for_each(|(&at, v)| whole.zxid[at as usize] = *v);
         live.who.iter().zip(&bind.who).for_each(|(&at, v)| whole.who[at as usize] = *v);
-        (*first, whole)
+        (*representative, whole)
     }
 }

@@ -461,6 +461,23 @@ impl<'t> Learner<'t> {
         self.table.nodes[node as usize].known.lock().expect("known edges").len()
     }
 
+    /// The member of each class that has been run on the most labels, and the first among equals.
+    ///
+    /// A member that has used up a fault budget lacks the labels that need the fault. As a representative it would be
+    /// run on them by the search, and its behaviour beyond the budget would be taken for that of the whole class.
+    fn representatives(&self) -> FxHashMap<u32, usize> {
+        let count_labels = |edges: &Vec<Seen>| edges.iter().map(|seen| seen.label).collect::<FxHashSet<_>>().len();
+        let labels: Vec<usize> = self.edges.iter().map(count_labels).collect();
+        let mut representatives = FxHashMap::default();
+        for (node, class) in self.class.iter().enumerate() {
+            let best = representatives.entry(*class).or_insert(node);
+            if labels[node] > labels[*best] {
+                *best = node;
+            }
+        }
+        representatives
+    }
+
     pub fn into_classes(self) -> Classes {
         let runs = self.table.stats.runs.load(Ordering::Relaxed);
         let classes = Classes {
@@ -471,8 +488,11 @@ impl<'t> Learner<'t> {
             assumed: self.assumed,
         };
         let mut numbers: FxHashMap<u32, NodeId> = FxHashMap::default();
-        let members = self.live.iter().zip(&self.class).enumerate().map(|(node, (live, class))| {
-            let number = numbers.entry(*class).or_insert_with(|| classes.add(self.table, node as NodeId, live));
+        let representatives = self.representatives();
+        let members = self.live.iter().zip(&self.class).map(|(live, class)| {
+            let node = representatives[class];
+            let number =
+                numbers.entry(*class).or_insert_with(|| classes.add(self.table, node as NodeId, &self.live[node]));
             Member { class: *number, live: live.clone() }
         });
         let members = members.collect();
