@@ -108,6 +108,10 @@ impl Walk<'_> {
     /// Extracts unaligned pointers, which come from packed structs or are left by moved values.
     fn unaligned_pointers(&mut self, place: u64, words: &mut [u64]) {
         for i in 0..words.len() {
+            // Most words are zero or small, and every candidate that starts in them is null.
+            if words[i] >> 8 == 0 && words.get(i + 1).is_none_or(|next| *next == 0) {
+                continue;
+            }
             for shift in (8..64).step_by(8) {
                 let next = words.get(i + 1).copied().unwrap_or(0);
                 let word = words[i] >> shift | next << (64 - shift);
