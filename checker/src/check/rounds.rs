@@ -30,6 +30,10 @@ const MAX_OBSERVATIONS: u64 = 60_000;
 const MAX_OPAQUE_DEPTH: usize = 400;
 /// Learning is abandoned after this many rounds.
 const MAX_LEARNING_ROUNDS: usize = 16;
+/// A quotient with this many states is large: its concrete states are unlikely to fit into [`MAX_CONCRETE_STATES`].
+const LARGE_QUOTIENT: usize = 250_000;
+/// Giving up on a large quotient would lose the proof, so exact learning may then spend its budget this many times.
+const BUDGETS_FOR_LARGE_QUOTIENT: usize = 8;
 /// In so many rounds, a violation in half-learnt classes leads to more learning instead of a search for its path.
 const MAX_DOUBTED_ROUNDS: usize = 8;
 const MAX_ROUNDS: usize = 8 * MAX_LEARNING_ROUNDS;
@@ -59,8 +63,8 @@ enum Outcome<T> {
     Decided(Seen, T),
     /// A client turned out to be sensitive to something that the round did not vary from its start.
     Repeat,
-    /// The round reached its cap.
-    Capped,
+    /// The round reached its cap, with this many states.
+    Capped(usize),
     /// The round met something that was not learnt.
     Refine,
     /// It also saw a violation, which is often spurious then. Learning is cheaper than finding the shortest path.
@@ -88,6 +92,8 @@ pub(super) struct Rounds<'a> {
     classes: Option<World>,
     caps: std::slice::Iter<'static, usize>,
     max_observations: u64,
+    /// Whether a round over classes has reached [`LARGE_QUOTIENT`].
+    is_quotient_large: bool,
     /// The rounds that ended as [`Outcome::Doubted`], and whether another may.
     doubted: usize,
     may_doubt: bool,
@@ -105,6 +111,7 @@ impl<'a> Rounds<'a> {
             classes: None,
             caps: caps.iter(),
             max_observations: MAX_OBSERVATIONS,
+            is_quotient_large: false,
             doubted: 0,
             may_doubt: true,
         }
@@ -123,8 +130,9 @@ impl<'a> Rounds<'a> {
                     self.doubt();
                     continue;
                 }
-                Outcome::Capped if self.phase == Phase::Concrete => self.phase = Phase::Approximate,
-                Outcome::Capped | Outcome::Refine => {}
+                Outcome::Capped(_) if self.phase == Phase::Concrete => self.phase = Phase::Approximate,
+                Outcome::Capped(states) => self.is_quotient_large |= self.classes.is_some() && states >= LARGE_QUOTIENT,
+                Outcome::Refine => {}
             }
             self.learn(number - self.doubted);
             allowance = self.next_allowance(self.is_opaque());
@@ -153,7 +161,9 @@ impl<'a> Rounds<'a> {
 
     fn learnt(&self) -> Option<World> {
         let effort = if self.is_minimising() { Effort::Thorough } else { Effort::Quick };
-        self.concrete.learnt(effort, self.phase == Phase::Approximate)
+        let budgets = if self.is_quotient_large && self.phase == Phase::Exact { BUDGETS_FOR_LARGE_QUOTIENT } else { 1 };
+        // The automaton keeps the runs of a failed attempt, so the next one continues from there.
+        (0..budgets).find_map(|_| self.concrete.learnt(effort, self.phase == Phase::Approximate))
     }
 
     /// If learning fails, the old classes stay, and their violation is evaluated after all.
@@ -226,7 +236,7 @@ impl<'a> Rounds<'a> {
             // The evaluation repeats runs, and may reveal a sensitivity too.
             Some(_) if (orders, coalesced) != (automaton.orders_of_lists(), automaton.coalesced()) => Outcome::Repeat,
             Some(result) => Outcome::Decided(seen, result),
-            None if is_capped => Outcome::Capped,
+            None if is_capped => Outcome::Capped(seen.states),
             None => Outcome::Refine,
         }
     }
