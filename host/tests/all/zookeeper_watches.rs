@@ -12,6 +12,7 @@ use tokio::net::TcpStream;
 const DELETE: i32 = 2;
 const GET_DATA: i32 = 4;
 const GET_CHILDREN: i32 = 8;
+const SET_WATCHES: i32 = 101;
 const CHECK_WATCHES: i32 = 17;
 const REMOVE_WATCHES: i32 = 18;
 const CHILDREN: [u8; 4] = [0, 0, 0, 1];
@@ -51,7 +52,11 @@ impl Session {
 
     /// Returns the error code of the reply.
     pub async fn call(&mut self, op: i32, path: &str, rest: &[u8]) -> Result<i32> {
-        let request = [&[0, 0, 0, 1], &op.to_be_bytes(), &sized(path.as_bytes())[..], rest].concat();
+        self.request(op, &[&sized(path.as_bytes())[..], rest].concat()).await
+    }
+
+    async fn request(&mut self, op: i32, body: &[u8]) -> Result<i32> {
+        let request = [&[0, 0, 0, 1], &op.to_be_bytes(), body].concat();
         self.stream.write_all(&sized(&request)).await?;
         loop {
             let mut frame = &self.receive().await?[..];
@@ -116,4 +121,33 @@ fn a_session_resumes_only_with_its_password() {
     };
     with(0).prove();
     with(1).falsify("the session resumes");
+}
+
+#[test]
+fn an_event_that_is_lost_with_its_connection_is_sent_again() {
+    async fn reconnect(host: Context, deletes: bool) -> Result<()> {
+        let mut old = Session::open(&host.zookeeper_address()).await?;
+        old.call(GET_DATA, "/a", &[1]).await?;
+        if deletes {
+            old.call(DELETE, "/a", &[255; 4]).await?;
+        }
+        let credentials = std::mem::take(&mut old.credentials);
+        drop(old);
+        let mut new = Session::resume(&host.zookeeper_address(), &credentials).await?;
+        let data_watches = [&1_i32.to_be_bytes()[..], &sized(b"/a")].concat();
+        new.request(SET_WATCHES, &[&[0; 8][..], &data_watches, &[0; 8]].concat()).await?;
+        if new.events == 1 {
+            host.mark("notified");
+        }
+        Ok(())
+    }
+    let with = |deletes| {
+        let notified = Property::at_rest("an event arrives", "", |view| {
+            view.client(0).is_marked("notified").then_some(()).ok_or("no event".into())
+        });
+        let one = scenario("setWatches").zookeeper().pauses(0).node("/a");
+        one.clients(1, move |host| reconnect(host, deletes)).property(notified.seen_to_fail())
+    };
+    with(true).prove();
+    with(false).falsify("an event arrives");
 }

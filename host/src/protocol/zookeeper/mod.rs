@@ -6,4 +6,5 @@ mod access;
 pub mod port;
 mod reply;
 pub mod search;
+mod watches;
 mod wire;

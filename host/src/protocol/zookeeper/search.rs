@@ -10,13 +10,14 @@ use std::rc::Rc;
 
 use futures_util::FutureExt;
 use overtake_platform::Refusal;
-use overtake_recipes::{Environment, EventKind, SessionState, Watch, WatchedEvent, ZkError, ZooKeeper as _};
+use overtake_recipes::{Environment, EventKind, SessionState, WatchedEvent, ZkError, ZooKeeper as _};
 use overtake_sim::names::Text;
 use overtake_sim::program::machine::{inside, outside};
 use overtake_sim::program::{Context, SimWatch, SimZooKeeper};
 use overtake_sim::stores::unsupported::Unsupported;
 use overtake_sim::zookeeper::{Request, Response, Stat, WatchTable, WatcherType, Write};
 
+use super::watches::{Watches, missed_event, next};
 use super::wire::{self, Ask, Connect, Frame, Invalid, unsupported};
 use super::{access, reply};
 use crate::transport::peer::{Acceptor, Incoming, Peer};
@@ -38,21 +39,7 @@ struct Client {
     broken: u32,
     /// The session that a library has, 0 for none.
     session: i64,
-    watches: Vec<Watched>,
-}
-
-/// A watch that the server holds for the program.
-struct Watched {
-    table: WatchTable,
-    path: Text,
-    events: SimWatch,
-    /// The library has registered it with its last connection.
-    is_set: bool,
-}
-
-fn same_table(one: WatchTable, two: WatchTable) -> bool {
-    let data = |table| matches!(table, WatchTable::Data | WatchTable::Exist);
-    one == two || data(one) && data(two)
+    watches: Watches,
 }
 
 /// Whether a request depends on the server's own nodes, which the tree of a world leaves out.
@@ -98,11 +85,6 @@ fn read_config(ask: &Ask) -> Option<Response> {
     }
 }
 
-/// The next thing that a watch was told.
-fn next(watch: &mut SimWatch) -> Option<WatchedEvent> {
-    watch.next().now_or_never()
-}
-
 impl Client {
     fn new(ctx: &Context) -> Self {
         let zk = ctx.zookeeper();
@@ -116,7 +98,7 @@ impl Client {
             state,
             broken: 0,
             session: 0,
-            watches: Vec::new(),
+            watches: Watches::default(),
         }
     }
 
@@ -127,7 +109,7 @@ impl Client {
             moved = true;
             if state != SessionState::Connected {
                 self.broken += 1;
-                self.watches.iter_mut().for_each(|watched| watched.is_set = false);
+                self.watches.unset_all();
             }
             self.turns(state);
         }
@@ -138,39 +120,7 @@ impl Client {
         self.state = state;
         if state == SessionState::Expired {
             self.session = 0;
-            self.watches.clear();
-        }
-    }
-
-    /// The events that the server sends: one for each change, however many watches have seen it.
-    fn events(&mut self) -> Vec<(EventKind, String)> {
-        let mut events = Vec::new();
-        self.watches.retain_mut(|watched| {
-            while let Some(event) = next(&mut watched.events) {
-                let WatchedEvent::Node { kind, path } = event else { continue };
-                let event = (kind, path);
-                if watched.is_set && !events.contains(&event) {
-                    events.push(event);
-                }
-                if watched.table.is_one_shot() {
-                    return false;
-                }
-            }
-            true
-        });
-        events
-    }
-
-    fn watch(&mut self, table: WatchTable, path: Text, events: SimWatch) {
-        self.watches.retain(|watched| watched.path != path || !same_table(watched.table, table));
-        self.watches.push(Watched { table, path, events, is_set: true });
-    }
-
-    /// The library has come back and tells what it watches.
-    fn set_watches(&mut self, set: &[(WatchTable, Text)]) {
-        for watched in &mut self.watches {
-            watched.is_set |=
-                set.iter().any(|(table, path)| *path == watched.path && same_table(*table, watched.table));
+            self.watches = Watches::default();
         }
     }
 
@@ -221,12 +171,15 @@ struct Connection {
     stage: Stage,
     /// Requests that are not answered, the oldest first. One without an answer to wait for is the connection's own business.
     calls: VecDeque<(Frame, Option<Answer>)>,
+    /// Watches whose event was lost with an earlier connection, each with a read that tells what the server sends now.
+    missed: VecDeque<(WatchTable, Text, Answer)>,
 }
 
 pub fn acceptor(ctx: &Context) -> Acceptor {
     let client = Rc::new(RefCell::new(Client::new(ctx)));
     Box::new(move |Incoming { socket, .. }| {
-        Box::new(Connection { client: client.clone(), socket, stage: Stage::New, calls: VecDeque::new() })
+        let (calls, missed) = Default::default();
+        Box::new(Connection { client: client.clone(), socket, stage: Stage::New, calls, missed })
     })
 }
 
@@ -234,10 +187,17 @@ impl Connection {
     fn close(&mut self) {
         self.socket.is_closed = true;
         self.calls.clear();
+        self.missed.clear();
+    }
+
+    fn send_event(&mut self, kind: EventKind, path: &str) {
+        let mut bytes = reply::event(kind, path);
+        outside(&mut bytes);
+        self.socket.send(&bytes);
     }
 
     /// The request that the world has to serve for a frame, if any.
-    fn request(&self, client: &mut Client, frame: &Frame) -> Result<Option<Request>, Unsupported> {
+    fn request(&self, client: &Client, frame: &Frame) -> Result<Option<Request>, Unsupported> {
         let refuse = |what: &str| Err(unsupported(format!("{what} in a check")));
         match &frame.ask {
             _ if !frame.acls.iter().all(|acls| access::is_open(acls)) => refuse("restrictive ACLs"),
@@ -246,11 +206,7 @@ impl Connection {
             Ask::Request(request) => Ok(Some(request.clone())),
             Ask::Auth(scheme, _) if scheme != "digest" => refuse(&format!("the authentication scheme {scheme}")),
             // Every node is open, so credentials make no difference.
-            Ask::Ping | Ask::Auth(..) => Ok(None),
-            Ask::SetWatches(_, set) => {
-                client.set_watches(set);
-                Ok(None)
-            }
+            Ask::Ping | Ask::Auth(..) | Ask::SetWatches(..) => Ok(None),
             &(Ask::CheckWatches(path, kind) | Ask::RemoveWatches(path, kind)) => {
                 let others: Vec<_> = self.watches_on(client, path).filter(|table| !kind.covers(*table)).collect();
                 let is_one_table = matches!(kind, WatcherType::Data | WatcherType::Children);
@@ -279,8 +235,7 @@ impl Connection {
             Ask::Request(request) => request.leaves_watch(&Response::Done),
             _ => None,
         });
-        let held = client.watches.iter().map(|watched| (watched.table, watched.path));
-        held.chain(pending).filter_map(move |(table, watched)| (watched == path).then_some(table))
+        client.watches.held().chain(pending).filter_map(move |(table, watched)| (watched == path).then_some(table))
     }
 
     /// Takes what has come; answers whether there was anything.
@@ -314,10 +269,17 @@ impl Connection {
                 client.ctx.renew_session(client.timeout as u64, false);
                 inside(&mut frame);
                 let frame = Frame::read(&frame)?;
-                if !matches!(frame.ask, Ask::Auth(..) | Ask::SetWatches(..)) {
-                    client.watches.retain(|watched| watched.is_set);
+                match &frame.ask {
+                    Ask::Auth(..) => {}
+                    Ask::SetWatches(_, listed) => {
+                        for (table, path) in client.watches.set(listed) {
+                            let read = Request::Exists { path, watch: table == WatchTable::Exist };
+                            self.missed.push_back((table, path, Box::pin(client.zk.request(read))));
+                        }
+                    }
+                    _ => client.watches.drop_unset(),
                 }
-                let request = self.request(&mut client, &frame).map_err(Invalid::Unsupported)?;
+                let request = self.request(&client, &frame).map_err(Invalid::Unsupported)?;
                 let answer = request.map(|request| Box::pin(client.zk.request(request)) as Answer);
                 self.calls.push_back((frame, answer));
             }
@@ -325,7 +287,29 @@ impl Connection {
         Ok(true)
     }
 
+    /// Sends the event of the first missed watch, or sets it again. Returns whether its read has completed.
+    fn restore_watch(&mut self) -> bool {
+        let Some(result) = self.missed.front_mut().and_then(|(.., read)| read.as_mut().now_or_never()) else {
+            return false;
+        };
+        let (table, path, _) = self.missed.pop_front().expect("it was read");
+        let Ok((response, events)) = result else {
+            self.close();
+            return true;
+        };
+        match (missed_event(table, response != Response::Exists(None)), events) {
+            (Some(kind), _) => self.send_event(kind, &path.full()),
+            (None, Some(events)) => self.client.borrow_mut().watches.add(table, path, events),
+            (None, None) => {}
+        }
+        true
+    }
+
     fn answer(&mut self) -> bool {
+        // These events precede the reply to `setWatches`.
+        if !self.missed.is_empty() {
+            return self.restore_watch();
+        }
         let Some((frame, answer)) = self.calls.front_mut() else { return false };
         let answer = match answer {
             None => Ok((read_config(&frame.ask).unwrap_or(Response::Done), None)),
@@ -348,16 +332,16 @@ impl Connection {
         if let (Some(events), Ask::Request(request), Ok(told)) = (watch, &frame.ask, &answer)
             && let Some((table, path)) = request.leaves_watch(told)
         {
-            client.watch(table, path, events);
+            client.watches.add(table, path, events);
         }
         if let Ask::CheckWatches(path, kind) | Ask::RemoveWatches(path, kind) = frame.ask
             && read_config(&frame.ask).is_none()
         {
             // Events precede the reply, so the list holds exactly the watches that had not fired at the server.
-            let is_meant = |watched: &Watched| watched.path == path && kind.covers(watched.table);
-            answer = client.watches.iter().any(is_meant).then_some(Response::Done).ok_or(ZkError::NoWatcher);
+            let is_held = client.watches.held().any(|(table, watched)| watched == path && kind.covers(table));
+            answer = is_held.then_some(Response::Done).ok_or(ZkError::NoWatcher);
             if matches!(frame.ask, Ask::RemoveWatches(..)) {
-                client.watches.retain(|watched| !is_meant(watched));
+                client.watches.remove(path, kind);
             }
         }
         let zk = client.zk.clone();
@@ -381,11 +365,9 @@ impl Peer for Connection {
                 self.close();
                 return true;
             }
-            let mut client = self.client.borrow_mut();
-            for (kind, path) in client.events() {
-                let mut bytes = reply::event(kind, &path);
-                outside(&mut bytes);
-                self.socket.send(&bytes);
+            let events = self.client.borrow_mut().watches.events();
+            for (kind, path) in events {
+                self.send_event(kind, &path);
                 moved = true;
             }
         }
