@@ -163,7 +163,8 @@ impl<'a> Rounds<'a> {
         let effort = if self.is_minimising() { Effort::Thorough } else { Effort::Quick };
         let budgets = if self.is_quotient_large && self.phase == Phase::Exact { BUDGETS_FOR_LARGE_QUOTIENT } else { 1 };
         // The automaton keeps the runs of a failed attempt, so the next one continues from there.
-        (0..budgets).find_map(|_| self.concrete.learnt(effort, self.phase == Phase::Approximate))
+        let mut attempts = (0..budgets).take_while(|attempt| *attempt == 0 || self.concrete.error().is_none());
+        attempts.find_map(|_| self.concrete.learnt(effort, self.phase == Phase::Approximate))
     }
 
     /// If learning fails, the old classes stay, and their violation is evaluated after all.

@@ -184,7 +184,7 @@ fn make_room<S: Space>(shared: &Shared<'_, S>, more: usize) -> bool {
     }
     let mut table = shared.table.write().expect("table");
     while table.must_grow(more) {
-        if values + table.bytes_to_grow() > shared.watch.limits.memory {
+        if values + table.bytes_to_grow_on(shared.watch.limits.threads) > shared.watch.limits.memory {
             shared.watch.stop(Stopped::Memory);
             return false;
         }

@@ -129,7 +129,16 @@ impl Table {
 
     /// Bytes held at the worst moment of growing.
     pub fn bytes_to_grow(&self) -> usize {
-        (self.grown_slots() + self.slots().min(2 * SEGMENT)) * 8
+        self.bytes_to_grow_on(1)
+    }
+
+    pub(super) fn bytes_to_grow_on(&self, threads: usize) -> usize {
+        (self.grown_slots() + self.slots().min(2 * SEGMENT * self.threads_to_grow(threads))) * 8
+    }
+
+    /// Each thread holds a segment or two in addition, which must stay a small share of the table.
+    fn threads_to_grow(&self, threads: usize) -> usize {
+        threads.min(self.segments.len() / 4).max(1)
     }
 
     /// Enlarges the table by a third at least.
@@ -139,11 +148,9 @@ impl Table {
 
     /// Like [`grow`](Self::grow), on several threads if the table is large.
     pub(super) fn grow_on(&mut self, threads: usize) {
-        let slots = self.grown_slots();
+        let (slots, threads) = (self.grown_slots(), self.threads_to_grow(threads));
         let grown = (0..slots.div_ceil(SEGMENT)).map(|_| zeroed(slots.min(SEGMENT))).collect();
         let old = std::mem::replace(&mut self.segments, grown);
-        // Each thread holds a segment or two in addition, which must stay a small share of the table.
-        let threads = threads.min(old.len() / 4);
         // The order of segments is that of their fingerprints, so the new ones are filled, and get memory, in turn.
         let old = Mutex::new(old.into_iter());
         let next = || old.lock().expect("segments").next();

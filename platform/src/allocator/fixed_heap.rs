@@ -1,4 +1,4 @@
-//! The heap of a client that is forked from the checker. Its addresses depend only on a seed and on its own allocations.
+//! The heap of a forked client. Its addresses depend only on a seed and on its own allocations.
 //!
 //! The system's heap is inherited in whatever state the checker has left it, and some libraries use an address as a
 //! random number, as `async-select` does. Blocks have sizes that are powers of two, with one free list for each size.

@@ -26,7 +26,7 @@ impl<A> Layered<'_, A> {
 }
 
 // SAFETY: the blocks of the arena and of the fixed heap are disjoint, aligned and large enough, and the arena's are
-// zeroed. All other blocks belong to the allocator beneath, and a block's address tells which of the three it came from.
+// zeroed. All other blocks belong to the allocator beneath, and a block's address tells where it came from.
 unsafe impl<A: GlobalAlloc> GlobalAlloc for Layered<'_, A> {
     #[inline]
     unsafe fn alloc(&self, layout: Layout) -> *mut u8 {

@@ -70,8 +70,9 @@ pub fn spawn(closure: &Closure, launch: &Launch, library: &str, streams: [OwnedF
                 unsafe { become_child() };
                 drop(locks);
                 ledger::reset_all();
-                fixed_heap::start(launch.seed);
                 attach(&library, &streams);
+                // What `attach` allocates depends on the parent's descriptors.
+                fixed_heap::start(launch.seed);
                 let code: Code = Box::new({
                     let closure = closure.0.clone();
                     move |ctx| closure(ctx)

@@ -7,7 +7,7 @@
 use std::collections::BTreeMap;
 use std::hash::{BuildHasher, DefaultHasher, Hash, Hasher};
 
-use super::record::{Ignored, Life, Record};
+use super::record::{Ignored, Life, Record, Shape};
 use crate::names::{Id, OwnerId, VisitIds, slot_of, who};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -24,11 +24,38 @@ struct Footprint {
     group: String,
     /// Whether the records were [`Life::Lasting`].
     is_lasting: bool,
-    /// The hashes of the records that it has written, minus those of the records that it has replaced.
-    balance: u64,
+    balances: Balances,
     /// Whether one of its writes was accepted and changed nothing, or blindly replaced that of another client.
     has_rewritten: bool,
     client: OwnerId,
+}
+
+/// For each [part](parts), the hashes of the values written minus those of the values replaced. No balance is zero.
+type Balances = BTreeMap<u64, u64>;
+
+fn add(balances: &mut Balances, part: u64, change: u64) {
+    let balance = balances.remove(&part).unwrap_or(0).wrapping_add(change);
+    balances.extend((balance != 0).then_some((part, balance)));
+}
+
+/// The hashes of the name and the value of each part of a record that can be written alone: a field, or all the rest.
+fn parts(record: &Record) -> Vec<(u64, u64)> {
+    let hasher = std::hash::BuildHasherDefault::<DefaultHasher>::default();
+    let part = |field: Option<&String>, value| (hasher.hash_one((&record.name, field)), value);
+    let (mut parts, mut rest) = (Vec::new(), Vec::new());
+    match &record.value {
+        Shape::Set(elements) => {
+            for element in elements {
+                match element {
+                    Shape::Field(name, value) => parts.push(part(Some(name), hasher.hash_one(value))),
+                    other => rest.push(other),
+                }
+            }
+        }
+        whole => rest.push(whole),
+    }
+    parts.push(part(None, hasher.hash_one(rest)));
+    parts
 }
 
 /// The groups of records that one step has written.
@@ -59,37 +86,38 @@ impl Footprints {
 
     /// Records a step of the client at `slot`.
     pub fn record(&mut self, slot: usize, before: &[Record], after: &[Record], writes: Writes<'_>) {
-        let hasher = std::hash::BuildHasherDefault::<DefaultHasher>::default();
-        let mut changes = BTreeMap::<_, u64>::new();
+        let mut changes = BTreeMap::<_, Balances>::new();
         for (records, sign) in [(before, u64::MAX), (after, 1)] {
             for record in records {
-                let balance = changes.entry((&record.group, record.life == Life::Lasting)).or_default();
-                *balance = balance.wrapping_add(hasher.hash_one((&record.name, &record.value)).wrapping_mul(sign));
+                let balances = changes.entry((&record.group, record.life == Life::Lasting)).or_default();
+                parts(record).into_iter().for_each(|(part, value)| add(balances, part, value.wrapping_mul(sign)));
             }
         }
         let client = who(slot, 0);
-        // A client that releases a lock blindly has written there before.
-        let loses_a_write = |group: &&String| {
-            let mut writers = self.prints.iter().filter(|it| it.group == **group).map(|it| it.client).peekable();
-            writers.peek().is_some() && writers.all(|writer| writer != client)
-        };
-        let lost: Vec<_> = writes.blind.iter().filter(loses_a_write).collect();
-        for (&(group, is_lasting), &change) in &changes {
-            if change == 0 && !writes.accepted.contains(group) {
+        for ((group, is_lasting), change) in changes {
+            if change.is_empty() && !writes.accepted.contains(group) {
                 continue;
             }
+            let loses_a_write =
+                writes.blind.contains(group) && change.keys().any(|part| self.is_of_others(client, *part));
             let is_it = |it: &Footprint| (it.client, &it.group, it.is_lasting) == (client, group, is_lasting);
             let at = self.prints.iter().position(is_it).unwrap_or_else(|| {
-                let group = group.clone();
-                self.prints.push(Footprint { group, is_lasting, balance: 0, has_rewritten: false, client });
+                let (group, balances) = (group.clone(), Balances::new());
+                self.prints.push(Footprint { group, is_lasting, balances, has_rewritten: false, client });
                 self.prints.len() - 1
             });
             let print = &mut self.prints[at];
-            print.balance = print.balance.wrapping_add(change);
-            print.has_rewritten |= change == 0 || lost.contains(&group);
+            print.has_rewritten |= change.is_empty() || loses_a_write;
+            change.into_iter().for_each(|(part, change)| add(&mut print.balances, part, change));
         }
-        self.prints.retain(|print| print.balance != 0 || print.has_rewritten);
+        self.prints.retain(|print| !print.balances.is_empty() || print.has_rewritten);
         self.normalise();
+    }
+
+    /// Whether only other clients have changed the part. A client that releases a lock has changed it before.
+    fn is_of_others(&self, client: OwnerId, part: u64) -> bool {
+        let mut writers = self.prints.iter().filter(|print| print.balances.contains_key(&part)).peekable();
+        writers.peek().is_some() && writers.all(|print| print.client != client)
     }
 
     /// The groups in which the client has left something, each with whether its records were lasting.

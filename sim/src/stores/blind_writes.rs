@@ -8,20 +8,30 @@ use super::documents::{field, overlap};
 use super::{Call, Value, redis};
 use crate::names::{Data, Text};
 
-/// The Redis commands that replace or remove a value, or a part of one, unless they have one of the [`CONDITIONS`].
-const REDIS_COMMANDS: [&str; 11] =
-    ["SET", "SETEX", "PSETEX", "GETSET", "MSET", "HSET", "HMSET", "HDEL", "ZADD", "DEL", "UNLINK"];
-const CONDITIONS: [&str; 4] = ["NX", "GT", "LT", "INCR"];
+/// Whether a Redis command replaces or removes the key's value, or some of its fields, without a condition.
+fn overwrites(name: &Data, arguments: &[Data], key: &Data) -> bool {
+    let has_option = |words: &[Data], options: &[&str]| {
+        words.iter().any(|word| options.iter().any(|option| word.text().eq_ignore_ascii_case(option)))
+    };
+    let is_first = arguments.first() == Some(key);
+    match &*name.text().to_ascii_uppercase() {
+        "SET" => is_first && !has_option(arguments.get(2..).unwrap_or_default(), &["NX"]),
+        "ZADD" => {
+            let options = arguments.iter().skip(1).take_while(|word| word.text().parse::<f64>().is_err()).count();
+            is_first && !has_option(&arguments[1..=options], &["NX", "GT", "LT", "INCR"])
+        }
+        "SETEX" | "PSETEX" | "GETSET" | "HSET" | "HMSET" | "HDEL" => is_first,
+        "MSET" => arguments.iter().step_by(2).any(|word| word == key),
+        "DEL" | "UNLINK" => arguments.contains(key),
+        _ => false,
+    }
+}
 
 impl Call {
     /// Whether the call blindly writes this Redis key. A script is assumed to test what it overwrites.
     pub(super) fn overwrites_key(&self, key: &Data) -> bool {
         let Self::Redis(redis::Request { ask: redis::Ask::Commands(commands), .. }) = self else { return false };
-        let is_any = |word: &Data, names: &[&str]| names.iter().any(|name| word.text().eq_ignore_ascii_case(name));
-        commands.iter().filter_map(|words| words.split_first()).any(|(name, arguments)| {
-            let has_condition = arguments.iter().skip(1).any(|word| is_any(word, &CONDITIONS));
-            is_any(name, &REDIS_COMMANDS) && arguments.contains(key) && !has_condition
-        })
+        commands.iter().filter_map(|words| words.split_first()).any(|(name, rest)| overwrites(name, rest, key))
     }
 
     /// The item of the hash table that the call blindly writes.
@@ -34,7 +44,7 @@ impl Call {
         }
     }
 
-    /// The collection in which the call overwrites fields without testing any field that it changes.
+    /// The collection in which the call overwrites fields without testing any that it changes, or deletes by id.
     pub(super) fn overwritten_collection(&self) -> Option<&'static str> {
         let Self::Documents(request) = self else { return None };
         let command = Command::new(request);
@@ -48,6 +58,7 @@ impl Call {
                 changes.iter().any(|change| matches!(change, Change::Set(..) | Change::Unset(_)))
                     && !changes.iter().any(|change| tests(filter, field(change)))
             }
+            Op::DeleteOne(filter) | Op::DeleteMany(filter) => only_selects(filter, &Value::default()),
             _ => false,
         };
         is_blind.then_some(command.collection)

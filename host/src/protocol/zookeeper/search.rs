@@ -256,6 +256,7 @@ impl Connection {
                     client.ctx.renew_session(client.timeout as u64, session != client.session);
                     client.session = session;
                 }
+                client.watches.begin_connection();
                 self.stage = Stage::Open(client.broken);
                 self.socket.send(&Connect::answer(client.timeout, session, &wire::password(0)));
                 drop(client);

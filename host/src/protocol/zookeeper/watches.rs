@@ -18,7 +18,9 @@ struct Watched {
 #[derive(Default)]
 pub struct Watches {
     held: Vec<Watched>,
-    /// The one-shot watches that have fired, and were not set again. The library may have missed their events.
+    /// The one-shot watches whose event was sent on the current connection, and that were not set again.
+    told: Vec<(WatchTable, Text)>,
+    /// Those whose event was sent on an earlier connection, or on none. The library may have missed it.
     fired: Vec<(WatchTable, Text)>,
 }
 
@@ -46,6 +48,7 @@ pub fn missed_event(table: WatchTable, node_exists: bool) -> Option<EventKind> {
 impl Watches {
     pub fn add(&mut self, table: WatchTable, path: Text, events: SimWatch) {
         self.held.retain(|watched| !is_same((watched.table, watched.path), (table, path)));
+        self.told.retain(|told| !is_same(*told, (table, path)));
         self.fired.retain(|fired| !is_same(*fired, (table, path)));
         self.held.push(Watched { table, path, events, is_set: true });
     }
@@ -69,13 +72,18 @@ impl Watches {
                     events.push(event);
                 }
                 if watched.table.is_one_shot() {
-                    self.fired.push((watched.table, watched.path));
+                    let list = if watched.is_set { &mut self.told } else { &mut self.fired };
+                    list.push((watched.table, watched.path));
                     return false;
                 }
             }
             true
         });
         events
+    }
+
+    pub fn begin_connection(&mut self) {
+        self.fired.append(&mut self.told);
     }
 
     /// Notes that the connection has broken, so that the library must register its watches again.

@@ -126,3 +126,21 @@ fn a_client_that_only_takes_and_releases_a_flag_may_be_left_out() {
     let pass = passes(scenario("a flag").mongodb().setup(setup).clients(2, gives_up_if_stale).serializable());
     assert_contains(&pass, "left no write");
 }
+
+#[test]
+fn a_blind_write_to_another_field_loses_nothing() {
+    let setup = async |host: Context| {
+        items(&host).await?.insert_one(doc! { "n": 10, "a": "idle", "b": "idle" }).await.map(drop)
+    };
+    let gives_up_if_stale = |status: &'static str| {
+        move |host: Context| async move {
+            let items = items(&host).await?;
+            let seen = count(&items).await?;
+            items.update_one(doc! {}, doc! { "$set": { status: "busy" } }).await?;
+            items.update_one(doc! { "n": seen }, doc! { "$inc": { "n": 1 } }).await?;
+            items.update_one(doc! {}, doc! { "$set": { status: "idle" } }).await.map(drop)
+        }
+    };
+    let two = scenario("statuses").mongodb().client("a", gives_up_if_stale("a")).client("b", gives_up_if_stale("b"));
+    passes(two.setup(setup).serializable());
+}

@@ -453,7 +453,7 @@ fn a_client_that_resets_a_counter_and_restores_its_value_has_written() {
         };
         scenario("a seeded counter").redis().clients(2, client).serializable()
     };
-    for reset in ["SET n 0", "SET n 0 EX 60", "SETEX n 60 0", "MSET n 0", "GETSET n 0", "DEL n"] {
+    for reset in ["SET n 0", "SET n 0 EX 60", "SETEX n 60 0", "MSET n 0 lt 0", "GETSET n 0", "DEL n"] {
         violates(SERIAL, seeds(reset));
     }
     passes(seeds("SETNX n 0"));
