@@ -189,7 +189,7 @@ pub(super) fn verdict(result: &ScenarioResult, about: &str) -> Outcome<()> {
     let note = match &result.unexpected {
         _ if source == Source::Flags => String::new(),
         None => " (as expected)".into(),
-        Some(_) if !result.other_bounds.is_empty() => format!(" (with its own bounds: {expected})"),
+        Some(_) if !result.other_bounds.is_empty() => format!(" (expected with its own bounds: {expected})"),
         Some(_) => format!(" (expected: {expected})"),
     };
     say(format!("{}{note}  {}", styled(style, result.word()), styled(STRONG, &result.name)))?;
