@@ -66,7 +66,8 @@ impl Scenario {
     /// - failed or crashed;
     /// - ended with the mark `"skipped"`;
     /// - left no write, because its writes were refused, or it took them back as with a lock. Overwriting a value with
-    ///   the same value is a write, and so is replacing another client's value without a condition.
+    ///   the same value is a write, and so are replacing another client's value without a condition and a removal
+    ///   that finds nothing where another client has written.
     ///
     /// An order in which a client waits forever, such as a consumer before its producer, does not count. If all orders
     /// are like that, the scenario is not checkable.

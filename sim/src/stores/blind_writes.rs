@@ -1,39 +1,14 @@
-//! Recognises blind writes, which replace a value whatever it is.
+//! Recognises blind writes to the hash table and to documents: those that replace a value whatever it is.
 
 use overtake_recipes::client::stores::dht::{Node, Request as ItemRequest};
 use overtake_recipes::client::stores::documents::{Change, Filter, Op};
 
 use super::documents::options::Command;
 use super::documents::{field, overlap};
-use super::{Call, Value, redis};
-use crate::names::{Data, Text};
-
-/// Whether a Redis command replaces or removes the key's value, or some of its fields, without a condition.
-fn overwrites(name: &Data, arguments: &[Data], key: &Data) -> bool {
-    let has_option = |words: &[Data], options: &[&str]| {
-        words.iter().any(|word| options.iter().any(|option| word.text().eq_ignore_ascii_case(option)))
-    };
-    let is_first = arguments.first() == Some(key);
-    match &*name.text().to_ascii_uppercase() {
-        "SET" => is_first && !has_option(arguments.get(2..).unwrap_or_default(), &["NX"]),
-        "ZADD" => {
-            let options = arguments.iter().skip(1).take_while(|word| word.text().parse::<f64>().is_err()).count();
-            is_first && !has_option(&arguments[1..=options], &["NX", "GT", "LT", "INCR"])
-        }
-        "SETEX" | "PSETEX" | "GETSET" | "HSET" | "HMSET" | "HDEL" => is_first,
-        "MSET" => arguments.iter().step_by(2).any(|word| word == key),
-        "DEL" | "UNLINK" => arguments.contains(key),
-        _ => false,
-    }
-}
+use super::{Call, Value};
+use crate::names::Text;
 
 impl Call {
-    /// Whether the call blindly writes this Redis key. A script is assumed to test what it overwrites.
-    pub(super) fn overwrites_key(&self, key: &Data) -> bool {
-        let Self::Redis(redis::Request { ask: redis::Ask::Commands(commands), .. }) = self else { return false };
-        commands.iter().filter_map(|words| words.split_first()).any(|(name, rest)| overwrites(name, rest, key))
-    }
-
     /// The item of the hash table that the call blindly writes.
     pub(super) fn overwritten_item(&self) -> Option<(Node, Text)> {
         match self {
@@ -42,6 +17,12 @@ impl Call {
             ) => Some((*node, *key)),
             _ => None,
         }
+    }
+
+    /// The collection from which the call deletes by id.
+    pub(super) fn sought_collection(&self) -> Option<&'static str> {
+        let Self::Documents(request) = self else { return None };
+        self.overwritten_collection().filter(|_| matches!(request.op, Op::DeleteOne(_) | Op::DeleteMany(_)))
     }
 
     /// The collection in which the call overwrites fields without testing any that it changes, or deletes by id.

@@ -84,26 +84,26 @@ impl Stores {
         footprints: &mut Footprints,
     ) {
         let Some(ignored) = footprints.ignored().cloned() else { return };
-        let (mut written, mut blind) = (Vec::new(), Vec::new());
+        let mut writes = Writes::default();
         for server in 0..self.redis.len() {
             let keys = self.redis[server].take_writes();
-            let name = |(database, key): &(usize, Data)| self.redis_name(server, *database, key, &ignored);
-            written.extend(keys.iter().map(name));
-            blind.extend(keys.iter().filter(|(_, key)| exchange.0.overwrites_key(key)).map(name));
+            writes.extend(keys, |(database, key)| self.redis_name(server, database, &key, &ignored));
         }
         for (table, old) in self.dht.iter().zip(&before.dht) {
             let version = |node: Node, key| old.nodes()[usize::from(node.0)].item(key).map(|item| item.version);
             let stored = table.items().filter(|(node, item)| version(*node, item.key) != Some(item.version));
-            written.extend(stored.map(|(node, item)| self.item_name(node, item.key, &ignored)));
+            writes.accepted.extend(stored.map(|(node, item)| self.item_name(node, item.key, &ignored)));
         }
         if let (Call::Documents(request), Some(Answer::Documents(response))) = exchange {
-            written.extend(written_collection(request, response).map(String::from));
+            writes.accepted.extend(written_collection(request, response).map(String::from));
         }
-        blind.extend(exchange.0.overwritten_item().map(|(node, key)| self.item_name(node, key, &ignored)));
-        blind.extend(exchange.0.overwritten_collection().map(String::from));
-        if !written.is_empty() || self.data_print() != before.data_print() {
-            let writes = Writes { accepted: &written, blind: &blind };
-            footprints.record(slot, &before.records(&ignored, 0), &self.records(&ignored, 0), writes);
+        // A `set` always changes the item, so only a `replace` or a `delete` can seek it in vain.
+        let item = exchange.0.overwritten_item().map(|(node, key)| self.item_name(node, key, &ignored));
+        writes.blind.extend(item.iter().cloned().chain(exchange.0.overwritten_collection().map(String::from)));
+        writes.sought.extend(item.into_iter().chain(exchange.0.sought_collection().map(String::from)));
+        match !writes.accepted.is_empty() || self.data_print() != before.data_print() {
+            true => footprints.record(slot, &before.records(&ignored, 0), &self.records(&ignored, 0), &writes),
+            false => footprints.record(slot, &[], &[], &writes),
         }
     }
 }

@@ -27,7 +27,7 @@ impl ZooKeeper {
     pub(super) fn note_writes(&self, before: &Self, slot: usize, request: &Request, footprints: &mut Footprints) {
         let Some(ignored) = footprints.ignored().cloned() else { return };
         let was_set = |node: &&Node| before.find(node.path).is_some_and(|at| before.nodes[at].version != node.version);
-        let written: Vec<_> = self.nodes.iter().filter(was_set).map(|node| Ignored::path(node.path)).collect();
+        let accepted = self.nodes.iter().filter(was_set).map(|node| Ignored::path(node.path)).collect();
         // A multi may test a version with another of its writes.
         let blind = match request {
             Request::Write(Write::SetData { path, version: None, .. } | Write::Delete { path, version: None }) => {
@@ -35,7 +35,7 @@ impl ZooKeeper {
             }
             _ => None,
         };
-        let writes = Writes { accepted: &written, blind: blind.as_slice() };
-        footprints.record(slot, &before.records(&ignored), &self.records(&ignored), writes);
+        let writes = Writes { accepted, blind: blind.iter().cloned().collect(), sought: blind.into_iter().collect() };
+        footprints.record(slot, &before.records(&ignored), &self.records(&ignored), &writes);
     }
 }

@@ -458,3 +458,35 @@ fn a_client_that_resets_a_counter_and_restores_its_value_has_written() {
     }
     passes(seeds("SETNX n 0"));
 }
+
+#[test]
+fn a_removal_that_finds_nothing_while_its_value_is_borrowed_is_lost() {
+    let with = |[create, borrow, remove]: [&'static str; 3]| {
+        let setup = move |host: Context| async move { Connection::open(&host).await?.run(create).await };
+        let borrows = move |host: Context| async move {
+            let mut redis = Connection::open(&host).await?;
+            match redis.ask::<bool>(borrow).await? {
+                true => redis.run(create).await,
+                false => Ok(()),
+            }
+        };
+        let removes = move |host: Context| async move { Connection::open(&host).await?.run(remove).await };
+        scenario("a token").redis().setup(setup).client("user", borrows).client("admin", removes).serializable()
+    };
+    violates(SERIAL, with(["SET token t", "DEL token", "DEL token"]));
+    violates(SERIAL, with(["SADD tokens t", "SREM tokens t", "SREM tokens t"]));
+    violates(SERIAL, with(["RPUSH jobs a", "LREM jobs 1 a", "LREM jobs 0 a"]));
+    passes(with(["SET token t", "DEL token", "DEL other"]));
+}
+
+#[test]
+fn a_decrement_undoes_an_increment_whatever_came_between() {
+    let tries_once = async |host: Context| {
+        let mut redis = Connection::open(&host).await?;
+        if redis.ask::<i64>("INCR busy").await? == 1 {
+            redis.run("INCR jobs").await?;
+        }
+        redis.run("DECR busy").await
+    };
+    assert_contains(&passes(scenario("a gauge").redis().clients(2, tries_once).serializable()), "left no write");
+}

@@ -178,6 +178,7 @@ impl Turn<'_> {
     /// Carries out a command inside this one.
     pub fn call(&mut self, command: &[Data], within: Within) -> Reply {
         let spec = table::find(command).expect("it was looked up before");
+        self.redis.note_command(self.me, command, within);
         let mut turn = Turn { redis: self.redis, me: self.me, words: command, within, ready: None };
         match (spec.run)(&mut turn) {
             Ok(reply) => reply,
@@ -278,6 +279,7 @@ impl Redis {
             }
             return Ok(Reply::Status("QUEUED".into()));
         }
+        self.note_command(me, command, Within::Nothing);
         (spec.run)(&mut Turn { redis: self, me, words: command, within: Within::Nothing, ready: None })
     }
 

@@ -30,6 +30,7 @@ mod transient;
 mod turn;
 mod unsupported;
 mod value;
+mod writes;
 
 use std::collections::{BTreeMap, BTreeSet};
 

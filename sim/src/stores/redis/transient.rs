@@ -3,7 +3,9 @@
 use std::collections::BTreeSet;
 use std::hash::{Hash, Hasher};
 
+use super::writes::Key;
 use super::{DATABASES, Redis};
+use crate::base::footprints::Writes;
 use crate::names::Data;
 use crate::stores::unsupported::Unsupported;
 
@@ -17,7 +19,7 @@ pub(super) struct Transient {
     /// Keys by deadline, built when the clock first moves. An entry is stale if its key was renewed or removed since.
     pub deadlines: Option<BTreeSet<(i64, Data)>>,
     /// The keys written in each database while [tracking](Redis::track_writes) is on.
-    pub written: Option<Vec<(usize, Data)>>,
+    pub writes: Option<Box<Writes<Key>>>,
 }
 
 impl PartialEq for Transient {
@@ -33,20 +35,6 @@ impl Hash for Transient {
 }
 
 impl Redis {
-    /// Starts to note which keys are written, even with the value that they have.
-    pub(crate) fn track_writes(&mut self) {
-        self.transient.written = Some(Vec::new());
-    }
-
-    pub(super) fn note_write(&mut self, db: usize, key: &Data) {
-        self.transient.written.iter_mut().for_each(|written| written.push((db, key.clone())));
-    }
-
-    /// Ends the tracking.
-    pub(crate) fn take_writes(&mut self) -> Vec<(usize, Data)> {
-        self.transient.written.take().unwrap_or_default()
-    }
-
     /// Must be called whenever a key gets a deadline.
     pub(super) fn index_deadline(&mut self, key: &Data, deadline: i64) {
         if let Some(deadlines) = &mut self.transient.deadlines {

@@ -209,7 +209,8 @@ impl Ensemble {
         let reply = self.leader.apply(session, request, &mut events);
         if reply.result.is_err() {
             counters.clear();
-        } else if let Some(before) = before {
+        }
+        if let Some(before) = before {
             self.leader.note_writes(&before, slot_of(session), request, &mut self.footprints);
         }
         out.extend(events.into_iter().map(Sent::Event));
