@@ -4,7 +4,7 @@ use overtake_recipes::client::stores::dht::{Node, Request as ItemRequest};
 use overtake_recipes::client::stores::documents::{Change, Filter, Op};
 
 use super::documents::options::Command;
-use super::documents::{field, overlap};
+use super::documents::{asked, field, overlap};
 use super::{Call, Value};
 use crate::names::Text;
 
@@ -49,20 +49,11 @@ impl Call {
 /// Whether the filter reads the field at this path.
 fn tests(filter: &Filter<Text>, path: &str) -> bool {
     match filter {
-        Filter::All => false,
         Filter::Not(inner) => tests(inner, path),
         Filter::And(parts) | Filter::Or(parts) => parts.iter().any(|part| tests(part, path)),
-        Filter::Eq(field, _)
-        | Filter::Ne(field, _)
-        | Filter::Lt(field, _)
-        | Filter::Lte(field, _)
-        | Filter::Gt(field, _)
-        | Filter::Gte(field, _)
-        | Filter::In(field, _)
-        | Filter::Exists(field, _)
-        | Filter::ElemMatch(field, _) => overlap(field, path),
         // An expression may read any field.
         Filter::Operator(..) => true,
+        other => asked(other).is_some_and(|field| overlap(field, path)),
     }
 }
 

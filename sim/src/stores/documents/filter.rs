@@ -76,7 +76,7 @@ fn ordered(document: &Value, path: &str, to: &Value, wanted: &[Ordering]) -> boo
 }
 
 /// The field that a condition is about; `None` where a filter is not one by itself.
-pub(super) fn asked(filter: &Filter) -> Option<&Field> {
+pub(in crate::stores) fn asked(filter: &Filter) -> Option<&Field> {
     match filter {
         Filter::All | Filter::Not(_) | Filter::And(_) | Filter::Or(_) => None,
         Filter::Eq(field, _)

@@ -36,6 +36,7 @@ mod upsert;
 mod write_many;
 mod write_one;
 
+pub(super) use self::filter::asked;
 pub(super) use self::update_operators::{field, overlap};
 
 use std::collections::BTreeMap;
