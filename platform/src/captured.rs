@@ -3,13 +3,20 @@
 //! All runs share these values, and they cannot be reset. If the first run clears a flag, all later runs agree with
 //! each other, so the change must be noticed in the run that makes it.
 //!
-//! A closure's layout is unknown. Memory is therefore read through the kernel, which returns an error for a bad
+//! A closure's layout is unknown. Other memory is therefore read through the kernel, which returns an error for a bad
 //! address, and a word is followed only if it appears to point to an `Arc` in a block of glibc's allocator. Without
-//! glibc nothing is detected.
+//! glibc no `Arc` is found.
 
-/// The address and length of a closure, and of the contents of each `Arc` that it reaches.
-#[derive(Debug, Default)]
+use std::any::Any;
+use std::sync::Arc;
+
+use crate::memory::bytes_of;
+
+/// A closure, and the memory that it reaches.
+#[derive(Debug)]
 pub struct Captured {
+    closure: Arc<dyn Any + Send + Sync>,
+    /// The address and length of the closure, and of the contents of each `Arc`.
     places: Vec<(u64, usize)>,
     /// The number of leading entries that are the closure or an `Arc` that it holds directly.
     direct: usize,
@@ -28,12 +35,12 @@ const MAX_ARCS: usize = 16;
 const MAX_BYTES: usize = 4096;
 
 impl Captured {
-    /// Scans a closure, which must not move afterwards.
-    pub fn of<F>(closure: &F) -> Self {
+    /// Scans a closure.
+    pub fn of<F: Send + Sync + 'static>(closure: Arc<F>) -> Self {
         if size_of::<F>() == 0 {
-            return Self::default();
+            return Self { closure, places: Vec::new(), direct: 0 };
         }
-        let mut places = vec![(std::ptr::from_ref(closure) as u64, size_of::<F>().min(MAX_BYTES))];
+        let mut places = vec![(Arc::as_ptr(&closure) as u64, size_of::<F>().min(MAX_BYTES))];
         let (mut next, mut direct) = (0, 1);
         while std::mem::needs_drop::<F>() && next < places.len() {
             for contents in words(places[next]).into_iter().filter_map(contents_of_arc) {
@@ -46,19 +53,25 @@ impl Captured {
             }
             next += 1;
         }
-        Self { places, direct }
+        Self { closure, places, direct }
+    }
+
+    /// The closure itself is known to be there, which saves a system call.
+    fn contents(&self, at: usize) -> Option<Vec<u8>> {
+        let own = if at == 0 { bytes_of(&*self.closure, self.places[0].1) } else { None };
+        own.or_else(|| read(self.places[at]))
     }
 
     /// The current contents. Reference counts are excluded, because cloning changes them.
     pub fn now(&self) -> Vec<Option<Vec<u8>>> {
-        self.places.iter().copied().map(read).collect()
+        (0..self.places.len()).map(|at| self.contents(at)).collect()
     }
 
     /// Compares the current contents with an earlier result of [`now`](Self::now).
     pub fn change_since(&self, before: &[Option<Vec<u8>>]) -> Option<Change> {
         // The closure keeps its `Arc`s alive, so a block that has been freed was a false positive.
         let is_held = |at: usize| at == 0 || contents_of_arc(self.places[at].0 - 16) == Some(self.places[at]);
-        let at = (0..before.len()).find(|&at| read(self.places[at]) != before[at] && is_held(at))?;
+        let at = (0..before.len()).find(|&at| self.contents(at) != before[at] && is_held(at))?;
         Some(if at < self.direct { Change::Certain } else { Change::Possible })
     }
 }

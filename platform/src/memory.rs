@@ -46,6 +46,28 @@ pub(crate) unsafe fn copy_words(from: *const u64, to: *mut u64, words: usize) {
     }
 }
 
+/// The first `len` bytes of a value, with its padding. Returns `None` where padding cannot be read.
+pub(crate) fn bytes_of<T: ?Sized>(value: &T, len: usize) -> Option<Vec<u8>> {
+    assert!(len <= size_of_val(value));
+    #[cfg(all(target_arch = "x86_64", not(miri)))]
+    {
+        let mut bytes = vec![0; len];
+        // SAFETY: both ranges hold `len` bytes. Assembly may read bytes that are uninitialised or concurrently written.
+        unsafe {
+            std::arch::asm!(
+                "rep movsb",
+                inout("rcx") len => _,
+                inout("rsi") std::ptr::from_ref(value).cast::<u8>() => _,
+                inout("rdi") bytes.as_mut_ptr() => _,
+                options(nostack, preserves_flags)
+            );
+        }
+        Some(bytes)
+    }
+    #[cfg(not(all(target_arch = "x86_64", not(miri))))]
+    None
+}
+
 /// Asks the processor to load a value into its cache.
 ///
 /// A plain read would stall the pipeline until the value arrives.

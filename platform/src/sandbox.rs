@@ -77,15 +77,32 @@ impl Sandbox {
     ///
     /// A run that uses more stack than was cleared is repeated, and its result is passed to `discarded`.
     pub fn run<T>(&self, perturbation: Perturbation, code: impl Fn() -> T, mut discarded: impl FnMut(T)) -> (T, Usage) {
-        let mut stack = STACKS[self.0].lock().unwrap_or_else(PoisonError::into_inner);
-        let stack = stack.get_or_insert_with(|| Stack::new(self.0));
-        loop {
-            let run = Run::begin(self, perturbation, stack.range(), matches!(perturbation, Perturbation::All { .. }));
-            match stack.run(|| arena::owned_by(Owner::Model, &code)) {
-                Ok(result) => return (result, run.usage()),
-                Err(result) => discarded(result),
+        self.with_stack(|stack| {
+            loop {
+                let run = self.begin(perturbation, stack);
+                match stack.run(|| arena::owned_by(Owner::Model, &code)) {
+                    Ok(result) => return (result, run.usage()),
+                    Err(result) => discarded(result),
+                }
             }
-        }
+        })
+    }
+
+    /// Like [`run`](Self::run) for code whose memory is not inspected, which saves clearing its stack.
+    pub fn run_uninspected<T>(&self, perturbation: Perturbation, code: impl FnOnce() -> T) -> (T, Usage) {
+        self.with_stack(|stack| {
+            let run = self.begin(perturbation, stack);
+            (stack.run_dirty(|| arena::owned_by(Owner::Model, code)), run.usage())
+        })
+    }
+
+    fn with_stack<T>(&self, code: impl FnOnce(&mut Stack) -> T) -> T {
+        let mut stack = STACKS[self.0].lock().unwrap_or_else(PoisonError::into_inner);
+        code(stack.get_or_insert_with(|| Stack::new(self.0)))
+    }
+
+    fn begin(&self, perturbation: Perturbation, stack: &Stack) -> Run {
+        Run::begin(self, perturbation, stack.range(), matches!(perturbation, Perturbation::All { .. }))
     }
 }
 
@@ -168,7 +185,7 @@ pub fn wiped<T>(code: impl FnOnce() -> T) -> T {
         code()
     }
     let result = in_own_frame(code);
-    if arena::is_running() && !arena::is_hosted() {
+    if stack::is_kept_clear() {
         stack::wipe();
     }
     result
@@ -181,10 +198,11 @@ pub fn call<T>(code: impl FnOnce() -> T) -> std::thread::Result<T> {
     }
     if arena::is_hosted() {
         environment::end_spinning();
-        // The memory of a hosted client is never inspected, so stale stack bytes do not matter.
-        return hash_keys::pinned(|| catch_unwind(AssertUnwindSafe(code)));
+    } else {
+        environment::SPINS.set(0);
+        futures_select::pin_order(None);
     }
-    environment::SPINS.set(0);
-    futures_select::pin_order(None);
-    hash_keys::pinned(|| stack::call_clean(code))
+    hash_keys::pinned(|| {
+        if stack::is_kept_clear() { stack::call_clean(code) } else { catch_unwind(AssertUnwindSafe(code)) }
+    })
 }

@@ -4,6 +4,7 @@
 //! assembly for x86-64. On other architectures the calls are plain ones, and a search has more states.
 #![allow(unsafe_code, reason = "inline assembly and stack switching")]
 
+use std::cell::Cell;
 #[cfg(all(unix, not(miri)))]
 use std::num::NonZeroUsize;
 
@@ -23,7 +24,31 @@ const PIECE: usize = 4 << 10;
 #[cfg(all(unix, not(miri)))]
 thread_local! {
     /// The lowest address to clear before a model is called.
-    static END: std::cell::Cell<usize> = const { std::cell::Cell::new(0) };
+    static END: Cell<usize> = const { Cell::new(0) };
+}
+
+thread_local! {
+    /// Whether the memory of this thread's run may be read, so that its stack is kept clear.
+    static KEEPS_CLEAR: Cell<bool> = const { Cell::new(false) };
+}
+
+/// Whether stale bytes on this thread's stack can reach a snapshot.
+#[inline]
+pub(super) fn is_kept_clear() -> bool {
+    KEEPS_CLEAR.get()
+}
+
+/// Runs the code with [`is_kept_clear`] set.
+fn keeping_clear<T>(code: impl FnOnce() -> T) -> T {
+    struct Unset;
+    impl Drop for Unset {
+        fn drop(&mut self) {
+            KEEPS_CLEAR.set(false);
+        }
+    }
+    KEEPS_CLEAR.set(true);
+    let _unset = Unset;
+    code()
 }
 
 /// Stack memory with a guard region at its low end.
@@ -60,12 +85,14 @@ pub(super) struct Stack {
     stack: Option<GuardedStack>,
     /// The high-water mark in bytes. Everything deeper is zero, down to [`MAX_DEPTH`].
     used: usize,
+    /// Whether a run may have written below the mark since that was true.
+    is_dirty: bool,
 }
 
 #[cfg(all(unix, not(miri)))]
 impl Stack {
     pub fn new(chunk: usize) -> Self {
-        Self { stack: arena::stack(chunk).and_then(GuardedStack::new), used: PIECE }
+        Self { stack: arena::stack(chunk).and_then(GuardedStack::new), used: PIECE, is_dirty: false }
     }
 
     /// The lowest and the highest address.
@@ -77,28 +104,39 @@ impl Stack {
     /// Runs the code, and returns `Err` if it passed the high-water mark. Stale bytes may then have reached the model's
     /// values, so the run must be repeated.
     pub fn run<T>(&mut self, code: impl FnOnce() -> T) -> Result<T, T> {
+        if std::mem::take(&mut self.is_dirty) {
+            self.clear(MAX_DEPTH);
+        }
         let (_, base) = self.range();
         END.set(base.saturating_sub(self.used));
-        let Some(stack) = &mut self.stack else { return Ok(code()) };
-        let end = corosensei::on_stack(stack, code);
+        let Some(stack) = &mut self.stack else { return Ok(keeping_clear(code)) };
+        let end = keeping_clear(|| corosensei::on_stack(stack, code));
         let mut deeper = (self.used / PIECE + 1..=MAX_DEPTH / PIECE).rev().map(|pieces| pieces * PIECE);
         let Some(depth) = deeper.find(|depth| !is_clear(base - depth)) else { return Ok(end) };
         self.used = depth;
-        self.clear();
+        self.clear(depth);
         Err(end)
+    }
+
+    /// Runs the code at the same addresses, but clears nothing.
+    pub fn run_dirty<T>(&mut self, code: impl FnOnce() -> T) -> T {
+        self.is_dirty = true;
+        match &mut self.stack {
+            Some(stack) => corosensei::on_stack(stack, code),
+            None => code(),
+        }
     }
 
     /// Resets the high-water mark, because the next model may need less stack.
     pub fn reset(&mut self) {
-        self.clear();
-        self.used = PIECE;
+        (self.used, self.is_dirty) = (PIECE, true);
     }
 
-    fn clear(&mut self) {
+    fn clear(&mut self, depth: usize) {
         let (lowest, base) = self.range();
         if lowest < base {
-            // SAFETY: nothing is running on the stack, which is larger than `used`.
-            unsafe { ((base - self.used) as *mut u8).write_bytes(0, self.used) };
+            // SAFETY: nothing is running on the stack, which is larger than `MAX_DEPTH`, the highest `depth`.
+            unsafe { ((base - depth) as *mut u8).write_bytes(0, depth) };
         }
     }
 }
@@ -144,33 +182,56 @@ impl Stack {
     }
 
     pub fn run<T>(&mut self, code: impl FnOnce() -> T) -> Result<T, T> {
-        Ok(code())
+        Ok(keeping_clear(code))
+    }
+
+    pub fn run_dirty<T>(&mut self, code: impl FnOnce() -> T) -> T {
+        code()
     }
 
     pub fn reset(&mut self) {}
 }
 
-/// Clears the stale frames below the stack pointer.
-#[inline]
-pub(super) fn wipe() {
-    /// Clears enough for the simulator's handling of names in an unoptimised build.
-    #[cfg(all(target_arch = "x86_64", unix, not(miri)))]
-    #[unsafe(naked)]
-    extern "sysv64" fn clear() {
-        std::arch::naked_asm!(
-            "lea rdi, [rsp - {bytes}]",
-            "mov ecx, {bytes} / 8",
-            "xor eax, eax",
-            "rep stosq",
-            "ret",
-            bytes = const 2 * PIECE,
-        )
-    }
-    #[cfg(all(target_arch = "x86_64", unix, not(miri)))]
-    clear();
+/// Assembly that zeroes the caller-saved registers other than `rdi`. Compilers store whatever a register holds in place
+/// of an undefined value, such as the payload of a `None`.
+#[cfg(all(target_arch = "x86_64", unix, not(miri)))]
+macro_rules! zero_scratch_registers {
+    () => {
+        "
+        .irp r, eax, ecx, edx, esi, r8d, r9d, r10d, r11d
+        xor \\r, \\r
+        .endr
+        .irp n, 0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15
+        xorps xmm\\n, xmm\\n
+        .endr
+        "
+    };
 }
 
-/// Calls the code with a zeroed stack and zeroed callee-saved registers, and catches its panics.
+/// Clears the stale frames below the stack pointer, and the scratch registers.
+#[inline]
+pub(super) fn wipe() {
+    #[cfg(all(target_arch = "x86_64", unix, not(miri)))]
+    wipe_frames();
+}
+
+/// Clears enough for the simulator's handling of names in an unoptimised build.
+#[cfg(all(target_arch = "x86_64", unix, not(miri)))]
+#[unsafe(naked)]
+extern "sysv64" fn wipe_frames() {
+    std::arch::naked_asm!(
+        "lea rdi, [rsp - {bytes}]",
+        "mov ecx, {bytes} / 8",
+        "xor eax, eax",
+        "rep stosq",
+        "xor edi, edi",
+        zero_scratch_registers!(),
+        "ret",
+        bytes = const 2 * PIECE,
+    )
+}
+
+/// Calls the code with a zeroed stack and zeroed registers, and catches its panics.
 pub(super) fn call_clean<T>(code: impl FnOnce() -> T) -> std::thread::Result<T> {
     let mut code = Some(code);
     let mut result = None;
@@ -189,7 +250,7 @@ fn call_dyn(job: &mut dyn FnMut()) {
         unsafe { (*job)() }
     }
 
-    /// Clears the stack down to `end`, zeroes the callee-saved registers, and calls `go(job)`.
+    /// Clears the stack down to `end`, zeroes the registers, and calls `go(job)`.
     #[unsafe(naked)]
     unsafe extern "sysv64" fn clean(
         go: extern "sysv64" fn(*mut &mut dyn FnMut()),
@@ -204,7 +265,7 @@ fn call_dyn(job: &mut dyn FnMut()) {
             "push r14",
             "push r15",
             "sub rsp, 8",
-            "mov r8, rdi",
+            "mov [rsp], rdi",
             "mov r9, rsi",
             "mov rdi, rdx",
             "mov rcx, rsp",
@@ -221,7 +282,8 @@ fn call_dyn(job: &mut dyn FnMut()) {
             "xor r13d, r13d",
             "xor r14d, r14d",
             "xor r15d, r15d",
-            "call r8",
+            zero_scratch_registers!(),
+            "call qword ptr [rsp]",
             "add rsp, 8",
             "pop r15",
             "pop r14",
@@ -246,4 +308,23 @@ fn call_dyn(job: &mut dyn FnMut()) {
 #[cfg(not(all(target_arch = "x86_64", unix, not(miri))))]
 fn call_dyn(job: &mut dyn FnMut()) {
     job();
+}
+
+#[cfg(all(test, target_arch = "x86_64", unix, not(miri)))]
+mod tests {
+    /// Fragments of addresses would otherwise make counts depend on where the process is loaded.
+    #[test]
+    fn a_wipe_leaves_nothing_in_scratch_registers() {
+        let left: u64;
+        // SAFETY: the callee follows the declared convention, and writes only below the stack pointer.
+        unsafe {
+            std::arch::asm!(
+                "mov rdx, -1", "mov r11, rdx", "movq xmm0, rdx", "movq xmm15, rdx",
+                "call {wipe}",
+                "por xmm0, xmm15", "movq rax, xmm0", "or rax, rdx", "or rax, r11",
+                wipe = sym super::wipe_frames, out("rax") left, clobber_abi("sysv64"),
+            );
+        }
+        assert_eq!(left, 0);
+    }
 }

@@ -218,9 +218,12 @@ pub(super) fn allocate(layout: Layout) -> Option<*mut u8> {
 pub(super) fn free(address: usize) -> bool {
     let Some(slot) = Slot::at(address) else { return false };
     OPEN.set(OPEN.get() - 1 + slot.half as isize);
+    let Some(entry) = slot.entry() else { return true };
     // The release pairs with the acquire in `take`: this thread's accesses happen before the slot is reused.
-    let entry = slot.entry().map_or(LEAKED, |entry| entry.swap(0, Release));
-    if entry & LEAKED == 0 && slot.half == 0 && RUN.get() != Some(slot.chunk) {
+    if RUN.get() == Some(slot.chunk) {
+        // No other thread can end the chunk's run meanwhile, so the expensive swap is not needed.
+        entry.store(0, Release);
+    } else if entry.swap(0, Release) & LEAKED == 0 && slot.half == 0 {
         THREADS[slot.chunk].store(true, Relaxed);
     }
     true

@@ -20,6 +20,8 @@ internal_static! {
 thread_local! {
     /// The last state that was set, and whether the generator was used since the run started.
     static PINNED: Cell<(u64, bool)> = const { Cell::new((0, false)) };
+    /// The last order and variant that were asked for, with their state. Each poll of a run asks for the same.
+    static LAST: Cell<Option<((u8, u16), u64)>> = const { Cell::new(None) };
 }
 
 /// Makes this thread's next `select!`s take the chosen order or, without a choice, that of the run's perturbation.
@@ -42,7 +44,10 @@ fn pin(order: u8, variant: u16) {
         // The first draw initialises the thread's generator. Draws between runs are not the client's.
         draw_one();
     }
-    set(state_for(order, variant));
+    let known = LAST.get().filter(|(asked, _)| *asked == (order, variant));
+    let state = known.map_or_else(|| state_for(order, variant), |(_, state)| state);
+    LAST.set(Some(((order, variant), state)));
+    set(state);
 }
 
 fn set(state: u64) {

@@ -251,13 +251,12 @@ impl Table {
             Replay::Masked | Replay::Perturbed(0) => 7,
             Replay::Perturbed(variant) => variant.into(),
         };
-        let whole_histories = self.naming.whole_histories || hidden > 0 || again == Replay::Observable;
         RunSpec {
             program,
             slot,
             born,
             restarts: self.restarts,
-            naming: Naming { whole_histories, ..self.naming },
+            naming: self.naming,
             disguise: Disguise {
                 untracked_zxid: i64::from(hidden) << 32,
                 cversion: (!self.naming.literal_numbers).then_some(hidden),
@@ -275,6 +274,7 @@ impl Table {
             },
             wall_offset: None,
             is_repetition: again == Replay::Repeated,
+            needs_identity: hidden == 0 && again != Replay::Observable,
         }
     }
 
@@ -407,14 +407,15 @@ impl Table {
             landing(self.naming, end, node.key.slot as usize, numbers)
                 .map_err(|name| self.made_up(node.key.program, &history.describe_last(), &name))
         };
+        if end.key.memory.is_none() || history.met.is_empty() {
+            return land(end, history);
+        }
         let landed = land(end.clone(), history)?;
-        if landed.key.memory.is_some() && !history.met.is_empty() {
-            let disguised = history.disguised(self.naming);
-            let again = self.follow(node, &disguised, Replay::Exact)?;
-            if land(again, &disguised).is_ok_and(|again| again.key.memory != landed.key.memory) {
-                // The client holds a value derived from an id, such as a hash, which the snapshot cannot rename.
-                return land(end.with_names(history), history);
-            }
+        let disguised = history.disguised(self.naming);
+        let again = self.follow(node, &disguised, Replay::Exact)?;
+        if land(again, &disguised).is_ok_and(|again| again.key.memory != landed.key.memory) {
+            // The client holds a value derived from an id, such as a hash, which the snapshot cannot rename.
+            return land(end.with_names(history), history);
         }
         Ok(landed)
     }

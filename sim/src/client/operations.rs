@@ -8,6 +8,7 @@ use std::task::{Context, Waker};
 use overtake_platform::Refusal;
 use overtake_platform::sandbox;
 use overtake_recipes::{SessionState, ZkError};
+use smallvec::SmallVec;
 
 use super::clock::{self, SharedClock};
 use super::learnt::Learnt;
@@ -212,8 +213,8 @@ impl Inner {
     }
 
     /// The ids of the pending operations, in creation order.
-    pub(crate) fn open(&self) -> Vec<usize> {
-        let mut open: Vec<usize> = (0..self.ops.len()).filter(|&i| self.ops[i].is_open()).collect();
+    pub(crate) fn open(&self) -> SmallVec<[usize; 8]> {
+        let mut open: SmallVec<[usize; 8]> = (0..self.ops.len()).filter(|&i| self.ops[i].is_open()).collect();
         open.sort_unstable_by_key(|&i| self.ops[i].made);
         open
     }
@@ -251,7 +252,7 @@ impl Inner {
     /// model's values, and make every iteration of a loop a new state.
     pub(crate) fn count_anew(&mut self) {
         sandbox::simulator(|| {
-            let mut order: Vec<usize> = (0..self.ops.len()).collect();
+            let mut order: SmallVec<[usize; 8]> = (0..self.ops.len()).collect();
             order.sort_unstable_by_key(|&op| self.ops[op].made);
             order.iter().enumerate().for_each(|(made, &op)| self.ops[op].made = made);
         });
@@ -261,7 +262,7 @@ impl Inner {
 
     /// Whether the observation's indices are in range. A nondeterministic client may have diverged from its history.
     pub(crate) fn waits_for(&self, obs: &Obs) -> bool {
-        let open = self.open().len();
+        let open = self.ops.iter().filter(|op| op.is_open()).count();
         obs.places().iter().all(|at| usize::from(*at) < open)
     }
 

@@ -25,7 +25,7 @@ impl Closure {
     {
         let body = Arc::new(body);
         Self {
-            captured: Arc::new(Captured::of(&*body)),
+            captured: Arc::new(Captured::of(body.clone())),
             body: Arc::new(move |ctx| {
                 let future = body(ctx);
                 Box::pin(async move { future.await.into_outcome() })

@@ -103,10 +103,10 @@ impl<'a> Execution<'a> {
 
     /// Runs the client after an observation.
     pub fn react(&mut self) -> Result<(), ProgramError> {
-        let marks = self.inner.borrow().marks.clone();
+        let marks = self.request.spec.naming.count_requests.then(|| self.inner.borrow().marks.clone());
         self.run_until_quiescent()?;
         let mut inner = self.inner.borrow_mut();
-        if inner.marks != marks {
+        if marks.is_some_and(|marks| inner.marks != marks) {
             inner.since = 0;
         }
         Ok(())
@@ -238,13 +238,14 @@ impl<'a> Execution<'a> {
     fn key(&self, inner: &Inner, open: &[usize]) -> NodeKey {
         let spec = self.request.spec;
         let ended = self.tasks.iter().all(Option::is_none);
-        let needs_snapshot = self.identity == Identity::Snapshot && !spec.naming.whole_histories && !ended;
-        let memory = if needs_snapshot { self.snapshot(inner, open) } else { None };
+        let is_model = self.identity == Identity::Snapshot;
+        let memory = if is_model && spec.takes_snapshot() && !ended { self.snapshot(inner, open) } else { None };
+        let needs_history = memory.is_none() && !ended && (spec.needs_identity || !is_model);
         NodeKey {
             program: spec.program,
             slot: if spec.naming.literal_owners { spec.slot as u16 } else { 0 },
             born: spec.born,
-            history: if memory.is_some() || ended { Vec::new() } else { self.request.observations().to_vec() },
+            history: if needs_history { self.request.observations().to_vec() } else { Vec::new() },
             memory,
             ops: open.iter().map(|&op| inner.ops[op].view(inner.timed || inner.clock.is_some())).collect(),
             marks: inner.marks.iter().map(|(name, value)| (*name, *value)).collect(),

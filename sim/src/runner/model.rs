@@ -60,8 +60,12 @@ impl ModelRunner {
         let mut discarded = None;
         // An error must outlive the run's heap.
         let execute = || self.execute(request).map_err(|error| sandbox::outside(|| error.clone()));
+        let RunRequest { sandbox, spec, .. } = request;
         let run = || {
-            request.sandbox.run(request.spec.perturbation, execute, |result| {
+            if !spec.takes_snapshot() {
+                return sandbox.run_uninspected(spec.perturbation, execute);
+            }
+            sandbox.run(spec.perturbation, execute, |result| {
                 discarded = discarded.take().or(result.ok().map(|(report, _)| report));
             })
         };

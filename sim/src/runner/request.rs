@@ -29,6 +29,15 @@ pub(crate) struct RunSpec {
     pub wall_offset: Option<i64>,
     /// The run tests for nondeterminism, so a runner must not answer from a cache.
     pub is_repetition: bool,
+    /// Whether the report must identify a model's state. Otherwise only its observable state is compared.
+    pub needs_identity: bool,
+}
+
+impl RunSpec {
+    /// Whether a model's memory is read at the end of the run.
+    pub fn takes_snapshot(&self) -> bool {
+        self.needs_identity && !self.naming.whole_histories
+    }
 }
 
 /// Asks a runner for one run.

@@ -137,5 +137,7 @@ fn run_past_the_high_water_mark_is_repeated() {
         times.get()
     };
     assert_eq!([run(&|| 1), run(&|| 1)].last(), Some(&1));
+    sandbox.run_uninspected(Perturbation::None, goes_deep);
+    assert_eq!(run(&|| 1), 1, "what an uninspected run leaves is cleared first");
     assert_eq!((run(&goes_deep), run(&goes_deep)), (2, 1));
 }
