@@ -1,10 +1,11 @@
 //! The set of visited states: 64-bit fingerprints in open addressing, shared by all threads.
 //!
-//! A large table consists of segments. Growing frees each old segment as soon as it is moved, so the old and the new
-//! table are never in memory together.
+//! A large table consists of segments. Growing reuses each old segment as soon as it is moved, so the old and the new
+//! table are never in memory together, and the kernel supplies only the additional pages.
 
 mod probing;
 
+use std::collections::BTreeMap;
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 
@@ -39,6 +40,35 @@ fn zeroed(len: usize) -> AtomicWords {
     })
 }
 
+/// The high half of a fingerprint selects one of `count` segments.
+#[inline]
+fn segment_of(fingerprint: u64, count: usize) -> usize {
+    (((fingerprint >> 32) * count as u64) >> 32) as usize
+}
+
+/// The low half selects a line.
+#[inline]
+fn first_slot(fingerprint: u64, slots: &[AtomicU64]) -> usize {
+    fingerprint as usize & (slots.len() - LINE)
+}
+
+/// Empties `old` into `new`, which begins at segment `first` of `count`. No other thread uses either.
+fn move_fingerprints(old: &AtomicWords, new: &[AtomicWords], first: usize, count: usize) {
+    for slot in old.get() {
+        let fingerprint = slot.load(Ordering::Relaxed);
+        if fingerprint == 0 {
+            continue;
+        }
+        slot.store(0, Ordering::Relaxed);
+        let slots = new[segment_of(fingerprint, count) - first].get();
+        let mut at = first_slot(fingerprint, slots);
+        while slots[at].load(Ordering::Relaxed) != 0 {
+            at = (at + 1) & (slots.len() - 1);
+        }
+        slots[at].store(fingerprint, Ordering::Relaxed);
+    }
+}
+
 impl Default for Table {
     fn default() -> Self {
         Self::new()
@@ -51,11 +81,11 @@ impl Table {
         Self { segments: vec![zeroed(1 << 13)], len: AtomicUsize::new(0) }
     }
 
-    /// The segment of a fingerprint, by its high half, and its first slot there, by its low half.
+    /// The segment of a fingerprint, and its first slot there.
     #[inline]
     fn place(&self, fingerprint: u64) -> (&[AtomicU64], usize) {
-        let slots = self.segments[(((fingerprint >> 32) * self.segments.len() as u64) >> 32) as usize].get();
-        (slots, fingerprint as usize & (slots.len() - LINE))
+        let slots = self.segments[segment_of(fingerprint, self.segments.len())].get();
+        (slots, first_slot(fingerprint, slots))
     }
 
     /// Asks for the place of a fingerprint, so that a later [`insert`](Self::insert) does not wait for memory.
@@ -133,10 +163,10 @@ impl Table {
     }
 
     pub(super) fn bytes_to_grow_on(&self, threads: usize) -> usize {
-        (self.grown_slots() + self.slots().min(2 * SEGMENT * self.threads_to_grow(threads))) * 8
+        (self.grown_slots() + self.slots().min(3 * SEGMENT * self.threads_to_grow(threads))) * 8
     }
 
-    /// Each thread holds a segment or two in addition, which must stay a small share of the table.
+    /// Each thread holds up to three segments in addition, which must stay a small share of the table.
     fn threads_to_grow(&self, threads: usize) -> usize {
         threads.min(self.segments.len() / 4).max(1)
     }
@@ -149,25 +179,32 @@ impl Table {
     /// Like [`grow`](Self::grow), on several threads if the table is large.
     pub(super) fn grow_on(&mut self, threads: usize) {
         let (slots, threads) = (self.grown_slots(), self.threads_to_grow(threads));
-        let grown = (0..slots.div_ceil(SEGMENT)).map(|_| zeroed(slots.min(SEGMENT))).collect();
-        let old = std::mem::replace(&mut self.segments, grown);
-        // The order of segments is that of their fingerprints, so the new ones are filled, and get memory, in turn.
-        let old = Mutex::new(old.into_iter());
-        let next = || old.lock().expect("segments").next();
-        let move_segments = || std::iter::from_fn(next).for_each(|segment| self.copy_from(&segment));
-        std::thread::scope(|scope| {
-            (1..threads).for_each(|_| start_thread(scope, move_segments));
-            move_segments();
-        });
-    }
-
-    fn copy_from(&self, segment: &AtomicWords) {
-        for slot in segment.get() {
-            let fingerprint = slot.load(Ordering::Relaxed);
-            if fingerprint != 0 {
-                self.insert(fingerprint);
+        let (count, len) = (slots.div_ceil(SEGMENT), slots.min(SEGMENT));
+        // A group of old segments covers the same fingerprints as a group of new ones, which has one segment more.
+        let groups = (count - self.segments.len()).max(1);
+        let (before, after) = (self.segments.len() / groups, count / groups);
+        // Emptied segments go on top, so most of these mappings are never touched.
+        let free = Mutex::new((0..count).map(|_| zeroed(len)).collect::<Vec<_>>());
+        let old = Mutex::new((0, std::mem::take(&mut self.segments).into_iter()));
+        let next_group = || {
+            let (first, old) = &mut *old.lock().expect("segments");
+            let group: Vec<_> = old.take(before).collect();
+            (!group.is_empty()).then(|| (std::mem::replace(first, *first + after), group))
+        };
+        let grown = Mutex::new(BTreeMap::new());
+        let move_groups = || {
+            while let Some((first, old)) = next_group() {
+                let new: Vec<_> = (0..after).filter_map(|_| free.lock().expect("segments").pop()).collect();
+                old.iter().for_each(|segment| move_fingerprints(segment, &new, first, count));
+                free.lock().expect("segments").extend(old.into_iter().filter(|segment| segment.get().len() == len));
+                grown.lock().expect("segments").insert(first, new);
             }
-        }
+        };
+        std::thread::scope(|scope| {
+            (1..threads).for_each(|_| start_thread(scope, move_groups));
+            move_groups();
+        });
+        self.segments = grown.into_inner().expect("segments").into_values().flatten().collect();
     }
 }
 
