@@ -5,7 +5,7 @@
 
 use std::time::Instant;
 
-use overtake_sim::world::{Cuts, World};
+use overtake_sim::world::{Cuts, Reductions, World};
 
 use super::counterexample::{self, Finding, NoCounterexample};
 use super::coverage::Coverage;
@@ -46,11 +46,13 @@ pub(super) struct Deepening<'a> {
     states: u64,
     /// Searches for several streams of random numbers share the budget for raising bounds.
     share: u64,
+    /// Those of the options, without partial-order reduction once a property has read what that hides.
+    reductions: Reductions,
 }
 
 impl<'a> Deepening<'a> {
     pub fn new(scenario: &'a Scenario, world: &'a World, options: &'a Options, share: u64) -> Self {
-        Self { scenario, world, options, start: Instant::now(), states: 0, share }
+        Self { scenario, world, options, start: Instant::now(), states: 0, share, reductions: options.reductions }
     }
 
     pub fn run(mut self) -> (Seen, Conclusion, Option<Coverage>) {
@@ -137,9 +139,13 @@ impl<'a> Deepening<'a> {
         let max_states = (budget * STATES_PER_OBSERVATION) as usize;
         let capped =
             Limits { states: Some(limits.states.map_or(max_states, |it| it.min(max_states))), ..limits.clone() };
-        let space = WorldSpace::new(world, self.options.reductions, self.scenario.all_properties());
+        let space = WorldSpace::new(world, self.reductions, self.scenario.all_properties());
         let space = space.observing_at_most(selection.max_observed);
         let seen = breadth_first(&space, &capped);
+        if space.leaves_out(seen.reached) {
+            self.reductions.deliver_first = false;
+            return Outcome::Repeat(level.clone());
+        }
         self.states += seen.states as u64 / STATES_PER_OBSERVATION;
         let is_over_budget = space.is_too_dear() || seen.stopped == Some(Stopped::States) && seen.states >= max_states;
         if is_over_budget && seen.violated == 0 && world.error().is_none() {

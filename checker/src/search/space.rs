@@ -344,8 +344,12 @@ impl Worker for WorldWorker<'_> {
                 Kind::Sometimes(_) if self.reached >> *id & 1 == 1 => continue,
                 Kind::AtMostNotified(most) if usize::from(most_notified) > *most => violated |= 1 << *id,
                 Kind::Eventually(goal) if ends_timed_run && looked.missed.load(Relaxed) >> *id & 1 == 0 => {
-                    let is_missed = engine.any_arrangement(row, |row| !goal(&world.view(row)));
+                    let mut reads = Looks::default();
+                    let is_missed = reads.note(|| engine.any_arrangement(row, |row| !goal(&world.view(row))));
                     looked.missed.fetch_or(u64::from(is_missed) << *id, Relaxed);
+                    if reads.details && forced != 0 && engine.reductions().deliver_first {
+                        looked.beyond.fetch_or(1 << *id, Relaxed);
+                    }
                 }
                 _ => {}
             }

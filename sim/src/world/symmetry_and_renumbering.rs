@@ -223,13 +223,17 @@ impl Engine<'_> {
             let views = self.clock_views.entry(next[self.width]).or_insert_with(hashes);
             order.iter_mut().zip(views).for_each(|(place, view)| place.2 = place.2.wrapping_add(*view));
         }
-        order.sort_by_key(|o| (o.0, o.1, o.2));
-        let alike = |a: &Place, b: &Place| (a.0, a.1, a.2) == (b.0, b.1, b.2);
-        let slots: Slots = order.iter().map(|o| o.3).collect();
+        let key = |place: &Place| (place.0, place.1, place.2);
+        if order.is_sorted_by(|a, b| key(a) < key(b)) {
+            return;
+        }
+        order.sort_by_key(key);
+        let mut slots = [0; MOST_CLIENTS];
+        slots.iter_mut().zip(&*order).for_each(|(slot, place)| *slot = place.3);
         let mut ties: SmallVec<[(usize, usize); 2]> = SmallVec::new();
         let mut from = 0;
         for at in 1..=clients {
-            if at == clients || !alike(&order[from], &order[at]) {
+            if at == clients || key(&order[from]) != key(&order[at]) {
                 if at - from > 1 {
                     ties.push((from, at));
                 }
@@ -237,7 +241,7 @@ impl Engine<'_> {
             }
         }
         let foreign = foreign != 0;
-        self.arrange(next, &slots, foreign);
+        self.arrange(next, &slots[..clients], foreign);
         if !ties.is_empty() {
             self.break_ties(next, clients, &ties, foreign);
         }
@@ -248,7 +252,7 @@ impl Engine<'_> {
         if order.iter().enumerate().all(|(at, slot)| *slot as usize == at) {
             return;
         }
-        let mut to: Slots = SmallVec::from_elem(0, order.len());
+        let to = &mut [0; MOST_CLIENTS][..order.len()];
         for (at, slot) in order.iter().enumerate() {
             to[*slot as usize] = at as u8;
         }
@@ -261,7 +265,7 @@ impl Engine<'_> {
             Some(zid) => zid,
             None => {
                 let mut service = world.services.get(next[1]).clone();
-                permute(&mut service, &to);
+                permute(&mut service, to);
                 service.normalise();
                 let zid = world.services.intern(service);
                 self.permuted_services.insert(key(next[1]), zid);
@@ -285,7 +289,7 @@ impl Engine<'_> {
                     Some(cid) => cid,
                     None => {
                         let mut client = world.clients.get(cid).clone();
-                        permute(&mut client, &to);
+                        permute(&mut client, to);
                         let renamed = world.clients.intern(client);
                         self.permuted_clients.insert(key(cid), renamed);
                         renamed

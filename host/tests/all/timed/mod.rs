@@ -5,5 +5,6 @@ mod features;
 mod margins;
 mod oracle;
 mod overtaking;
+mod partial_order;
 mod program;
 mod wire;

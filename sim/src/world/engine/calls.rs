@@ -70,11 +70,7 @@ impl Engine<'_> {
     /// Whether the only answer on its way to the client may reach it before anything else happens: nobody outside can tell,
     /// nothing of the client's own competes with it, and no fault can take it off its way.
     pub(super) fn answer_may_go_first(&mut self, cid: u32, budget: (u32, u64)) -> bool {
-        let hot = self.hot_client(cid);
-        if !hot.one_answer || hot.incoming || hot.outgoing {
-            return false;
-        }
-        if [Timeout, Crash, Disconnect, Election, Resync, Expiry].iter().any(|fault| fault.left_in(budget) > 0) {
+        if !self.is_answer_undisturbed(cid, budget) {
             return false;
         }
         // Anything else that the program waits for may come before it.
@@ -82,13 +78,18 @@ impl Engine<'_> {
         if key.is_none_or(|key| key.ops.len() != 1) {
             return false;
         }
-        // News of the hash table compete with it.
-        let fixed = self.world.setup.stores.dht.as_ref().is_none_or(|dht| !dht.ring_changes());
-        if !fixed {
-            return false;
-        }
         let (to, silent) = self.answered(cid, 0);
         silent && !self.hot_client(to).over
+    }
+
+    /// Whether an answer is all that the client has in flight, and neither a fault nor a new hash ring can precede it.
+    pub(super) fn is_answer_undisturbed(&mut self, cid: u32, budget: (u32, u64)) -> bool {
+        let hot = self.hot_client(cid);
+        hot.one_answer
+            && !hot.incoming
+            && !hot.outgoing
+            && [Timeout, Crash, Disconnect, Election, Resync, Expiry].iter().all(|fault| fault.left_in(budget) == 0)
+            && self.world.setup.stores.dht.as_ref().is_none_or(|dht| !dht.ring_changes())
     }
 
     /// What may become of the calls of a client; answers how many of the steps are more than faults.
@@ -264,7 +265,7 @@ impl Engine<'_> {
     }
 
     /// Takes an enabled step; answers how many watch events it sent if it took nodes away.
-    #[inline]
+    #[inline(always)]
     pub(super) fn take_step(&mut self, next: &mut Words, step: Step) -> u8 {
         if self.records {
             self.record_calls(next, step);

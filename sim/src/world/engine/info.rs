@@ -12,7 +12,7 @@ use crate::program::{NodeKey, OpView, Outcome, local_ops};
 use crate::stores::Inner;
 use crate::world::intern::prefetch;
 use crate::world::serve::LATE;
-use crate::world::{FAILED, PANICKED, Step, StepKind};
+use crate::world::{FAILED, Fault, PANICKED, Step, StepKind};
 use crate::zookeeper::{Request, Response};
 
 /// What is needed of a client's value in every state.
@@ -379,17 +379,13 @@ impl Engine<'_> {
             self.outcomes[Involves::Serve as usize].prefetch_group(row[1]);
             self.outcomes[Involves::End as usize].prefetch_group(row[1]);
         }
+        // A prefetch costs less than the mispredicted branch that would avoid it.
         for row in rows.chunks_exact(width) {
-            let expires = row[0] & 15 != 0;
-            for (slot, &cid) in row[2..self.width].iter().enumerate() {
-                let hot = self.hot_client(cid);
-                if hot.outgoing {
-                    self.outcomes[Involves::Serve as usize].prefetch(row[1], client_key(cid, slot));
-                }
-                if expires && !hot.over {
-                    let session = who(slot, hot.session as usize);
-                    self.outcomes[Involves::End as usize].prefetch(row[1], session.into());
-                }
+            let requests = row[2..self.width].iter().enumerate().map(|(slot, &cid)| client_key(cid, slot));
+            self.outcomes[Involves::Serve as usize].prefetch(row[1], requests);
+            if Fault::Expiry.left(row[0]) > 0 {
+                let first_sessions = (0..self.width - 2).map(|slot| who(slot, 1).into());
+                self.outcomes[Involves::End as usize].prefetch(row[1], first_sessions);
             }
         }
     }

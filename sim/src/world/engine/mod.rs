@@ -89,6 +89,8 @@ pub struct Engine<'w> {
     renamed_clients: Vec<Vec<u32>>,
     /// The service alone decides which names there are, so that only steps that change it rename.
     names_follow_service: bool,
+    /// Invisible deliveries are part of the step that enables them.
+    delivers_eagerly: bool,
     /// Sequence numbers stay what they are.
     pub(super) literal: bool,
     /// Other engines work on the world at the same time, so that outcomes are worth sharing.
@@ -139,8 +141,8 @@ impl<'w> Engine<'w> {
         // A history names clients by slot and depends on when replies are delivered.
         let records = world.setup.stores.recorded_calls().is_some();
         reductions.symmetry &= !records;
-        // Under a clock a delivery can be held back by a pause.
-        reductions.deliver_first &= !records && !world.has_clock();
+        // Under a clock only the replies of stores go first.
+        reductions.deliver_first &= !records && (!world.has_clock() || world.setup.stores.any());
         let literal = world.automaton.names_return();
         reductions.forget_gone &= reductions.renumber && world.setup.calls_are_steps && !literal;
         let mut kinds = Vec::new();
@@ -167,6 +169,7 @@ impl<'w> Engine<'w> {
             closing: Memo::default(),
             renamed_clients: Vec::new(),
             names_follow_service: reductions.forget_gone && !world.setup.zxids && !world.setup.stores.any(),
+            delivers_eagerly: reductions.deliver_first && !world.has_clock(),
             literal,
             shares: false,
             stores: world.setup.stores.any(),
@@ -282,21 +285,34 @@ impl<'w> Engine<'w> {
         _ = counter_was_deleted();
         let steps = if self.selection.is_some() {
             let timed = self.timed_steps(words);
-            for &(step, _) in &timed.steps {
-                let mut next = *words;
-                let notified = self.take_timed(&mut next, step);
-                self.settle(&mut next, n);
-                emit(self, StepFacts { step, notified }, &next[..=n]);
+            let mut settle_and_emit = |engine: &mut Self, facts, mut next| {
+                engine.settle(&mut next, n);
+                emit(engine, facts, &next[..=n]);
+            };
+            if let Some((step, next)) = self.ample_reply(words, &timed) {
+                settle_and_emit(self, StepFacts { step, notified: 0 }, next);
+            } else {
+                for &(step, _) in &timed.steps {
+                    let mut next = *words;
+                    let notified = self.take_timed(&mut next, step);
+                    settle_and_emit(self, StepFacts { step, notified }, next);
+                }
             }
             self.was_cut = timed.is_cut;
             timed.forced()
         } else {
-            self.each_step(words, n, &mut |engine, step| {
-                let mut next = *words;
-                let notified = engine.take_step(&mut next, step);
-                engine.settle(&mut next, n);
-                emit(engine, StepFacts { step, notified }, &next[..n]);
-            })
+            // Each caller knows the kind of its step, so inlining removes the dispatch on it.
+            self.each_step(
+                words,
+                n,
+                #[inline(always)]
+                |engine, step| {
+                    let mut next = *words;
+                    let notified = engine.take_step(&mut next, step);
+                    engine.settle(&mut next, n);
+                    emit(engine, StepFacts { step, notified }, &next[..n]);
+                },
+            )
         };
         if counter_was_deleted() {
             self.world.automaton.let_names_return();

@@ -37,11 +37,12 @@ impl<V: Copy + Default> ServiceMemo<V> {
         self.groups.get(service as usize).into_iter().for_each(prefetch);
     }
 
-    /// Prepares for [`get`](Self::get).
+    /// Prepares for a [`get`](Self::get) of each key.
     #[inline]
-    pub fn prefetch(&self, service: u32, key: u32) {
-        let group = self.groups.get(service as usize);
-        group.and_then(|group| group.entries.get(group.home(key))).into_iter().for_each(prefetch);
+    pub fn prefetch(&self, service: u32, keys: impl Iterator<Item = u32>) {
+        if let Some(group) = self.groups.get(service as usize) {
+            keys.filter_map(|key| group.entries.get(group.home(key))).for_each(prefetch);
+        }
     }
 
     /// Adds a key that is not there yet.

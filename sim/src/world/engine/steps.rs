@@ -21,7 +21,7 @@ impl Engine<'_> {
             steps.extend(timed.steps.iter().map(|(step, _)| step));
             return timed.forced();
         }
-        self.each_step(&words, row.len(), &mut |_, step| steps.push(step))
+        self.each_step(&words, row.len(), |_, step| steps.push(step))
     }
 
     /// Applies an enabled step to the state. Returns the number of watch events that it sent, if it deleted nodes.
@@ -36,8 +36,8 @@ impl Engine<'_> {
 
     /// Calls `visit` with each step that is enabled; answers how many of them are more than faults.
     #[inline]
-    pub(super) fn each_step(&mut self, words: &Words, n: usize, visit: &mut impl FnMut(&mut Self, Step)) -> usize {
-        let service = self.hot_service(words[1]);
+    pub(super) fn each_step(&mut self, words: &Words, n: usize, mut visit: impl FnMut(&mut Self, Step)) -> usize {
+        let (service, visit) = (self.hot_service(words[1]), &mut visit);
         let stores = self.stores;
         if self.coalesces {
             for slot in 0..n - 2 {
@@ -359,7 +359,7 @@ impl Engine<'_> {
         0
     }
 
-    #[inline]
+    #[inline(always)]
     pub(super) fn take_now(&mut self, next: &mut Words, step: Step) -> u8 {
         let slot = step.slot as usize;
         match step.kind {

@@ -32,9 +32,8 @@ impl Engine<'_> {
         if has_changed {
             note_timestamps(&scene, &mut clock, services, step);
         }
-        let mut visible =
-            |cid: u32| *self.visible_prints.entry(cid).or_insert_with(|| world.visible_print(world.clients.get(cid)));
-        if has_changed || step.client().is_some_and(|slot| visible(before[2 + slot]) != visible(next[2 + slot])) {
+        let is_visible = |slot: usize| self.visible_print(before[2 + slot]) != self.visible_print(next[2 + slot]);
+        if has_changed || step.client().is_some_and(is_visible) {
             clock.note_change();
             let running = step.client().filter(|slot| event.is_none() && scene.time(*slot).is_some());
             running.into_iter().for_each(|slot| world.cuts_mut().note_wake_up(clock.now - scene.origin(slot)));
@@ -72,6 +71,11 @@ impl Engine<'_> {
     fn data_print(&mut self, services: u32) -> u64 {
         let world = self.world;
         *self.data_prints.entry(services).or_insert_with(|| world.services.get(services).data_print())
+    }
+
+    pub(super) fn visible_print(&mut self, cid: u32) -> u64 {
+        let world = self.world;
+        *self.visible_prints.entry(cid).or_insert_with(|| world.visible_print(world.clients.get(cid)))
     }
 
     fn take_event(&mut self, next: &mut Words, scene: &Scene<'_>, clock: &mut Clock, event: ClockEvent, slot: usize) {

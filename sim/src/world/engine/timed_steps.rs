@@ -68,7 +68,7 @@ impl Engine<'_> {
             return all;
         }
         let mut untimed = Vec::new();
-        self.each_step(words, self.width, &mut |_, step| untimed.push(step));
+        self.each_step(words, self.width, |_, step| untimed.push(step));
         for step in untimed {
             if Some(scene.clock.overtakes) == selection.overtakes && self.overtakes(words, &scene, step) {
                 world.cuts_mut().overtakes = true;
