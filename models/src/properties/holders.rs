@@ -19,12 +19,12 @@ fn told(client: &ClientView<'_>, mark: &str) -> String {
 /// Source: the lock recipe, “Distributed Locks with ZooKeeper”, section 2: the lowest number holds the lock.
 pub fn at_most_one_live_holder() -> Property {
     Property::always("at most one live holder", "ZooKeeper recipes: Locks", |view| {
-        let holders = view.clients().filter(|c| has_live_mark(view, c, "holds"));
-        let holders: Vec<String> = holders.map(|c| told(&c, "holds")).collect();
-        match holders.len() {
-            0 | 1 => Ok(()),
-            _ => Err(format!("{} hold the lock at the same time", holders.join(" and "))),
+        let holders = || view.clients().filter(|c| has_live_mark(view, c, "holds"));
+        if holders().count() < 2 {
+            return Ok(());
         }
+        let holders: Vec<String> = holders().map(|c| told(&c, "holds")).collect();
+        Err(format!("{} hold the lock at the same time", holders.join(" and ")))
     })
     .seen_to_fail()
     .where_marked(&["holds"], 2)

@@ -75,14 +75,14 @@ thread_local! {
 impl Looks {
     /// Calls `look` and records its reads.
     pub fn note<T>(&mut self, look: impl FnOnce() -> T) -> T {
-        // Overwrite any entries left by a property that panicked.
-        NAMED.set(std::mem::take(&mut self.named));
+        // The second swap restores any entries left by a property that panicked, which nothing reads.
+        NAMED.with_borrow_mut(|named| std::mem::swap(named, &mut self.named));
         DETAILS.set(self.details);
         RECORDING.set(true);
         let answer = look();
         RECORDING.set(false);
         self.details = DETAILS.get();
-        self.named = NAMED.take();
+        NAMED.with_borrow_mut(|named| std::mem::swap(named, &mut self.named));
         answer
     }
 }

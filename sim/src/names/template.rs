@@ -152,6 +152,7 @@ struct Templates {
     all: boxcar::Vec<Template>,
 }
 
+#[inline]
 fn templates() -> &'static Templates {
     overtake_platform::internal_static! {
         static TEMPLATES: OnceLock<Templates> = OnceLock::new();
@@ -159,6 +160,7 @@ fn templates() -> &'static Templates {
     TEMPLATES.get_or_init(Default::default)
 }
 
+#[inline]
 pub(super) fn template(id: u32) -> &'static Template {
     &templates().all[id as usize]
 }
