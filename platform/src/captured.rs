@@ -5,7 +5,7 @@
 //!
 //! A closure's layout is unknown. Other memory is therefore read through the kernel, which returns an error for a bad
 //! address, and a word is followed only if it appears to point to an `Arc` in a block of glibc's allocator. Without
-//! glibc no `Arc` is found.
+//! glibc nothing is detected.
 
 use std::any::Any;
 use std::sync::Arc;
@@ -58,7 +58,7 @@ impl Captured {
 
     /// The closure itself is known to be there, which saves a system call.
     fn contents(&self, at: usize) -> Option<Vec<u8>> {
-        let own = if at == 0 { bytes_of(&*self.closure, self.places[0].1) } else { None };
+        let own = if at == 0 && cfg!(glibc) { bytes_of(&*self.closure, self.places[0].1) } else { None };
         own.or_else(|| read(self.places[at]))
     }
 

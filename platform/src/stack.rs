@@ -83,9 +83,8 @@ unsafe impl corosensei::stack::Stack for GuardedStack {
 #[cfg(all(unix, not(miri)))]
 pub(super) struct Stack {
     stack: Option<GuardedStack>,
-    /// The high-water mark in bytes. Everything deeper is zero, down to [`MAX_DEPTH`].
+    /// The high-water mark in bytes. Unless the stack is dirty, everything deeper is zero, down to [`MAX_DEPTH`].
     used: usize,
-    /// Whether a run may have written below the mark since that was true.
     is_dirty: bool,
 }
 

@@ -377,11 +377,12 @@ impl Worker for WorldWorker<'_> {
                 true => is_hit(row),
                 false => engine.any_arrangement(row, is_hit),
             });
+            let is_at_rest = matches!(property.kind, Kind::AtRest(_));
             match (hit, reach) {
                 (true, Some(_)) => self.reached |= 1 << *id,
                 (true, None) => violated |= 1 << *id,
-                // At rest nothing is on its way.
-                (false, _) if looks.details && forced != 0 && engine.reductions().deliver_first => {
+                // The reduction keeps every quiescent state, but one of them also stands for states that it skips.
+                (false, _) if looks.details && !is_at_rest && engine.reductions().deliver_first => {
                     looked.beyond.fetch_or(1 << *id, Relaxed);
                 }
                 (false, _) => {}

@@ -1,4 +1,4 @@
-//! Mutants of the group recipe. Most are plausible readings of the loop in the post on distributed hash tables.
+//! Mutants of the group recipe. Most are plausible variations of its compare-and-set loop.
 
 use std::collections::BTreeMap;
 
@@ -74,8 +74,7 @@ pub async fn found_written_back(ctx: &Context, group: &str, key: &str) -> Result
     Ok(())
 }
 
-/// Writes back the result of GetGroup, which holds items instead of keys. `GetGroupWithVersion` in the post suggests
-/// that.
+/// Writes back the result of GetGroup, which holds items instead of keys.
 pub async fn items_for_keys(ctx: &Context, group: &str, key: &str) -> Result<(), GroupError> {
     let dht = ctx.hash_table();
     let Some((_, version)) = keys(&dht, group).await? else { return Err(StoreError::BadRequest.into()) };
@@ -91,7 +90,7 @@ pub async fn key_before_item(ctx: &Context, group: &str, key: &str, item: Value)
     Ok(ctx.hash_table().set(key, item, Expiration::Never).await?)
 }
 
-/// GetGroup as the post has it: results are appended node by node, so the most recent item is no longer the first.
+/// GetGroup that appends its results node by node, so the most recent item is no longer the first.
 pub async fn in_node_order(ctx: &Context, group: &str) -> Result<Vec<Value>, StoreError> {
     let dht = ctx.hash_table();
     let mut by_node: BTreeMap<Node, Vec<String>> = BTreeMap::new();

@@ -171,7 +171,7 @@ pub struct Reductions {
     pub renumber: bool,
     /// Symmetry reduction: clients that run the same program are interchangeable.
     pub symmetry: bool,
-    /// Partial-order reduction: an invisible delivery that affects only its own client happens immediately.
+    /// Partial-order reduction: an invisible delivery that affects only its own client precedes all other steps.
     pub deliver_first: bool,
     /// Replaces the names of deleted nodes with one constant. This is sound only if calls are atomic steps.
     pub forget_gone: bool,

@@ -278,6 +278,7 @@ impl<'a> ClientView<'a> {
     /// Returns the lines that production code has logged since the state `before`. With `None`, returns the lines that
     /// it logged at its start.
     pub fn logged_since(&self, before: Option<&ClientView<'_>>) -> Vec<String> {
+        looks::details();
         let (was, is) = (before.map(|before| before.client.node), self.client.node);
         match is == CRASHED || was == Some(is) || was == Some(CRASHED) {
             true => Vec::new(),

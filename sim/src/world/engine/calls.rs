@@ -79,7 +79,13 @@ impl Engine<'_> {
             return false;
         }
         let (to, silent) = self.answered(cid, 0);
-        silent && !self.hot_client(to).over
+        silent && self.stays_as_connected(cid, to)
+    }
+
+    /// Whether the client still runs after an answer, with the same ZooKeeper connection. Properties can read both.
+    pub(super) fn stays_as_connected(&mut self, before: u32, after: u32) -> bool {
+        let (before, after) = (self.hot_client(before), self.hot_client(after));
+        !after.over && (before.session, before.link) == (after.session, after.link)
     }
 
     /// Whether an answer is all that the client has in flight, and neither a fault nor a new hash ring can precede it.

@@ -93,7 +93,7 @@ impl Engine<'_> {
         let (old, new) = (before[2 + slot], after[2 + slot]);
         // Equal marks stand for the same ids only under the same binding.
         before[1] == after[1]
-            && !self.hot_client(new).over
+            && self.stays_as_connected(old, new)
             && self.visible_print(old) == self.visible_print(new)
             && self.world.clients.get(old).bind == self.world.clients.get(new).bind
     }
