@@ -173,6 +173,27 @@ fn every_clock_of_redis_and_of_the_client_agrees() {
 }
 
 #[test]
+fn a_push_and_a_timeout_of_one_instant_come_in_both_orders() {
+    let never_gets = |reply: &'static str, push_after: u64| {
+        let pops = move |host: Context| async move {
+            assert_ne!(Redis::connect(&host).await?.call("BRPOPLPUSH jobs taken 1").await?, reply);
+            Result::Ok(())
+        };
+        let pushes = move |host: Context| async move {
+            let mut redis = Redis::connect(&host).await?;
+            sleep(Duration::from_millis(push_after)).await;
+            redis.call("RPUSH jobs job").await.map(drop)
+        };
+        let both = scenario("tie").redis().client("pops", pops).client("pushes", pushes);
+        both.start_window(Duration::ZERO).property(no_program_panics())
+    };
+    breaks(never_gets("job", 1000));
+    breaks(never_gets("nil", 1000));
+    holds(never_gets("job", 1001));
+    holds(never_gets("nil", 999));
+}
+
+#[test]
 fn memcached_expires_items() {
     let finds_it_after = |seconds| {
         alone(move |host| async move {

@@ -187,28 +187,41 @@ impl Redis {
     pub fn advance_to(&mut self, now: i64) {
         self.now = now;
         self.expire_due_keys();
-        self.set_time(now);
+        self.time_out_until(now);
     }
 
     pub(super) fn follow_clock(&mut self) {
         self.transient.follows_clock = true;
     }
 
-    /// When the next blocking command times out.
+    /// The next instant at which a blocking command times out.
     pub(super) fn next_timeout(&self) -> Option<i64> {
-        let waiting = self.connections.iter().filter(|connection| self.waiting.contains(&connection.of));
-        waiting.filter_map(|connection| connection.waits.as_ref()?.until).min()
+        self.timeouts().map(|(_, until)| until).filter(|until| *until > self.now).min()
     }
 
-    /// Like [`advance_to`](Self::advance_to), but leaves the keys that are due.
+    /// Like [`advance_to`](Self::advance_to), but leaves the keys that are due, and the commands that time out in this
+    /// very instant. Each ends in a step of its own, which other steps of the instant can precede.
     pub(super) fn set_time(&mut self, now: i64) {
         self.now = now;
-        for of in self.waiting.clone() {
-            let until = self.connection(of).and_then(|connection| connection.waits.as_ref()?.until);
-            if until.is_some_and(|until| until <= now) {
-                self.time_out(of);
-            }
-        }
+        self.time_out_until(now - 1);
+    }
+
+    /// The blocked connections that have a timeout, in the order in which they began to wait, and when it ends.
+    fn timeouts(&self) -> impl Iterator<Item = (ConnectionId, i64)> {
+        self.waiting.iter().filter_map(|of| {
+            let connection = self.connections.iter().find(|connection| connection.of == *of)?;
+            Some((*of, connection.waits.as_ref()?.until?))
+        })
+    }
+
+    /// Whether the connection's blocking command can time out now. Without a clock it can at any moment.
+    fn may_time_out(&self, of: ConnectionId) -> bool {
+        !self.transient.follows_clock || self.timeouts().any(|(other, until)| other == of && until <= self.now)
+    }
+
+    fn time_out_until(&mut self, last: i64) {
+        let due: Vec<_> = self.timeouts().filter(|(_, until)| *until <= last).collect();
+        due.into_iter().for_each(|(of, _)| self.time_out(of));
     }
 
     fn expire(&mut self, db: usize, key: &Data) {

@@ -111,8 +111,7 @@ impl Service for Redis {
         if waits {
             match (self.answer(of), self.waits(of)) {
                 (Some(reply), _) => replies.push(reply),
-                // Without a clock the time may run out at any moment.
-                (None, Some(true)) if !self.transient.follows_clock => {
+                (None, Some(true)) if self.may_time_out(of) => {
                     self.time_out(of);
                     replies.extend(self.answer(of));
                 }
