@@ -4,10 +4,12 @@ use overtake_checker::expected::{Entry, Manifest};
 use overtake_checker::search::Limits;
 use overtake_models::properties::{everybody_is_done, nobody_waits_forever};
 use overtake_models::{Options, Property, Verdict, all, check, scenario};
+use overtake_recipes::client::stores::{DataEnvironment, Expiration, HashTableClient};
 use overtake_recipes::{CreateMode, Environment, Watch, ZkError, ZooKeeper};
 use overtake_sim::names::Text;
 use overtake_sim::program::Context;
-use overtake_sim::world::{ClientView, Reductions, View};
+use overtake_sim::stores::HashTable;
+use overtake_sim::world::{ClientView, Link, Reductions, View};
 
 /// States, under all reductions, up to which the unreduced space is small enough here.
 const SMALL: usize = 1_500;
@@ -166,4 +168,36 @@ fn a_name_that_comes_again_is_the_same_name() {
     assert!(matches!(two.check().verdict, Verdict::Falsified(_)));
     let checked = scenario("twice").clients(1, deletes_it_twice).property(nobody_waits_forever()).check();
     assert!(matches!(checked.verdict, Verdict::Falsified(_)), "{:?}", checked.verdict);
+}
+
+/// A client writes a key and goes on as given. Another can read the key before the reply has reached the writer, and
+/// the claim about the writer is false only then.
+fn is_falsified_after_a_write<F: Future + 'static>(then: fn(Context) -> F, claim: fn(&ClientView<'_>) -> bool) -> bool {
+    let writer = move |ctx: Context| async move {
+        ctx.hash_table().set("key", 1.into(), Expiration::Never).await.unwrap();
+        then(ctx).await;
+    };
+    let reader = |ctx: Context| async move {
+        if ctx.hash_table().get("key").await.unwrap().is_some() {
+            ctx.mark("saw");
+        }
+    };
+    let by_then = move |view: &View<'_>| match view.client(1).is_marked("saw") && !claim(&view.client(0)) {
+        true => Err("not yet".into()),
+        false => Ok(()),
+    };
+    let servers = scenario("after a write").with_zookeeper().hash_table(HashTable::memcached(1));
+    let both = servers.client("writer", writer).unconnected().client("reader", reader);
+    matches!(both.property(Property::always("by then", "", by_then)).check().verdict, Verdict::Falsified(_))
+}
+
+#[test]
+fn a_property_may_read_messages_only_in_quiescent_states() {
+    assert!(is_falsified_after_a_write(|_| std::future::pending::<()>(), |writer| writer.flights().is_empty()));
+}
+
+#[test]
+fn a_reply_that_opens_a_session_is_visible() {
+    let connects = |ctx: Context| async move { ctx.zookeeper().connect().await };
+    assert!(is_falsified_after_a_write(connects, |writer| writer.link() == Link::Up));
 }

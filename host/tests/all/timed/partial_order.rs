@@ -4,11 +4,11 @@ use std::io::Result;
 
 use overtake_checker::{Checked, Options, Property, Scenario, Verdict, scenario};
 use overtake_sim::program::Context;
-use overtake_sim::world::{ClientView, Flight, Link, Reductions, View};
+use overtake_sim::world::{Flight, Reductions, View};
 
-use super::features::{breaks, secs};
+use super::features::breaks;
 use super::program::one_holder;
-use super::wire::{Redis, ZooKeeper};
+use super::wire::Redis;
 
 fn unreduced(scenario: &Scenario) -> Checked {
     scenario.check_with(&Options { reductions: Reductions::EXACT, ..Options::default() })
@@ -63,43 +63,4 @@ fn a_property_that_reads_messages_turns_the_reduction_off() {
     let apart = |view: &View<'_>| if both_first_replies_are_in_flight(view) { Err("both".into()) } else { Ok(()) };
     assert_eq!(breaks(lock(2, false).property(Property::always("apart", "", apart))).property, "apart");
     lock(2, false).property(Property::sometimes("together", both_first_replies_are_in_flight)).prove();
-}
-
-/// A client writes a key and goes on as given. The property says what holds of it once another has read the key.
-fn after_a_write<F: Future<Output = Result<()>> + 'static>(
-    then: fn(Context) -> F,
-    holds: fn(&ClientView<'_>) -> bool,
-) -> Scenario {
-    let writer = move |host: Context| async move {
-        let mut redis = Redis::connect(&host).await?;
-        redis.call("SET a 1").await?;
-        then(host).await
-    };
-    let reader = |host: Context| async move {
-        if Redis::connect(&host).await?.call("GET a").await? == "1" {
-            host.mark("saw");
-        }
-        Result::Ok(())
-    };
-    let check = move |view: &View<'_>| match view.client(1).is_marked("saw") && !holds(&view.client(0)) {
-        true => Err("not yet".into()),
-        false => Ok(()),
-    };
-    let both = scenario("after a write").redis().zookeeper().client("writer", writer).client("reader", reader);
-    both.property(Property::always("it holds by then", "", check))
-}
-
-#[test]
-fn a_property_may_read_messages_only_in_quiescent_states() {
-    breaks(after_a_write(|_| std::future::pending(), |writer| writer.flights().is_empty()));
-}
-
-#[test]
-fn a_reply_that_opens_a_session_is_visible() {
-    let connects = |host: Context| async move {
-        let _zookeeper = ZooKeeper::connect(&host, secs(10)).await?;
-        host.mark("connected");
-        Ok(())
-    };
-    breaks(after_a_write(connects, |writer| writer.link() == Link::Up || writer.is_marked("connected")));
 }
