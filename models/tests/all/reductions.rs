@@ -188,7 +188,10 @@ fn is_falsified_after_a_write<F: Future + 'static>(then: fn(Context) -> F, claim
     };
     let servers = scenario("after a write").with_zookeeper().hash_table(HashTable::memcached(1));
     let both = servers.client("writer", writer).unconnected().client("reader", reader);
-    matches!(both.property(Property::always("by then", "", by_then)).check().verdict, Verdict::Falsified(_))
+    // With renumbering, a small proof would be searched again without early replies.
+    let options = Options { reductions: Reductions { deliver_first: true, ..Reductions::NONE }, ..Options::default() };
+    let checked = both.property(Property::always("by then", "", by_then)).check_with(&options);
+    matches!(checked.verdict, Verdict::Falsified(_))
 }
 
 #[test]
