@@ -15,7 +15,7 @@ use overtake_host::forked::STEP_PORT;
 use overtake_platform::{Refusal, environment, fork, sandbox};
 use overtake_recipes::Environment;
 use overtake_sim::program::Context;
-use overtake_sim::program::machine::{inside, log, outside};
+use overtake_sim::program::machine::{inside, log, outside, print, report_uncaught};
 use overtake_sim::stores::deployment::Endpoint;
 
 use crate::cache::{Cache, Cursor};
@@ -170,6 +170,8 @@ impl Driver {
         }
         // A trace may quote the log, and must replay in another checkout.
         reaction.log.iter().for_each(|line| log(line.replace(&self.directory, "")));
+        reaction.printed.iter().for_each(|(line, times)| print(line.replace(&self.directory, ""), *times));
+        reaction.uncaught.iter().for_each(|report| report_uncaught(report.replace(&self.directory, "")));
         for directive in &reaction.directives {
             let mut directive = directive.clone().into_bytes();
             inside(&mut directive);

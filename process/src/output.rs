@@ -1,4 +1,6 @@
-//! What a client prints: lines for its log, and directives that set marks.
+//! What a client prints: lines for its log, and directives that set marks and declare results.
+
+mod uncaught;
 
 use std::collections::BTreeSet;
 use std::sync::{Mutex, PoisonError};
@@ -11,11 +13,15 @@ use overtake_sim::program::Context;
 use crate::turn::Reaction;
 
 const PREFIX: &str = "overtake:";
+/// The directives that may also follow other text, such as progress dots.
+const EMBEDDED: [&str; 3] = ["overtake: mark ", "overtake: unmark ", "overtake: result "];
 /// The JVM announces the options that the checker gives it.
 const NOISE: &str = "Picked up JAVA_TOOL_OPTIONS";
 /// Of longer lines, and of more lines in one turn, the log keeps only so much.
 const MAX_LINE: usize = 1000;
 const MAX_LINES: usize = 200;
+/// How many different lines of one turn are compared with those of serial orders.
+const MAX_PRINTED: usize = 10_000;
 
 /// The unfinished lines of standard output and error.
 #[derive(Clone, Default)]
@@ -25,43 +31,64 @@ impl Lines {
     pub fn push(&mut self, is_error: bool, bytes: &[u8], reaction: &mut Reaction) {
         let unfinished = &mut self.0[usize::from(is_error)];
         for piece in bytes.split_inclusive(|byte| *byte == b'\n') {
-            unfinished.extend(piece.iter().take(MAX_LINE.saturating_sub(unfinished.len())));
+            unfinished.extend_from_slice(piece);
             if piece.ends_with(b"\n") {
-                keep(is_error, &std::mem::take(unfinished), reaction);
+                finish_line(is_error, &std::mem::take(unfinished), reaction);
             }
+        }
+        // The middle of a long line can go, but neither a directive nor what may become one.
+        let tail = unfinished.len().saturating_sub(MAX_LINE);
+        if tail > MAX_LINE && !unfinished.starts_with(PREFIX.as_bytes()) {
+            let end = find_directive(unfinished, 0).map_or(tail, |start| start.min(tail));
+            unfinished.drain(MAX_LINE.min(end)..end);
         }
     }
 
     /// Ends the lines of a client that has exited.
     pub fn finish(&mut self, reaction: &mut Reaction) {
         for (is_error, line) in [false, true].into_iter().zip(std::mem::take(&mut self.0)) {
-            keep(is_error, &line, reaction);
+            finish_line(is_error, &line, reaction);
         }
     }
+}
+
+fn find_directive(line: &[u8], from: usize) -> Option<usize> {
+    let begins_one = |at: &usize| line[*at] == b'o' && EMBEDDED.iter().any(|it| line[*at..].starts_with(it.as_bytes()));
+    (from..line.len()).find(begins_one)
+}
+
+fn finish_line(is_error: bool, mut line: &[u8], reaction: &mut Reaction) {
+    // The fields of a forked closure's directive may contain anything.
+    let is_whole = is_error || line.starts_with(PREFIX.as_bytes()) && line.contains(&(SEPARATOR as u8));
+    while let Some(start) = find_directive(line, 1).filter(|_| !is_whole) {
+        keep(is_error, &line[..start], reaction);
+        line = &line[start..];
+    }
+    keep(is_error, line, reaction);
 }
 
 fn keep(is_error: bool, line: &[u8], reaction: &mut Reaction) {
-    let line = String::from_utf8_lossy(line);
-    // A mark may follow an unfinished line.
-    let start = ["mark", "unmark"].iter().find_map(|word| line.find(&format!("{PREFIX} {word} ")));
-    if let Some(start @ 1..) = start.filter(|_| !is_error) {
-        keep(false, line[..start].as_bytes(), reaction);
-        return keep(false, line[start..].as_bytes(), reaction);
+    if let Some(directive) = line.strip_prefix(PREFIX.as_bytes()).filter(|_| !is_error) {
+        return reaction.directives.push(String::from_utf8_lossy(directive).trim().into());
     }
-    match line.trim_end().strip_prefix(PREFIX) {
-        Some(directive) if !is_error => reaction.directives.push(directive.trim_start().into()),
-        _ if line.trim().is_empty() || line.starts_with(NOISE) => {}
-        _ => {
-            if reaction.log.len() == MAX_LINES {
-                reaction.log.remove(MAX_LINES / 2);
-            }
-            reaction.log.push(line.trim_end().into());
-        }
+    let line = String::from_utf8_lossy(&line[..line.len().min(MAX_LINE)]);
+    let line = line.trim_end();
+    if line.is_empty() || line.starts_with(NOISE) {
+        return;
+    }
+    if reaction.log.len() == MAX_LINES {
+        reaction.log.remove(MAX_LINES / 2);
+    }
+    reaction.log.push(line.into());
+    if is_error {
+        reaction.uncaught = reaction.uncaught.take().or_else(|| uncaught::report(line));
+    } else if reaction.printed.len() < MAX_PRINTED || reaction.printed.contains_key(line) {
+        *reaction.printed.entry(line.into()).or_default() += 1;
     }
 }
 
-/// Carries out `mark NAME`, `mark NAME VALUE` or `unmark NAME`. A forked closure also reports how it ends: its error is
-/// returned, and its panic is resumed.
+/// Carries out `mark NAME`, `mark NAME VALUE`, `unmark NAME` or `result TEXT`. A forked closure also reports how it
+/// ends: its error is returned, and its panic is resumed.
 pub fn obey(ctx: &Context, directive: &str) -> Option<String> {
     let (directive, is_forked) = (&directive.replace(LINE_BREAK, "\n"), directive.contains(SEPARATOR));
     match directive.splitn(3, if is_forked { SEPARATOR } else { ' ' }).collect::<Vec<_>>()[..] {
@@ -75,6 +102,7 @@ pub fn obey(ctx: &Context, directive: &str) -> Option<String> {
             .raise(),
             None => std::panic::resume_unwind(Box::new(message.to_owned())),
         },
+        ["result", ..] if !is_forked => ctx.result(directive["result".len()..].trim_start()),
         ["mark", name] => ctx.mark(interned(name)),
         ["mark", name, value] => ctx.mark_with(interned(name), value),
         ["unmark", name] => ctx.unmark(interned(name)),
@@ -82,7 +110,8 @@ pub fn obey(ctx: &Context, directive: &str) -> Option<String> {
             Cause::Unsupported,
             "unknown directive",
             format!("the client printed \"{PREFIX} {}\"", directive.escape_debug()),
-            "print `overtake: mark NAME`, `overtake: mark NAME VALUE` or `overtake: unmark NAME`",
+            "print `overtake: mark NAME`, `overtake: mark NAME VALUE`, `overtake: unmark NAME` or \
+             `overtake: result TEXT`",
         )
         .raise(),
     }
@@ -97,4 +126,23 @@ pub fn interned(name: &str) -> &'static str {
     let name = names.get(name).copied().unwrap_or_else(|| String::leak(name.into()));
     names.insert(name);
     name
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_directive_survives_any_text_before_it_and_any_split() {
+        let result = "r".repeat(3 * MAX_LINE);
+        for dots in [0, 1, 990, 1_000, 1_990, 2_000, 50_000] {
+            let text = format!("{}overtake: mark holds\novertake: result {result}\n", ".".repeat(dots));
+            for size in [1, 7, 1_000, text.len()] {
+                let (mut lines, mut reaction) = (Lines::default(), Reaction::new());
+                text.as_bytes().chunks(size).for_each(|chunk| lines.push(false, chunk, &mut reaction));
+                assert_eq!(reaction.directives, ["mark holds".into(), format!("result {result}")], "{dots}, {size}");
+                assert_eq!(reaction.log.concat(), ".".repeat(dots.min(MAX_LINE)));
+            }
+        }
+    }
 }

@@ -1,5 +1,6 @@
 //! What a client's processes are given, and what they do about it.
 
+use std::collections::BTreeMap;
 use std::fmt;
 
 /// Numbers a client's connections in the order in which it opens them.
@@ -43,10 +44,20 @@ pub struct Reaction {
     pub directives: Vec<String>,
     /// Its other output.
     pub log: Vec<String>,
+    /// How often it has printed each other line on standard output.
+    pub printed: BTreeMap<String, u32>,
+    /// The first report of a thread that has died of an exception.
+    pub uncaught: Option<String>,
     pub rest: Rest,
 }
 
 impl Reaction {
+    /// A turn in which nothing has happened yet.
+    pub fn new() -> Self {
+        let (events, directives, log, printed, uncaught) = Default::default();
+        Self { events, directives, log, printed, uncaught, rest: Rest::Started }
+    }
+
     /// Whether two runs did the same. Logs may contain addresses and durations.
     pub fn matches(&self, other: &Self) -> bool {
         (&self.events, &self.directives, &self.rest) == (&other.events, &other.directives, &other.rest)

@@ -9,7 +9,11 @@ pub use crate::automaton::classes::Effort;
 pub use crate::automaton::table::{End, Faults, NodeId};
 pub use crate::automaton::{Automaton, Step, local_ops};
 pub use crate::client::context::{Context, JoinHandle, SimResource};
+#[doc(hidden)]
+pub use crate::client::holders::HOLDER_MARKS;
 pub use crate::client::observation::{Obs, OpView, Unread};
+#[doc(hidden)]
+pub use crate::client::output::Output;
 pub use crate::client::stores::{SimDocuments, SimHashTable, SimQueues, SimSearch};
 pub use crate::client::zookeeper::{SimWatch, SimZooKeeper};
 pub use crate::runner::error::ProgramError;
@@ -20,6 +24,8 @@ pub use crate::runner::state::{Mark, NodeKey, Outcome};
 /// What a host runtime, such as the one in `overtake-host`, needs from the simulator.
 pub mod machine {
     pub use crate::client::current::{inside, log, outside};
+    #[doc(hidden)]
+    pub use crate::client::current::{print, report_uncaught};
     pub use crate::client::real_servers::RealServers;
     #[doc(hidden)]
     pub use crate::client::remote::{LocalStep, Remote};

@@ -13,17 +13,30 @@ fn told(client: &ClientView<'_>, mark: &str) -> String {
     }
 }
 
+/// Each client with each of its marks as a holder. One process may have several holders.
+fn holders<'a>(view: &View<'a>) -> impl Iterator<Item = (ClientView<'a>, &'static str)> + use<'a> {
+    view.clients().flat_map(|client| client.holder_marks().map(move |mark| (client, mark)))
+}
+
+fn live_holders<'a>(view: &View<'a>) -> impl Iterator<Item = (ClientView<'a>, &'static str)> {
+    holders(view).filter(|(client, mark)| has_live_mark(view, client, mark))
+}
+
+/// Names one of the holders in a client's process.
+fn holder(client: &ClientView<'_>, mark: &str) -> String {
+    if mark == "holds" { told(client, mark) } else { format!("another task of {}", told(client, mark)) }
+}
+
 /// Mutual exclusion: at most one client carries the mark `holds`. On ZooKeeper, a client whose node is gone does not
-/// count.
+/// count. Production code that sets the mark again before it removes it counts twice.
 ///
 /// Source: the lock recipe, “Distributed Locks with ZooKeeper”, section 2: the lowest number holds the lock.
 pub fn at_most_one_live_holder() -> Property {
     Property::always("at most one live holder", "ZooKeeper recipes: Locks", |view| {
-        let holders = || view.clients().filter(|c| has_live_mark(view, c, "holds"));
-        if holders().count() < 2 {
+        if live_holders(view).count() < 2 {
             return Ok(());
         }
-        let holders: Vec<String> = holders().map(|c| told(&c, "holds")).collect();
+        let holders: Vec<String> = live_holders(view).map(|(client, mark)| holder(&client, mark)).collect();
         Err(format!("{} hold the lock at the same time", holders.join(" and ")))
     })
     .seen_to_fail()
@@ -38,8 +51,7 @@ pub fn at_most_one_believer() -> Property {
         "at most one client believes it holds the lock",
         "Kleppmann 2016: pause between grant and use",
         |view| {
-            let holders: Vec<String> =
-                view.clients().filter(|c| c.is_marked("holds")).map(|c| told(&c, "holds")).collect();
+            let holders: Vec<String> = holders(view).map(|(client, mark)| holder(&client, mark)).collect();
             match holders.len() {
                 0 | 1 => Ok(()),
                 _ => Err(format!("{} both believe that they hold the lock", holders.join(" and "))),
@@ -145,7 +157,7 @@ pub fn nobody_takes_anothers_key() -> Property {
 /// Source: Curator `InterProcessSemaphoreV2`; semantics of a semaphore.
 pub fn no_more_live_leases_than(permits: usize) -> Property {
     Property::always("no more leases than permits", "Curator InterProcessSemaphoreV2", move |view| {
-        let holders: Vec<&str> = view.clients().filter(|c| has_live_mark(view, c, "holds")).map(|c| c.name()).collect();
+        let holders: Vec<&str> = live_holders(view).map(|(client, _)| client.name()).collect();
         match holders.len() <= permits {
             true => Ok(()),
             false => Err(format!("{} hold a lease at the same time, {permits} may", holders.join(" and "))),
@@ -161,7 +173,7 @@ pub fn no_more_live_leases_than(permits: usize) -> Property {
 /// Source: semantics of a semaphore: a release lets a waiter in, whichever lease is released.
 pub fn no_waiter_beside_a_free_permit(permits: usize) -> Property {
     Property::at_rest("nobody waits while a permit is free", "Curator InterProcessSemaphoreV2", move |view| {
-        let held = view.clients().filter(|c| has_live_mark(view, c, "holds")).count();
+        let held = live_holders(view).count();
         match view.clients().find(|c| c.is_marked("wants")) {
             Some(waiter) if held < permits => {
                 Err(format!("{} waits forever, and only {held} of {permits} permits are held", waiter.name()))

@@ -143,8 +143,7 @@ impl Instance {
     /// Runs the processes in turn until all are idle.
     pub fn take_turn(&mut self, turn: &Turn) -> Result<Reaction, Refusal> {
         turn.events.iter().for_each(|event| self.deliver(event));
-        let mut reaction =
-            Reaction { events: Vec::new(), directives: Vec::new(), log: Vec::new(), rest: Rest::Started };
+        let mut reaction = Reaction::new();
         let (mut patience, mut at, mut settled) = (Patience::new(), 0, 0);
         while settled < self.processes.len() {
             at %= self.processes.len();

@@ -6,7 +6,7 @@ use std::sync::atomic::Ordering;
 use super::bind::Bind;
 use super::table::{Faults, Launch, NodeId, Table};
 use super::{Automaton, Step};
-use crate::client::observation::Obs;
+use crate::client::observation::{Obs, OpView};
 use crate::runner::history::Naming;
 use crate::runner::process::LocalTime;
 use crate::runner::{Program, Reordering};
@@ -81,6 +81,22 @@ impl Automaton {
     #[doc(hidden)]
     pub fn verify_on(&self, threads: usize) {
         self.table.tree.iter().for_each(|tree| tree.threads.store(threads, Ordering::Relaxed));
+    }
+
+    /// Merges the states of clients that have ended, whatever they have printed.
+    #[doc(hidden)]
+    pub fn forget_printed(&self) {
+        self.table.tree.iter().for_each(|tree| tree.keeps_printed.store(false, Ordering::Relaxed));
+    }
+
+    /// Whether any client has asked a server for something.
+    #[doc(hidden)]
+    pub fn has_requests(&self) -> bool {
+        let is_request = |op: &OpView| match op {
+            OpView::Call(call, _) => !call.only_closes(),
+            op => matches!(op, OpView::Request(..) | OpView::Effect(_)),
+        };
+        (0..self.len() as NodeId).any(|id| self.node(id).ops.iter().any(is_request))
     }
 
     /// The number of reorderings that were seen to matter.

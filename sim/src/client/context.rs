@@ -23,6 +23,9 @@ use crate::base::fenced_write::Effect;
 use crate::names::{Text, many_ids, who};
 use crate::stores::deployment::ServerKind;
 
+/// A result travels from a process to the checker as the value of this mark.
+const RESULT: &str = "(result)";
+
 /// Gives a client access to servers, time, randomness, tasks and marks.
 #[derive(Clone)]
 pub struct Context {
@@ -42,11 +45,38 @@ impl Context {
         sandbox::wiped(|| {
             let mut value = value.as_bytes().to_vec();
             current::inside(&mut value);
-            self.set_mark(name, Some(Text::from_bytes(&value)));
+            match name {
+                RESULT => self.add_result(String::from_utf8_lossy(&value).into()),
+                _ => self.set_mark(name, Some(Text::from_bytes(&value))),
+            }
         });
     }
 
+    /// Declares what this client tells its caller, such as `"paid out 80"`. It may be called several times.
+    ///
+    /// The results of all clients and the final data must then be those of one serial order of the clients. Only a
+    /// client that fails, crashes or ends with the mark `"skipped"` may be left out of that order. This needs
+    /// production code.
+    pub fn result(&self, result: impl std::fmt::Display) {
+        self.mark_with(RESULT, &result.to_string());
+    }
+
+    fn add_result(&self, result: String) {
+        let mut inner = self.inner.borrow_mut();
+        if inner.learnt.is_none() && inner.real.is_none() {
+            Refusal::unsupported(
+                "a model declares a result, but only production code is compared with serial orders",
+                "set a mark with `mark_with`, and read it in a property",
+            )
+            .raise();
+        }
+        inner.logged.push(format!("result: {result}"));
+        inner.output.results.push(result);
+    }
+
     /// Sets a mark that properties can read.
+    ///
+    /// In production code, each call for `"holds"` counts as another holder, and needs its own [`unmark`](Self::unmark).
     pub fn mark(&self, name: &'static str) {
         if let Some(link) = &self.inner.borrow().link {
             return link.remote.mark(name, None);
@@ -59,11 +89,13 @@ impl Context {
         if let Some(link) = &self.inner.borrow().link {
             return link.remote.unmark(name);
         }
-        self.inner.borrow_mut().marks.remove(name);
+        let mut inner = self.inner.borrow_mut();
+        inner.name_to_unmark(name).into_iter().for_each(|name| _ = inner.marks.remove(name));
     }
 
     fn set_mark(&self, name: &'static str, value: Option<Text>) {
         let mut inner = self.inner.borrow_mut();
+        let name = inner.name_to_mark(name);
         sandbox::simulator(|| inner.marks.insert(name, value));
     }
 

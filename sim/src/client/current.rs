@@ -7,6 +7,7 @@ use overtake_recipes::Environment;
 
 use super::context::Context;
 use super::operations::Inner;
+use super::output::Output;
 use super::uuids;
 
 /// Replaces the current client's random UUIDs with its unique ids, in outgoing data or a mark.
@@ -24,6 +25,22 @@ pub fn outside(frame: &mut [u8]) {
 /// Records a line that the client has logged, for counterexamples.
 pub fn log(line: String) {
     RUNNING.with_borrow(|running| running.iter().for_each(|inner| inner.borrow_mut().logged.push(line.clone())));
+}
+
+/// Records that the client has printed a line on standard output so many times.
+pub fn print(line: String, times: u32) {
+    with_output(|output| *output.printed.entry(line).or_default() += times);
+}
+
+/// Records the report of a thread that has died of an exception.
+pub fn report_uncaught(report: String) {
+    with_output(|output| _ = output.uncaught.get_or_insert(report));
+}
+
+fn with_output(change: impl FnOnce(&mut Output)) {
+    if let Some(inner) = RUNNING.with_borrow(Clone::clone) {
+        change(&mut inner.borrow_mut().output);
+    }
 }
 
 thread_local! {

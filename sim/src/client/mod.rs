@@ -3,9 +3,11 @@
 pub(crate) mod clock;
 pub mod context;
 pub mod current;
+pub(crate) mod holders;
 pub mod learnt;
 pub mod observation;
 pub mod operations;
+pub(crate) mod output;
 pub(crate) mod real_servers;
 mod redis;
 pub(crate) mod remote;

@@ -13,6 +13,7 @@ use smallvec::SmallVec;
 use super::clock::{self, SharedClock};
 use super::learnt::Learnt;
 use super::observation::{Obs, OpView, Unread};
+use super::output::Output;
 use super::real_servers::RealServers;
 use super::remote::Link;
 use super::uuids;
@@ -92,6 +93,9 @@ pub(crate) struct Inner {
     pub slot: usize,
     pub ops: Vec<OpState>,
     pub marks: BTreeMap<&'static str, Option<Text>>,
+    /// How often the mark `holds` is set, under the shared clock.
+    pub holders: usize,
+    pub output: Output,
     /// Whether the task being polled is a background task.
     pub in_background: bool,
     /// Whether at some point only background tasks were left.

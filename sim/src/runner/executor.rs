@@ -18,6 +18,7 @@ use crate::client::clock::SharedClock;
 use crate::client::context::Context;
 use crate::client::observation::Obs;
 use crate::client::operations::{Code, Inner, Kind, Task};
+use crate::client::output::SharedOutput;
 use crate::names::{PER_CLIENT, who};
 
 /// How tokio's panic begins outside a runtime.
@@ -257,6 +258,7 @@ impl<'a> Execution<'a> {
             drawn: if ended { 0 } else { inner.drawn as u8 },
             ring: if ended { 0 } else { inner.ring },
             unpolled: Unpolled(!wakers::woken().is_empty()),
+            output: SharedOutput::new(&inner.output, self.outcome.is_some(), !spec.naming.literal_numbers),
             since: if spec.naming.count_requests { inner.since.min(15) } else { 0 },
         }
     }

@@ -7,6 +7,7 @@ use smallvec::SmallVec;
 
 use super::snapshot::{Image, Value};
 use crate::client::observation::{Obs, OpView};
+use crate::client::output::{Output, SharedOutput};
 use crate::names::{Id, OwnerId, Text, VisitIds};
 use crate::stores::Call;
 
@@ -59,6 +60,7 @@ pub struct NodeKey {
     pub ring: u16,
     /// Tasks are woken, and not yet polled.
     pub unpolled: Unpolled,
+    pub(crate) output: SharedOutput,
 }
 
 /// Whether tasks are woken, and not yet polled.
@@ -95,6 +97,7 @@ impl NodeKey {
             since: 0,
             ring: 0,
             unpolled: Unpolled(false),
+            output: SharedOutput::default(),
         }
     }
 
@@ -121,7 +124,8 @@ impl NodeKey {
             Outcome::Failed(why) => format!("returns the error {why:?}"),
             Outcome::Panicked(why) => format!("panics with {why:?}"),
         });
-        let parts: Vec<String> = ops.chain(marks).chain(outcome).collect();
+        let results = self.output().results.iter().map(|result| format!("has declared the result {result:?}"));
+        let parts: Vec<String> = ops.chain(marks).chain(results).chain(outcome).collect();
         if parts.is_empty() { "waits forever".into() } else { parts.join(" and ") }
     }
 
@@ -133,8 +137,15 @@ impl NodeKey {
             ops: self.ops.clone(),
             marks: self.marks.clone(),
             outcome: self.outcome.clone(),
+            output: self.output.clone(),
             ..*self
         }
+    }
+
+    /// What the client has told its caller.
+    #[doc(hidden)]
+    pub fn output(&self) -> &Output {
+        self.output.get()
     }
 
     /// The value of a mark; `None` when it is not set.

@@ -13,6 +13,7 @@ pub mod deployment;
 pub mod dht;
 pub mod documents;
 mod handover;
+mod locks;
 pub mod messages;
 mod records;
 pub mod redis;
@@ -375,6 +376,16 @@ impl Call {
     /// Whether the server may keep the caller waiting for as long as nothing happens.
     pub(crate) fn may_block(&self) -> bool {
         matches!(self, Self::Redis(_) | Self::Queues(_))
+    }
+
+    /// How many independent requests for data the call has. One that waits for an event does not count.
+    pub(crate) fn requests(&self) -> usize {
+        if let Self::Redis(request) = self { request.requests() } else { 1 }
+    }
+
+    /// Whether the call only tells the server that a connection is closed.
+    pub(crate) fn only_closes(&self) -> bool {
+        matches!(self, Self::Redis(redis::Request { ask: redis::Ask::Close { .. }, .. }))
     }
 
     /// Whether the two calls go to different servers of the same kind.

@@ -42,12 +42,12 @@ pub use intern::{Interner, Memo, prefetch};
 #[doc(hidden)]
 pub use server_data::ServerData;
 #[doc(hidden)]
-pub use solo::{Ending, Solo, SoloRun};
+pub use solo::{Ending, Interleavings, Measures, Solo, SoloRun};
 pub use step::{Step, StepKind};
 pub use view::{ClientView, View};
 
 use crate::names::who;
-use crate::program::{Automaton, Effort, Faults, Naming, Program, ProgramError};
+use crate::program::{Automaton, Effort, End, Faults, Naming, Program, ProgramError};
 use crate::stores::{Inner, Stores};
 use crate::zookeeper::ZooKeeper;
 use crate::zookeeper::ensemble::{Ensemble, Quirks};
@@ -211,22 +211,28 @@ impl World {
     /// If there are more than [`MOST_CLIENTS`] clients or none, or if faults that break a connection are
     /// allowed in a world without zxids.
     pub fn new(setup: Setup) -> Self {
-        Self::build(setup, None)
+        Self::build(setup, None, None)
     }
 
     /// Like [`new`](Self::new), with one clock for clients and servers. Every program's runner must support that.
     #[doc(hidden)]
-    pub fn with_clock(mut setup: Setup, bounds: TimeBounds) -> Self {
+    pub fn with_clock(setup: Setup, bounds: TimeBounds) -> Self {
+        Self::with_clock_until(setup, bounds, None)
+    }
+
+    /// Like [`with_clock`](Self::with_clock). The end applies to the starts of the programs, too.
+    #[doc(hidden)]
+    pub fn with_clock_until(mut setup: Setup, bounds: TimeBounds, end: Option<End>) -> Self {
         let declared = setup.stores.clone();
         setup.stores.start_clocks(clock::START);
-        let mut world = Self::build(setup, Some(bounds));
+        let mut world = Self::build(setup, Some(bounds), end);
         world.setup.stores = declared;
         let start = clock::Clock::new(world.setup.clients.len());
         world.initial.push(world.timekeeping().clocks.intern(start));
         world
     }
 
-    fn build(setup: Setup, bounds: Option<TimeBounds>) -> Self {
+    fn build(setup: Setup, bounds: Option<TimeBounds>, end: Option<End>) -> Self {
         assert!(
             (1..=MOST_CLIENTS).contains(&setup.clients.len()),
             "a world has 1 to {MOST_CLIENTS} clients, this one has {}",
@@ -252,7 +258,9 @@ impl World {
             setup.programs.iter().map(|it| it.clone().with_stores(&setup.stores, repeats, duplicates)).collect();
         let new = if bounds.is_some() { Automaton::with_shared_clock } else { Automaton::new };
         let automaton = new(programs, setup.naming, restarts, dht, faults);
-        Self { timekeeping: bounds.map(clock::Timekeeping::new), ..Self::with(setup, automaton) }
+        end.into_iter().for_each(|end| automaton.ends(end));
+        let timekeeping = bounds.map(Selection::unlimited).map(clock::Timekeeping::new);
+        Self { timekeeping, ..Self::with(setup, automaton) }
     }
 
     /// Returns a copy of the world in which equivalent client states are merged. Returns `None` if the equivalence

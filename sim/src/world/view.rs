@@ -8,7 +8,7 @@ use super::clock::Phase;
 use super::services::Services;
 use super::{Budget, CRASHED, Client, Fault, Flight, Frame, LateCall, Link, World};
 use crate::names::{OwnerId, Text};
-use crate::program::{NodeKey, OpView, Outcome};
+use crate::program::{HOLDER_MARKS, NodeKey, OpView, Outcome, Output};
 use crate::stores::{Call, Progress, Stores, inside, outside, redis};
 use crate::world::looks::{self, Named};
 use crate::world::resource::Resource;
@@ -208,6 +208,12 @@ impl<'a> View<'a> {
         Duration::from_millis(self.world.clock(self.words).map_or(0, |clock| clock.now))
     }
 
+    /// How many inputs the run has handled in another order of tasks or threads.
+    #[doc(hidden)]
+    pub fn reorderings(&self) -> u8 {
+        self.world.clock(self.words).map_or(0, |clock| clock.reorderings)
+    }
+
     /// The faults that can still be injected.
     pub fn budget(&self) -> Budget {
         Budget::unpack((self.words[0], self.services().faults))
@@ -347,6 +353,20 @@ impl<'a> ClientView<'a> {
     /// How the program ended, if it has.
     pub fn outcome(&self) -> Option<&'a Outcome> {
         self.stands()?.outcome.as_ref()
+    }
+
+    /// What the client has told its caller; `None` if it has crashed.
+    #[doc(hidden)]
+    pub fn output(&self) -> Option<&'a Output> {
+        Some(self.stands()?.output())
+    }
+
+    /// The marks of the holders in the client's process: `holds`, and one more for each time that production code has
+    /// set that again.
+    #[doc(hidden)]
+    pub fn holder_marks(&self) -> impl Iterator<Item = &'static str> + use<'a> {
+        looks::mark(HOLDER_MARKS[0]);
+        self.marks().filter(|mark| HOLDER_MARKS.contains(mark))
     }
 
     /// The number of requests since the last event or change of marks, up to 15. This is 0 unless the scenario counts

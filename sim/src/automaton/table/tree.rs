@@ -131,6 +131,8 @@ pub(in crate::automaton) struct Tree {
     pub max_reorderings: AtomicUsize,
     /// How many processes may be verified at once.
     pub threads: AtomicUsize,
+    /// Whether clients that have ended differ by the lines that they have printed.
+    pub keeps_printed: AtomicBool,
 }
 
 impl Tree {
@@ -146,6 +148,7 @@ impl Tree {
             sites: Mutex::default(),
             max_reorderings: AtomicUsize::new(1),
             threads: AtomicUsize::new(1),
+            keeps_printed: AtomicBool::new(true),
             setups: programs.iter().map(|program| program.setup()).collect(),
             max_parked: if shares_statics { 0 } else { (io::max_descriptors() / 2 / DESCRIPTORS).min(MAX_PARKED) },
         }
@@ -373,6 +376,9 @@ impl Table {
         (history, process): (History, Box<dyn Process>),
         mut report: RunReport,
     ) -> Result<Edge, ProgramError> {
+        if !self.tree().keeps_printed.load(Ordering::Relaxed) {
+            report.key.output.forget_printed();
+        }
         let (vertex, time, logged) =
             (growth.vertices.len() as VertexId, report.time, std::mem::take(&mut report.logged));
         let numbers = (&history.seq[..], &history.zxid[..], &history.who[..]);

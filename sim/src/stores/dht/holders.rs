@@ -5,12 +5,14 @@ use overtake_recipes::client::stores::dht::{Expiration, Node, Updated};
 use super::node::{NodeState, order};
 use super::{HashTable, Request, Response};
 use crate::names::{Id, OwnerId, Text, VisitIds};
+use crate::stores::locks::Locks;
 use crate::stores::seized::Seized;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(super) struct Holders {
     held: Vec<HeldKey>,
     seized: Option<Seized>,
+    locks: Locks,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -35,6 +37,14 @@ impl HashTable {
         self.holders.as_ref().expect("the hash table needs .tracking_holders()").seized.as_ref()
     }
 
+    pub(in crate::stores) fn locks(&self) -> Option<&Locks> {
+        Some(&self.holders.as_ref()?.locks)
+    }
+
+    pub(in crate::stores) fn locks_mut(&mut self) -> Option<&mut Locks> {
+        Some(&mut self.holders.as_mut()?.locks)
+    }
+
     pub(crate) fn has_held_key(&self) -> bool {
         self.holders.as_ref().is_some_and(|holders| !holders.held.is_empty())
     }
@@ -47,6 +57,14 @@ impl Holders {
         self.seized = None;
         if matches!(reply, Response::Was(false) | Response::Updated(Updated::Moved | Updated::Absent)) {
             return;
+        }
+        match request {
+            _ if !self.locks.is_tracked() => {}
+            Put(_, key, ..) => self.locks.insert(&key.to_bytes().into()),
+            Increment(_, key, ..) | Append(_, key, ..) | Prepend(_, key, ..) => {
+                self.locks.remove(&key.to_bytes().into());
+            }
+            _ => {}
         }
         let node = request.node();
         let (keys, how) = match request {

@@ -178,9 +178,7 @@ impl Turn<'_> {
     /// Carries out a command inside this one.
     pub fn call(&mut self, command: &[Data], within: Within) -> Reply {
         let spec = table::find(command).expect("it was looked up before");
-        self.redis.note_command(self.me, command, within);
-        let mut turn = Turn { redis: self.redis, me: self.me, words: command, within, ready: None };
-        match (spec.run)(&mut turn) {
+        match self.redis.carry_out(self.me, spec, command, within) {
             Ok(reply) => reply,
             Err(Stop::Error(why)) => {
                 self.redis.record_failure(command);
@@ -218,6 +216,7 @@ impl Redis {
     pub fn command(&mut self, of: ConnectionId, command: &[Data]) -> Option<Reply> {
         let me = self.connect(of);
         self.transient.unsupported = None;
+        self.transient.created.clear();
         let done = self.run(me, command);
         let reply = match done {
             Ok(reply) => Some(reply),
@@ -279,8 +278,7 @@ impl Redis {
             }
             return Ok(Reply::Status("QUEUED".into()));
         }
-        self.note_command(me, command, Within::Nothing);
-        (spec.run)(&mut Turn { redis: self, me, words: command, within: Within::Nothing, ready: None })
+        self.carry_out(me, spec, command, Within::Nothing)
     }
 
     /// Whether the command affects neither data nor other connections.

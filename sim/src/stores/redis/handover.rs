@@ -8,7 +8,7 @@ impl Redis {
     pub(in crate::stores) fn forget_clients(&mut self) {
         // As for a key that is there from the start.
         self.items_mut().for_each(|item| item.holder = item.holder.and(Some(OwnerId::MAX)));
-        (self.connections, self.waiting, self.dead, self.seized) = Default::default();
+        (self.connections, self.waiting, self.dead, self.seized, self.locks) = Default::default();
         if self.has_replica() {
             self.replica = Replica::Follows;
         }

@@ -4,6 +4,7 @@
 //! connections' commands can run between them. A key expires in a step of its own. Without the shared clock, that step
 //! and the timeout of a blocking command can occur at any moment.
 
+mod acquisition;
 mod bits;
 mod client;
 mod connection;
@@ -43,6 +44,7 @@ pub use self::stream::Stream;
 use self::transient::Transient;
 pub use self::value::{Item, Value};
 use super::Value as Stored;
+use super::locks::Locks;
 pub use super::seized::Seized;
 use crate::base::{access_log as looks, glob};
 use crate::heap::STILL;
@@ -81,6 +83,7 @@ pub struct Redis {
     dead: Vec<OwnerId>,
     /// What the last request has taken from another process.
     seized: Option<Seized>,
+    pub(super) locks: Locks,
     /// Connections that somebody wants to be closed; empty in worlds.
     killed: Vec<ConnectionId>,
     /// Settings that were changed, and those with which a replica begins.
@@ -105,6 +108,7 @@ impl Default for Redis {
             ready: Vec::new(),
             dead: Vec::new(),
             seized: None,
+            locks: Locks::default(),
             killed: Vec::new(),
             config: BTreeMap::new(),
             first_config: BTreeMap::new(),
@@ -291,6 +295,7 @@ impl Redis {
         match self.databases[db].insert(key.clone(), item) {
             None => {
                 self.ready.push((db, key.clone()));
+                self.transient.created.extend(self.locks.is_tracked().then(|| (db, key.clone())));
                 self.notify(b'n', "new", db, key);
             }
             Some(before) => self.is_over(db, key, &before),

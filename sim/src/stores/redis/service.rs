@@ -4,7 +4,7 @@ use overtake_recipes::StoreError;
 
 use super::replica::Replica;
 use super::table::find;
-use super::turn::READS;
+use super::turn::{READS, WRITES};
 use super::{Command, ConnectionId, Redis, Reply, Seized, Value, reply};
 use crate::base::fault::Fault;
 use crate::names::{Data, Id, OwnerId, VisitIds};
@@ -22,6 +22,19 @@ pub struct Request {
 }
 
 impl Request {
+    /// The commands that read or write data without blocking. A transaction counts as one.
+    pub(crate) fn requests(&self) -> usize {
+        let Ask::Commands(commands) = &self.ask else { return 0 };
+        let specs = commands.iter().filter(|command| !Redis::may_wait(command)).filter_map(|command| find(command));
+        let mut is_queued = false;
+        let counts = specs.filter(|spec| match spec.name {
+            "multi" | "exec" => std::mem::replace(&mut is_queued, spec.name == "multi"),
+            "watch" => false,
+            _ => !is_queued && spec.is & (READS | WRITES) != 0,
+        });
+        counts.count()
+    }
+
     /// Visits the lists among its replies that a real server has in the order of a hash table.
     pub(crate) fn each_unordered(&self, replies: &mut [Reply], visit: &mut impl FnMut(&mut [Reply])) {
         let Ask::Commands(commands) = &self.ask else { return };

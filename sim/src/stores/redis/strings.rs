@@ -176,6 +176,7 @@ fn set_many(turn: &mut Turn<'_>, only_new: bool) -> Done {
 fn replace(turn: &mut Turn<'_>, value: Data, event: &str) {
     let key = turn.key();
     let deadline = turn.item(key).and_then(|item| item.deadline);
+    turn.redis.locks.remove(key);
     turn.put(key, value.into(), deadline);
     turn.changed(b'$', event, key);
 }

@@ -20,6 +20,8 @@ pub(super) struct Transient {
     pub deadlines: Option<BTreeSet<(i64, Data)>>,
     /// The keys written in each database while [tracking](Redis::track_writes) is on.
     pub writes: Option<Box<Writes<Key>>>,
+    /// The keys that the current command has created, if locks are tracked.
+    pub created: Vec<Key>,
 }
 
 impl PartialEq for Transient {

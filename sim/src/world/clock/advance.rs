@@ -6,18 +6,14 @@ use super::idle::{Instant, Poll, Round};
 use super::scene::world_time;
 use super::selection::lower;
 use super::{ClientClock, Phase, START, Scene, Selection, Snapshot};
-use crate::program::Obs;
 use crate::stores::clock::Expiring;
-use crate::world::calls::caller;
-use crate::world::{Client, Fault, World};
+use crate::world::{Fault, World};
 
 /// Work without a stated bound may always end after this long, and later only when a timer makes an instant busy.
 const USUAL_WORK: u64 = 60_000;
 /// How many probes a `work()` step gets, and how far apart they are at least.
 const MAX_PROBES: u64 = 16;
 const MIN_PROBE_SPACING: u64 = 1_000;
-/// How late a client's timer fires in the test for a stall.
-const FAR_FUTURE: u64 = 3_600_000;
 /// This many idle instants cost as much as one observation of a client.
 const INSTANTS_PER_OBSERVATION: u32 = 8;
 
@@ -153,14 +149,14 @@ impl Scene<'_> {
             }
             if idle >= next_test && !self.has_deadline_within_reach(time, idle) {
                 next_test = 2 * idle;
-                if scene.has_stalled() {
+                if scene.has_stalled(self.pace(time, idle)) {
                     lower(&mut world.cuts_mut().stalled, time);
                     drop(scene);
                     advance.to.clock.is_stalled = true;
                     return Some(());
                 }
             }
-            if idle >= Selection::MAX_IDLE {
+            if idle >= selection.max_idle {
                 world.cuts_mut().cut_at(time);
                 return None;
             }
@@ -275,42 +271,16 @@ impl Scene<'_> {
         self.slots().any(is_pending)
     }
 
-    /// Whether something that was pending in this state comes after `time`, and soon enough at the pace so far.
-    fn has_deadline_within_reach(&self, time: u64, idle: u32) -> bool {
-        let pace = (time - self.clock.now) / u64::from(idle - self.clock.idle);
-        let reach = time + pace * u64::from(Selection::MAX_IDLE.saturating_sub(idle));
-        let timers = self.slots().flat_map(|slot| self.timers(slot)).map(|timer| timer.1);
-        self.expiries().chain(timers).any(|deadline| (time + 1..=reach).contains(&deadline))
+    /// The mean distance of the idle instants between this state and `time`.
+    fn pace(&self, time: u64, idle: u32) -> u64 {
+        (time - self.clock.now) / u64::from(idle - self.clock.idle)
     }
 
-    /// Whether the clients would still be idle in the far future, when their long timeouts and the TTLs are over.
-    fn has_stalled(&self) -> bool {
-        let (world, automaton, mut future) = (self.world, &self.world.automaton, self.snapshot());
-        let may_renew = |holder, slot: usize| {
-            self.clock.clients[slot].has_polled && holder == Some(caller(slot, self.clients[slot].lives))
-        };
-        for deadline in self.services.stores.deadlines() {
-            if !self.slots().any(|slot| may_renew(deadline.holder, slot)) {
-                future.services.stores.expire(&deadline.what);
-            }
-        }
-        for (slot, client) in future.clients.iter_mut().enumerate() {
-            let Some((timer, _)) = self.timers(slot).min_by_key(|timer| timer.1) else { continue };
-            // A client that misses its heartbeats would react to that.
-            let lateness = if self.clock.clients[slot].sessions.is_empty() { FAR_FUTURE } else { 0 };
-            client.node = automaton.prepare(client.node, self.clock.now - self.origin(slot) + lateness, None);
-            client.observe(automaton, Obs::Fire(timer));
-            if world.visible_print(client) != world.visible_print(self.clients[slot]) {
-                return false;
-            }
-        }
-        // Each client goes on from its own time.
-        let local = |client: &Client| automaton.local_time(client.node).map_or(0, |time| time.now);
-        future.clock.now = future.clients.iter().map(local).max().unwrap_or_default();
-        for (clock, client) in future.clock.clients.iter_mut().zip(&future.clients) {
-            clock.origin = future.clock.now - local(client);
-        }
-        !matches!(world.run_instant(self.selection, &mut future), Instant::Busy)
+    /// Whether something that was pending in this state comes after `time`, and soon enough at the pace so far.
+    fn has_deadline_within_reach(&self, time: u64, idle: u32) -> bool {
+        let reach = time + self.pace(time, idle) * u64::from(Selection::MAX_IDLE.saturating_sub(idle));
+        let timers = self.slots().flat_map(|slot| self.timers(slot)).map(|timer| timer.1);
+        self.expiries().chain(timers).any(|deadline| (time + 1..=reach).contains(&deadline))
     }
 
     /// Records how long work without a stated bound has been able to last.

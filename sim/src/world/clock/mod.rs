@@ -13,6 +13,7 @@ mod event;
 mod idle;
 mod scene;
 mod selection;
+mod stall;
 mod state;
 
 use std::sync::{Arc, Mutex, MutexGuard, RwLock};
@@ -39,16 +40,8 @@ pub(super) struct Timekeeping {
 }
 
 impl Timekeeping {
-    pub fn new(bounds: TimeBounds) -> Self {
-        let selection = RwLock::new(Arc::new(Selection::unlimited(bounds)));
-        Self { clocks: Interner::default(), selection, cuts: Mutex::default() }
-    }
-
-    /// For a client that runs alone, with this patience or else the highest.
-    pub fn solo(patience: Option<u32>) -> Self {
-        let mut selection = Selection::unlimited(TimeBounds::default());
-        selection.patience = patience.unwrap_or(selection.patience);
-        Self { selection: RwLock::new(Arc::new(selection)), ..Self::new(TimeBounds::default()) }
+    pub fn new(selection: Selection) -> Self {
+        Self { clocks: Interner::default(), selection: RwLock::new(Arc::new(selection)), cuts: Mutex::default() }
     }
 }
 

@@ -34,8 +34,10 @@ impl TimeBounds {
 pub struct Selection {
     /// The scenario's bounds.
     pub bounds: TimeBounds,
-    /// The observations of each client, outside idle instants.
+    /// The observations of each client outside idle instants, beyond its length.
     pub depth: u16,
+    /// By slot, the observations that a client needs to end alone. A missing one is 0.
+    pub lengths: Vec<u16>,
     /// How many clients may start late, and how many `work()` steps may take time.
     pub long_waits: u8,
     /// Whether that is also so in a run with a pause.
@@ -44,6 +46,10 @@ pub struct Selection {
     pub wait_idle: u32,
     /// After how many idle instants a run in which nothing else is pending has stalled.
     pub patience: u32,
+    /// How many idle instants the test for a stall looks ahead.
+    pub foresight: u32,
+    /// A run is cut after this many idle instants in a row, unless a stated bound ends them.
+    pub max_idle: u32,
     /// How many inputs may be handled in another order of tasks or `select!` branches.
     pub reorderings: u8,
     /// Whether those are offered everywhere, and not only where they were seen to matter.
@@ -65,8 +71,12 @@ pub struct Selection {
 impl Selection {
     /// The highest [`patience`](Self::patience) and [`wait_idle`](Self::wait_idle).
     pub const MAX_PATIENCE: u32 = 1024;
-    /// A run is cut after this many idle instants in a row, unless a stated bound ends them.
+    /// The highest [`foresight`](Self::foresight). With a heartbeat each second, it covers the longest timer of Node.
+    pub const MAX_FORESIGHT: u32 = 2_500_000;
+    /// The [`max_idle`](Self::max_idle) of a search whose clients are never idle when they run alone.
     pub const MAX_IDLE: u32 = 2 * Self::MAX_PATIENCE;
+    /// That of a client that runs alone.
+    pub const MAX_IDLE_ALONE: u32 = 8 * Self::MAX_IDLE;
     /// Any run is cut after this many.
     pub(super) const MAX_BOUNDED_IDLE: u32 = 1 << 17;
 
@@ -76,10 +86,13 @@ impl Selection {
         Self {
             bounds,
             depth: u16::MAX,
+            lengths: Vec::new(),
             long_waits: u8::MAX,
             waits_beside_pauses: true,
             wait_idle: Self::MAX_PATIENCE,
             patience: Self::MAX_PATIENCE,
+            foresight: Self::MAX_FORESIGHT,
+            max_idle: Self::MAX_IDLE + Self::MAX_IDLE_ALONE,
             reorderings: 1,
             reorders_everywhere: false,
             overtakes: None,
@@ -90,6 +103,11 @@ impl Selection {
             max_observed: u64::MAX,
         }
     }
+
+    /// The observations after which the client at this slot is not followed.
+    pub fn max_steps(&self, slot: usize) -> u16 {
+        self.depth.saturating_add(self.lengths.get(slot).copied().unwrap_or(0))
+    }
 }
 
 /// What a search has left out under its [`Selection`].
@@ -98,6 +116,10 @@ impl Selection {
 pub struct Cuts {
     /// A client has reached the bound on its observations.
     pub depth: bool,
+    /// The lowest of the bounds that were reached so.
+    pub steps: Option<u16>,
+    /// A request that nobody waits for could not arrive, because the longest pause was over.
+    pub late_requests: bool,
     /// The earliest time at which a run was cut, by that bound, the horizon or too many idle instants.
     pub horizon: Option<u64>,
     /// How often that has happened.

@@ -1,5 +1,7 @@
 //! The part of a state that the clock adds.
 
+use std::hash::{Hash, Hasher};
+
 use smallvec::SmallVec;
 
 use crate::runner::Reordering;
@@ -55,6 +57,18 @@ pub(in crate::world) struct ClientClock {
     pub sessions: SmallVec<[(u8, u64); 1]>,
     /// The future instants that it has written into a store, as in a lock whose value is its deadline.
     pub timestamps: SmallVec<[u64; 1]>,
+    pub abandoned: Abandoned,
+}
+
+/// For each of a client's late calls, since when nobody has waited for it.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(in crate::world) struct Abandoned(pub SmallVec<[u64; 1]>);
+
+/// Hashes break ties between counterexamples, so a client without late calls hashes nothing here.
+impl Hash for Abandoned {
+    fn hash<H: Hasher>(&self, state: &mut H) {
+        self.0.iter().for_each(|since| since.hash(state));
+    }
 }
 
 impl Clock {
@@ -94,6 +108,7 @@ impl ClientClock {
     /// Forgets everything that only a living client needs.
     pub fn retire(&mut self) {
         let (sessions, timestamps) = (std::mem::take(&mut self.sessions), std::mem::take(&mut self.timestamps));
-        *self = Self { sessions, timestamps, skew: self.skew, ..Self::default() };
+        let abandoned = std::mem::take(&mut self.abandoned);
+        *self = Self { sessions, timestamps, abandoned, skew: self.skew, ..Self::default() };
     }
 }

@@ -31,6 +31,7 @@ use super::intern::Memo;
 use super::step::Step;
 use super::symmetry_and_renumbering::Masks;
 use super::{Fault, MOST_CLIENTS, Reductions, World};
+use crate::program::HOLDER_MARKS;
 use crate::zookeeper::counter_was_deleted;
 
 const UNKNOWN: u32 = u32::MAX;
@@ -268,14 +269,24 @@ impl<'w> Engine<'w> {
         1 << at
     }
 
-    /// Counts the clients that carry any of the marks with these bits.
+    /// Counts the clients that carry any of the marks with these bits. Each holder in a process counts.
     #[inline]
     pub fn marked(&mut self, words: &[u32], bits: u32) -> usize {
         let mut count = 0;
         for &cid in &words[2..self.width] {
             count += usize::from(self.hot_client(cid).marks & bits != 0);
         }
-        count
+        if count > 0 && self.selection.is_some() { count + self.further_holders(words, bits) } else { count }
+    }
+
+    fn further_holders(&self, words: &[u32], bits: u32) -> usize {
+        let holds = self.mark_names.iter().position(|name| *name == HOLDER_MARKS[0]);
+        if holds.is_none_or(|at| bits >> at & 1 == 0) {
+            return 0;
+        }
+        let keys =
+            words[2..self.width].iter().filter_map(|cid| self.world.clients.get(*cid).key(&self.world.automaton));
+        keys.flat_map(|key| &key.marks).filter(|mark| HOLDER_MARKS[1..].contains(&mark.0)).count()
     }
 
     /// Calls `emit` with each enabled step and its successor state. Returns the number of those steps that are not

@@ -7,6 +7,7 @@ use super::{Engine, Words};
 use crate::automaton::table::Launch;
 use crate::names::who;
 use crate::world::clock::{ClientClock, Clock, ClockEvent, Phase, START, Scene};
+use crate::world::serve::LATE;
 use crate::world::{Client, Fault, Services, Step, StepKind};
 
 impl Engine<'_> {
@@ -41,6 +42,7 @@ impl Engine<'_> {
         for (slot, own) in clock.clients.iter_mut().enumerate() {
             let client = world.clients.get(next[2 + slot]);
             world.note_session(client, own);
+            note_late_calls(scene.clients[slot], client, step, scene.clock.now, own);
             own.sessions.retain(|(index, _)| services.zookeeper().is_alive(who(slot, (*index).into())));
             if client.key(&world.automaton).is_none_or(|key| key.ended) {
                 own.retire();
@@ -165,6 +167,15 @@ impl Engine<'_> {
         }
         notified
     }
+}
+
+/// Keeps one time for each of the client's late calls. A step completes one of them, or adds some at the end.
+fn note_late_calls(before: &Client, after: &Client, step: Step, now: u64, clock: &mut ClientClock) {
+    let served = (step.arg as u8).checked_sub(LATE).filter(|_| step.kind == StepKind::Call);
+    if let Some(late) = served.filter(|_| after.late_calls.len() < before.late_calls.len()) {
+        clock.abandoned.0.remove(late.into());
+    }
+    clock.abandoned.0.resize(after.late_calls.len(), now);
 }
 
 /// Credits the future instants that a call has written to its client, and forgets those that are gone.

@@ -94,9 +94,11 @@ impl Engine<'_> {
         if all.is_cut {
             let mut cuts = world.cuts_mut();
             cuts.depth = true;
+            let is_spent = |slot: &usize| scene.clock.clients[*slot].steps >= selection.max_steps(*slot);
+            cuts.steps = scene.slots().filter(is_spent).map(|slot| selection.max_steps(slot)).chain(cuts.steps).min();
             cuts.cut_at(scene.clock.now);
             let elapsed = |since: u64| Some(scene.clock.now - since).filter(|elapsed| *elapsed > 0);
-            for slot in scene.slots().filter(|slot| scene.clock.clients[*slot].steps < selection.depth) {
+            for slot in scene.slots().filter(|slot| !is_spent(slot)) {
                 match scene.phase(slot) {
                     Phase::Paused(since) => cuts.in_pause = cuts.in_pause.max(elapsed(since)),
                     _ => cuts.in_work = cuts.in_work.max(scene.work_since(slot).and_then(elapsed)),
@@ -163,7 +165,7 @@ impl TimedSteps {
             }
             _ => Urgency::Urgent,
         };
-        if scene.clock.clients[slot].steps >= scene.selection.depth {
+        if scene.clock.clients[slot].steps >= scene.selection.max_steps(slot) {
             self.is_cut |= urgency != Urgency::Optional;
             return None;
         }
@@ -258,7 +260,15 @@ fn urgency_of_request(scene: &Scene<'_>, slot: usize, step: Step) -> Option<Urge
             let expiry = scene.session_expiry(slot, (step.arg % PER_CLIENT) as u8);
             return expiry.is_none_or(|expiry| expiry <= scene.clock.now).then_some(Urgency::Urgent);
         }
-        (StepKind::Call, Some(late)) if scene.clients[slot].late_calls[late].progress.is_none() => Urgency::Optional,
+        (StepKind::Call, Some(late)) if scene.clients[slot].late_calls[late].progress.is_none() => {
+            let since = scene.clock.clients[slot].abandoned.0.get(late).copied().unwrap_or(scene.clock.now);
+            let is_too_late = scene.clock.now - since > scene.selection.bounds.longest_pause();
+            if is_too_late && scene.selection.trace_instants.is_empty() {
+                scene.world.cuts_mut().late_requests = true;
+                return None;
+            }
+            Urgency::Optional
+        }
         (StepKind::Call, None)
             if matches!(scene.clients[slot].flights[usize::from(step.arg as u8)], Flight::Going(_)) =>
         {

@@ -1,8 +1,17 @@
 //! Runs one program alone and without faults, under the clock, against a copy of some data.
 
+mod interleavings;
+mod measure;
+
+use std::sync::Arc;
+
+pub use self::interleavings::Interleavings;
+pub use self::measure::Measures;
 use super::clock::{Clock, ClockEvent, Timekeeping};
-use super::{Budget, ClientSetup, Engine, Reductions, ServerData, Setup, Step, StepKind, TimeBounds, World};
-use crate::program::{Automaton, Outcome, ProgramError};
+use super::{
+    Budget, ClientSetup, Engine, Reductions, Selection, ServerData, Setup, Step, StepKind, TimeBounds, View, World,
+};
+use crate::program::{Automaton, End, Outcome, Output, ProgramError};
 
 /// Runs the clients of a setup one at a time. All runs share a tree of histories, so a client is only executed where
 /// it reads something new.
@@ -16,6 +25,9 @@ pub struct Solo {
     verifies: bool,
     /// After how many idle instants a client that only polls is taken to poll forever.
     patience: Option<u32>,
+    /// A run is cut when its states together have this many bytes of data more than they began with.
+    max_growth: Option<usize>,
+    end: Option<End>,
 }
 
 /// How a run has ended.
@@ -31,6 +43,7 @@ pub enum Ending {
 
 /// The result of a run.
 #[derive(Clone, Debug)]
+#[non_exhaustive]
 pub struct SoloRun {
     /// How it has ended.
     pub ending: Ending,
@@ -38,6 +51,25 @@ pub struct SoloRun {
     pub data: ServerData,
     /// The lines that it has logged.
     pub logged: Vec<String>,
+    /// What it has told its caller.
+    pub output: Output,
+    /// How long it was.
+    pub measures: Measures,
+}
+
+impl SoloRun {
+    fn of(last: &View<'_>, is_cut: bool) -> Self {
+        let client = last.client(0);
+        let ending = match client.outcome() {
+            Some(outcome) => Ending::Ended(outcome.clone()),
+            None if is_cut => Ending::Cut,
+            None if client.is_polling() => Ending::Hangs("it only keeps polling".into()),
+            None if client.waits_for().is_empty() => Ending::Hangs("nothing can wake it".into()),
+            None => Ending::Hangs(format!("it waits for {}", client.waits_for().join(" and "))),
+        };
+        let output = client.output().cloned().unwrap_or_default();
+        Self { ending, data: ServerData::of(last), logged: Vec::new(), output, measures: Measures::default() }
+    }
 }
 
 impl Solo {
@@ -47,13 +79,26 @@ impl Solo {
     /// Runs the clients of this setup, whose programs must support the shared clock.
     pub fn new(setup: Setup) -> Self {
         let setup = Setup { budget: Budget::NONE, ..setup };
-        Self { setup, automaton: None, is_shared: false, verifies: false, patience: None }
+        Self { setup, automaton: None, is_shared: false, verifies: false, patience: None, max_growth: None, end: None }
     }
 
     /// Runs the clients of a world. If that has a clock, they reuse the histories that its searches have explored.
     pub fn beside(world: &World) -> Self {
         let automaton = world.has_clock().then(|| world.automaton.share());
         Self { is_shared: automaton.is_some(), automaton, ..Self::new(world.setup.clone()) }
+    }
+
+    /// Runs the clients to measure them. Nothing that they reveal changes how a search runs them.
+    ///
+    /// Each state has its own copy of the data, so a run is cut when those have grown by `max_growth` bytes in all.
+    pub fn measuring(mut setup: Setup, max_growth: usize) -> Self {
+        setup.programs.iter_mut().for_each(|program| program.learnt = Arc::default());
+        Self { max_growth: Some(max_growth), ..Self::new(setup) }
+    }
+
+    /// Runs no program after this end.
+    pub fn until(self, end: Option<End>) -> Self {
+        Self { end, ..self }
     }
 
     /// Replays each new history under perturbations, as a search does before a verdict. A program that starts late
@@ -72,12 +117,47 @@ impl Solo {
     /// # Errors
     /// If the program cannot be checked.
     pub fn run(&mut self, slot: usize, data: &ServerData) -> Result<SoloRun, ProgramError> {
+        let max_growth = self.max_growth;
+        self.with_world(slot, data, self.selection(), |world| run_to_end(world, data.now, max_growth))
+    }
+
+    /// Like [`run`](Self::run), in every order of the client's own requests. Returns one run for each outcome in which
+    /// it ends, without log and measures.
+    ///
+    /// # Errors
+    /// If the program cannot be checked.
+    pub fn run_all(
+        &mut self,
+        slot: usize,
+        data: &ServerData,
+        orders: Interleavings,
+    ) -> Result<Vec<SoloRun>, ProgramError> {
+        let mut selection = self.selection();
+        (selection.overtakes, selection.reorderings) = (Some(orders.overtakes), orders.reorderings);
+        (selection.reorders_everywhere, selection.depth) = (true, (Self::MAX_STEPS / 2) as u16);
+        self.with_world(slot, data, selection, |world| interleavings::explore(world, data.now))
+    }
+
+    fn selection(&self) -> Selection {
+        let mut selection = Selection::unlimited(TimeBounds::default());
+        selection.patience = self.patience.unwrap_or(selection.patience);
+        selection.max_idle = Selection::MAX_IDLE_ALONE;
+        selection
+    }
+
+    fn with_world<T>(
+        &mut self,
+        slot: usize,
+        data: &ServerData,
+        selection: Selection,
+        run: impl Fn(&World) -> T,
+    ) -> Result<T, ProgramError> {
         if self.verifies && data.now > 0 {
             self.setup.programs[usize::from(self.setup.clients[slot].program)].learnt.learn_wall_clock();
         }
         loop {
-            let world = self.world(self.setup.clients[slot].clone(), data.clone());
-            let run = run_to_end(&world, data.now);
+            let world = self.world(self.setup.clients[slot].clone(), data.clone(), selection.clone());
+            let result = run(&world);
             if self.verifies {
                 world.automaton.run_again();
             } else if !self.is_shared {
@@ -86,43 +166,53 @@ impl Solo {
             if !self.is_shared {
                 world.automaton.unpark();
             }
-            match world.error() {
-                None => return Ok(run),
-                Some(ProgramError::LearntMore { .. }) if !self.is_shared => self.automaton = None,
-                Some(error) => return Err(error.clone()),
+            let Some(error) = world.error() else { return Ok(result) };
+            if !self.is_shared {
+                self.automaton = None;
+            }
+            if self.is_shared || !matches!(error, ProgramError::LearntMore { .. }) {
+                return Err(error.clone());
             }
         }
     }
 
-    fn world(&mut self, client: ClientSetup, mut data: ServerData) -> World {
+    fn world(&mut self, client: ClientSetup, mut data: ServerData, selection: Selection) -> World {
         data.vacate_first_slot();
         let ServerData { zookeeper, stores, now } = data;
         let setup = Setup { zookeeper, stores, clients: vec![client], ..self.setup.clone() };
-        let bounds = TimeBounds::default();
         let mut world = match &self.automaton {
             Some(automaton) => World::with(setup, automaton.share()),
-            None => World::build(setup, Some(bounds)),
+            None => World::build(setup, Some(selection.bounds), self.end.clone()),
         };
         self.automaton = Some(world.automaton.share());
-        let timekeeping = Timekeeping::solo(self.patience);
+        let timekeeping = Timekeeping::new(selection);
         world.initial.push(timekeeping.clocks.intern(Clock { now, ..Clock::new(1) }));
         World { timekeeping: Some(timekeeping), ..world }
     }
 }
 
-fn run_to_end(world: &World, start: u64) -> SoloRun {
-    let mut engine = Engine::new(world, Reductions::NONE);
+/// The state in which the client has started at this time.
+fn start(engine: &mut Engine<'_>, now: u64) -> Vec<u32> {
     let mut state = engine.initial();
-    if start > 0 {
+    if now > 0 {
         engine.take(&mut state, ClockEvent::Hold.step(0));
         engine.take(&mut state, ClockEvent::Start.step(0));
     }
+    state
+}
+
+fn run_to_end(world: &World, now: u64, max_growth: Option<usize>) -> SoloRun {
+    let mut engine = Engine::new(world, Reductions::NONE);
+    let mut state = start(&mut engine, now);
     let (mut logged, mut enabled) = (world.view(&state).client(0).logged_since(None), Vec::new());
-    let mut is_cut = true;
+    let (mut is_cut, mut measures) = (true, Measures::default());
+    let (first_size, mut growth) = (measure::data_size(world, &state), 0);
     for _ in 0..Solo::MAX_STEPS {
-        if world.view(&state).everybody_is_done() || world.error().is_some() {
+        if world.view(&state).everybody_is_done() || world.error().is_some() || max_growth.is_some_and(|it| growth > it)
+        {
             break;
         }
+        measures.note(world, &state);
         enabled.clear();
         engine.enabled(&state, &mut enabled);
         let Some(step) = next_step(&enabled) else {
@@ -132,17 +222,11 @@ fn run_to_end(world: &World, start: u64) -> SoloRun {
         let before = state.clone();
         engine.take(&mut state, step);
         logged.extend(world.view(&state).client(0).logged_since(Some(&world.view(&before).client(0))));
+        if max_growth.is_some() && state[1] != before[1] {
+            growth += measure::data_size(world, &state).saturating_sub(first_size);
+        }
     }
-    let view = world.view(&state);
-    let client = view.client(0);
-    let ending = match client.outcome() {
-        Some(outcome) => Ending::Ended(outcome.clone()),
-        None if is_cut => Ending::Cut,
-        None if client.is_polling() => Ending::Hangs("it only keeps polling".into()),
-        None if client.waits_for().is_empty() => Ending::Hangs("nothing can wake it".into()),
-        None => Ending::Hangs(format!("it waits for {}", client.waits_for().join(" and "))),
-    };
-    SoloRun { ending, data: ServerData::of(&view), logged }
+    SoloRun { logged, measures, ..SoloRun::of(&world.view(&state), is_cut) }
 }
 
 /// What is due expires first, and time passes only when nothing else can happen. Work takes no time.

@@ -1,0 +1,63 @@
+//! What a client tells its caller: declared results, lines on standard output, and a thread's uncaught exception.
+
+use std::collections::BTreeMap;
+use std::hash::{Hash, Hasher};
+use std::sync::Arc;
+
+use crate::base::record::Ignored;
+
+/// The output of one client. In a state, all generated ids in it are equal.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, PartialOrd, Ord)]
+#[non_exhaustive]
+pub struct Output {
+    /// The declared results, in order.
+    pub results: Vec<String>,
+    /// How often each line was printed. A state has these only once the client has ended.
+    pub printed: BTreeMap<String, u32>,
+    /// How the runtime has reported the first thread that died of an exception.
+    pub uncaught: Option<String>,
+}
+
+/// The output as a part of a client's state.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct SharedOutput(Option<Arc<Output>>);
+
+/// Replays are compared by their hashes. Only results must repeat, because other output may contain addresses and
+/// durations. A client without results hashes as if it did not have this field.
+impl Hash for SharedOutput {
+    fn hash<H: Hasher>(&self, state: &mut H) {
+        self.get().results.iter().for_each(|result| result.hash(state));
+    }
+}
+
+impl SharedOutput {
+    /// `renumbers` says whether the world treats sequence numbers as ids.
+    pub fn new(output: &Output, has_ended: bool, renumbers: bool) -> Self {
+        if output.results.is_empty() && output.uncaught.is_none() && (!has_ended || output.printed.is_empty()) {
+            return Self(None);
+        }
+        let ids = Ignored::new(&[], renumbers);
+        let anonymous = |text: &String| ids.data(&text.as_str().into());
+        let mut printed = BTreeMap::new();
+        for (line, count) in output.printed.iter().filter(|_| has_ended) {
+            *printed.entry(anonymous(line)).or_default() += count;
+        }
+        let results = output.results.iter().map(anonymous).collect();
+        Self(Some(Arc::new(Output { results, printed, uncaught: output.uncaught.clone() })))
+    }
+
+    pub fn get(&self) -> &Output {
+        static NONE: Output = Output { results: Vec::new(), printed: BTreeMap::new(), uncaught: None };
+        self.0.as_deref().unwrap_or(&NONE)
+    }
+
+    /// Makes states equal that differ only in the printed lines.
+    pub fn forget_printed(&mut self) {
+        *self = match self.0.take() {
+            Some(output) if !output.results.is_empty() || output.uncaught.is_some() => {
+                Self(Some(Arc::new(Output { printed: BTreeMap::new(), ..Output::clone(&output) })))
+            }
+            _ => Self(None),
+        };
+    }
+}

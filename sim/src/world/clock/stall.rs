@@ -1,0 +1,110 @@
+//! Decides whether idle clients stay idle forever. A runtime shows only its next timer, so the later ones are found by
+//! letting that one fire far in the future.
+
+use std::hash::BuildHasher;
+use std::mem::discriminant;
+
+use rustc_hash::FxBuildHasher;
+
+use super::idle::Instant;
+use super::{Scene, Selection, Snapshot};
+use crate::program::Obs;
+use crate::world::Client;
+use crate::world::calls::caller;
+
+const HOUR: u64 = 3_600_000;
+/// The range of the jump into the future.
+const MIN_JUMP: u64 = HOUR;
+const MAX_JUMP: u64 = 366 * 24 * HOUR;
+/// A jump after which every client of ZooKeeper has missed its heartbeats for longer than its session lasts.
+const MISSED_SESSION: u64 = 120_000;
+/// For how many instants the clients are followed after a far jump.
+const INSTANTS_AFTER_JUMP: usize = 8;
+
+impl Scene<'_> {
+    /// Whether the clients, which wake up every `pace` milliseconds, would still be idle when their long timers and the
+    /// TTLs are over.
+    ///
+    /// A periodic timer may catch up on every tick that it has missed, so the jump is measured in ticks.
+    pub(super) fn has_stalled(&self, pace: u64) -> bool {
+        let far = pace.saturating_mul(self.selection.foresight.into()).clamp(MIN_JUMP, MAX_JUMP);
+        if self.change_after(far, 0).is_some() {
+            return false;
+        }
+        let has_sessions = self.clock.clients.iter().any(|client| !client.sessions.is_empty());
+        if !has_sessions || self.selection.foresight < Selection::MAX_FORESIGHT {
+            return true;
+        }
+        // A client may react to its missed heartbeats. Only a reaction that needs the far jump is due to a timer.
+        let change = self.change_after(far, far);
+        change.is_none() || change == self.change_after(far, MISSED_SESSION) && self.stays_idle_for(MISSED_SESSION)
+    }
+
+    /// An outline of the first visible change when each client's next timer fires late, if there is one.
+    fn change_after(&self, jump: u64, jump_with_session: u64) -> Option<u64> {
+        let (world, automaton, mut future) = (self.world, &self.world.automaton, self.snapshot());
+        let may_renew = |holder, slot: usize| {
+            self.clock.clients[slot].has_polled && holder == Some(caller(slot, self.clients[slot].lives))
+        };
+        for deadline in self.services.stores.deadlines() {
+            if !self.slots().any(|slot| may_renew(deadline.holder, slot)) {
+                future.services.stores.expire(&deadline.what);
+            }
+        }
+        for slot in self.slots() {
+            let Some((timer, _)) = self.timers(slot).min_by_key(|timer| timer.1) else { continue };
+            let lateness = if self.clock.clients[slot].sessions.is_empty() { jump } else { jump_with_session };
+            let client = &mut future.clients[slot];
+            client.node = automaton.prepare(client.node, self.clock.now - self.origin(slot) + lateness, None);
+            client.observe(automaton, Obs::Fire(timer));
+            if world.visible_print(client) != world.visible_print(self.clients[slot]) {
+                return Some(self.outline(&future));
+            }
+        }
+        // Each client goes on from its own time.
+        let local = |client: &Client| automaton.local_time(client.node).map_or(0, |time| time.now);
+        future.clock.now = future.clients.iter().map(local).max().unwrap_or_default();
+        for (clock, client) in future.clock.clients.iter_mut().zip(&future.clients) {
+            clock.origin = future.clock.now - local(client);
+        }
+        let instants = if self.selection.foresight < Selection::MAX_FORESIGHT { 1 } else { INSTANTS_AFTER_JUMP };
+        for instant in 0..instants {
+            if instant > 0 {
+                let next = future.scene(world, self.selection).next_timer()?;
+                future.clock.now = next;
+            }
+            match world.run_instant(self.selection, &mut future) {
+                Instant::Busy => return Some(self.outline(&future)),
+                Instant::Restless => break,
+                Instant::Idle(_) => {}
+            }
+        }
+        None
+    }
+
+    /// A hash of the clients' marks and of the ways in which they have ended, without values and times.
+    fn outline(&self, state: &Snapshot) -> u64 {
+        let keys = state.clients.iter().filter_map(|client| client.key(&self.world.automaton));
+        keys.fold(0, |print, key| {
+            let marks: Vec<_> = key.marks.iter().map(|mark| mark.0).collect();
+            FxBuildHasher.hash_one((print, marks, key.outcome.as_ref().map(discriminant)))
+        })
+    }
+
+    fn stays_idle_for(&self, span: u64) -> bool {
+        let (world, mut future) = (self.world, self.snapshot());
+        loop {
+            let next = future.scene(world, self.selection).next_timer();
+            let Some(time) = next.filter(|time| *time <= self.clock.now + span) else { return true };
+            future.clock.now = time;
+            if matches!(world.run_instant(self.selection, &mut future), Instant::Busy) {
+                return false;
+            }
+        }
+    }
+
+    fn next_timer(&self) -> Option<u64> {
+        let times = |slot| self.timers(slot).filter_map(move |timer| self.fire_time(slot, timer, u64::MAX));
+        self.slots().flat_map(times).filter(|time| *time > self.clock.now).min()
+    }
+}

@@ -1,0 +1,63 @@
+//! Every outcome of a client that runs alone: a depth-first search over the orders of its own requests and threads.
+
+use rustc_hash::FxHashSet;
+
+use super::{SoloRun, start};
+use crate::world::clock::ClockEvent;
+use crate::world::{Engine, Reductions, Step, World};
+
+/// The search ends with the outcomes that it has found after this many states that have alternatives.
+const MAX_BRANCHES: usize = 20_000;
+
+/// Which orders of a client's own concurrency are explored.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+#[non_exhaustive]
+pub struct Interleavings {
+    /// How many requests may overtake an earlier one to another server.
+    pub overtakes: u8,
+    /// How many inputs may be handled in another order of tasks or threads.
+    pub reorderings: u8,
+}
+
+impl Interleavings {
+    /// The orders with at most so many overtaking requests and reorderings.
+    pub fn new(overtakes: u8, reorderings: u8) -> Self {
+        Self { overtakes, reorderings }
+    }
+}
+
+/// The runs in which the client ends, one for each outcome.
+pub(super) fn explore(world: &World, now: u64) -> Vec<SoloRun> {
+    let mut engine = Engine::new(world, Reductions::NONE);
+    let (mut open, mut known) = (vec![start(&mut engine, now)], FxHashSet::default());
+    let (mut runs, mut enabled, mut branches) = (Vec::<SoloRun>::new(), Vec::new(), 0);
+    while let Some(state) = open.pop().filter(|_| branches < MAX_BRANCHES && world.error().is_none()) {
+        if world.view(&state).everybody_is_done() {
+            let run = SoloRun::of(&world.view(&state), false);
+            if !runs.iter().any(|other| (&other.data, &other.output) == (&run.data, &run.output)) {
+                runs.push(run);
+            }
+            continue;
+        }
+        enabled.clear();
+        engine.enabled(&state, &mut enabled);
+        let steps = alternatives(&enabled);
+        branches += usize::from(steps.len() > 1);
+        for step in steps {
+            let mut next = state.clone();
+            engine.take(&mut next, step);
+            open.extend(known.insert(next.clone()).then_some(next));
+        }
+    }
+    runs
+}
+
+/// The steps that are no faults. Time passes only when nothing else can happen, so work takes no time.
+fn alternatives(enabled: &[Step]) -> Vec<Step> {
+    let is_own = |step: &Step| match ClockEvent::of(*step) {
+        None => !step.is_fault(),
+        Some(event) => matches!(event, ClockEvent::Expire(_) | ClockEvent::Reorder(_)),
+    };
+    let own: Vec<_> = enabled.iter().copied().filter(is_own).collect();
+    if own.is_empty() { enabled.iter().copied().filter(|step| step.passes_time()).collect() } else { own }
+}

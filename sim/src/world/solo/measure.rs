@@ -1,0 +1,65 @@
+//! What a run of one client shows about its program.
+
+use std::hash::{Hash, Hasher};
+
+use crate::program::{NodeKey, OpView};
+use crate::world::World;
+use crate::zookeeper::Request;
+
+/// The length of a run, and whether its client does several things at once.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Measures {
+    /// The client's observations outside idle instants.
+    pub steps: u16,
+    /// The most idle instants in a row.
+    pub idle: u32,
+    /// Whether it has had several requests for data in flight at once.
+    pub is_concurrent: bool,
+    /// Whether any request was a write.
+    pub writes: bool,
+}
+
+impl Measures {
+    pub(super) fn note(&mut self, world: &World, state: &[u32]) {
+        let clock = world.clock(state).expect("the world has a clock");
+        (self.steps, self.idle) = (self.steps.max(clock.clients[0].steps + 1), self.idle.max(clock.idle));
+        let Some(key) = world.clients.get(state[2]).key(&world.automaton) else { return };
+        self.is_concurrent |= requests(key) > 1;
+        self.writes |= key.ops.iter().any(|op| match op {
+            OpView::Call(call, _) => call.requests() > 0 && call.outlives_its_caller(),
+            OpView::Request(request, _) => {
+                matches!(request, Request::Write(_) | Request::Create2(_) | Request::Multi(_))
+            }
+            _ => false,
+        });
+    }
+}
+
+fn requests(key: &NodeKey) -> usize {
+    let count = |op: &OpView| match op {
+        OpView::Call(call, _) => call.requests(),
+        OpView::Request(request, _) => usize::from(!matches!(request, Request::OpenSession | Request::CloseSession)),
+        _ => 0,
+    };
+    key.ops.iter().map(count).sum()
+}
+
+/// The approximate size of the servers' data in a state, in bytes.
+pub(super) fn data_size(world: &World, state: &[u32]) -> usize {
+    struct Counter(usize);
+
+    impl Hasher for Counter {
+        fn write(&mut self, bytes: &[u8]) {
+            self.0 += bytes.len();
+        }
+
+        fn finish(&self) -> u64 {
+            self.0 as u64
+        }
+    }
+
+    let mut counter = Counter(0);
+    world.services.get(state[1]).hash(&mut counter);
+    counter.0
+}
