@@ -28,6 +28,10 @@ pub const OUT: &str = "OVERTAKE_OUT";
 /// free port, and a number from 1024 up names one.
 pub const EXPLORE: &str = "OVERTAKE_EXPLORE";
 
+/// The folder for the traces of warnings, below that for counterexamples.
+#[doc(hidden)]
+pub const WARNINGS: &str = "warnings";
+
 impl Scenario {
     /// Checks the scenario with [`Options::default`].
     ///
@@ -62,6 +66,7 @@ impl Scenario {
     /// Unless the verdict is [`Verdict::Proved`]. A search that hit a limit or missed a `sometimes` goal is not a
     /// proof. The message shows the shortest counterexample, which is also saved as a trace in `target/overtake` or in
     /// the directory named by [`OUT`]. If [`EXPLORE`] is set, the test serves the counterexample instead of ending.
+    /// A [warning](Checked::warnings) is printed even if the test passes.
     #[track_caller]
     pub fn prove(&self) {
         let checked = self.check();
@@ -76,6 +81,7 @@ impl Scenario {
             panic!("{}", escape::terminal(&message));
         }
         println!("{}", escape::terminal(&proof(self, &checked)));
+        report_warnings(Location::caller(), self, &checked);
     }
 
     /// Asserts that the named property is violated, for use in a test. Returns the counterexample and prints it (`cargo
@@ -182,12 +188,21 @@ fn names(scenario: &Scenario) -> String {
 }
 
 fn proof(scenario: &Scenario, checked: &Checked) -> String {
-    let bounds = checked.coverage.iter().flat_map(|it| it.lines()).map(|line| format!("\n  within: {line}"));
+    let coverage = checked.coverage.as_ref();
+    let reservation = coverage.and_then(|it| it.reservation()).map(|it| format!(", {it}")).unwrap_or_default();
+    let list =
+        |label: &str, items: Vec<String>| (!items.is_empty()).then(|| format!("\n  {label}: {}", items.join("; ")));
+    let lines = [
+        list("covered", coverage.iter().map(|it| it.extent().into()).collect()),
+        list("not tested", coverage.iter().flat_map(|it| &it.untested).map(|it| it.to_string()).collect()),
+        list("warnings", checked.warnings().iter().map(|it| it.kind.into()).collect()),
+    ];
+    let bounds = coverage.iter().flat_map(|it| it.lines()).map(|line| format!("\n  within: {line}"));
     let assumptions = checked.assumptions().iter().map(|it| format!("\n  assumes: {it}"));
-    let help = checked.coverage.iter().filter_map(|it| it.help()).map(|help| format!("\n  help: {help}"));
-    let assumptions: String = bounds.chain(assumptions).chain(help).collect();
+    let help = coverage.iter().filter_map(|it| it.help()).map(|help| format!("\n  help: {help}"));
+    let details: String = lines.into_iter().flatten().chain(bounds).chain(assumptions).chain(help).collect();
     format!(
-        "{}: {} for {}: {} states, {} transitions, depth {}; hash collision probability {:.0e}{assumptions}",
+        "{}: {} for {}{reservation}: {} states, {} transitions, depth {}; hash collision probability {:.0e}{details}",
         scenario.name(),
         checked.word(),
         scenario.bounds(),
@@ -196,6 +211,20 @@ fn proof(scenario: &Scenario, checked: &Checked) -> String {
         checked.seen.depth,
         checked.collision_odds
     )
+}
+
+/// Writes the warnings of a pass past the test harness, which shows the output of failed tests only.
+fn report_warnings(at: &Location<'_>, scenario: &Scenario, checked: &Checked) {
+    for warning in checked.warnings() {
+        let advice = format!("{}\n  help: {}", warning.message, warning.help);
+        let mut text = format!("warning: {}: {advice}", scenario.name());
+        warning.trace.iter().for_each(|trace| _ = save(&mut text, trace, &folder().join(WARNINGS)));
+        let mut text = escape::terminal(text.trim_end());
+        if std::env::var_os("GITHUB_ACTIONS").is_some() {
+            text = format!("{text}\n{}", workflow_command("warning", at, scenario, &advice));
+        }
+        let _ = writeln!(std::io::stderr(), "\n{text}");
+    }
 }
 
 /// The report on a failed check, whose trace is saved in the usual folder; `None` for a pass.
@@ -207,6 +236,9 @@ pub(crate) fn explanation(scenario: &Scenario, checked: &Checked) -> Option<Stri
 fn disproof(scenario: &Scenario, checked: &Checked, folder: &Path) -> Option<String> {
     let (name, bounds) = (scenario.name(), scenario.bounds());
     let mut out = match &checked.verdict {
+        Verdict::Falsified(_) if checked.failure_alone().is_some() => {
+            format!("{name:?} fails for {bounds}\n\n{}\n", checked.failure_alone()?)
+        }
         Verdict::Falsified(_) => format!(
             "{name:?} fails for {bounds}\n\nOvertake ran this code against simulated servers in every order of events, \
              and injected the faults\nthat the test allows (✕) at every point. One of these runs violates a property. \
@@ -218,6 +250,10 @@ fn disproof(scenario: &Scenario, checked: &Checked, folder: &Path) -> Option<Str
     };
     if let Verdict::Falsified(findings) = &checked.verdict {
         findings.iter().for_each(|finding| violation(&mut out, checked, finding, folder));
+    }
+    for warning in checked.warnings() {
+        let _ =
+            writeln!(out, "\n“{}” is a warning that the scenario denies\n  help: {}", warning.property, warning.help);
     }
     let _ = write!(out, "\nreproduce: {}", reproduce());
     Some(out)
@@ -243,9 +279,14 @@ fn annotation(at: &Location<'_>, scenario: &Scenario, checked: &Checked) -> Stri
         Verdict::Inconclusive(why) | Verdict::NotCheckable(why) => vec![why.to_string()],
         Verdict::Proved => Vec::new(),
     };
+    let why: Vec<String> = checked.failure_alone().map(String::from).into_iter().chain(why).collect();
+    workflow_command("error", at, scenario, &why.join("\n"))
+}
+
+fn workflow_command(level: &str, at: &Location<'_>, scenario: &Scenario, message: &str) -> String {
     let title = escape::annotation_property(scenario.name());
     let file = escape::annotation_property(&in_repository(at.file()).unwrap_or_else(|| at.file().into()));
-    format!("::error file={file},line={},title={title}::{}", at.line(), escape::annotation_message(&why.join("\n")))
+    format!("::{level} file={file},line={},title={title}::{}", at.line(), escape::annotation_message(message))
 }
 
 /// The compiler names files from the folder of the workspace, and GitHub from that of the repository.

@@ -71,6 +71,9 @@ pub(super) enum Command {
         /// For production code, accept only an exhaustive proof, with no run cut short and no choice left out
         #[arg(long, conflicts_with = "show")]
         strict: bool,
+        /// Exit with 1 if a pass has a warning
+        #[arg(long, conflicts_with = "show")]
+        deny_warnings: bool,
         #[command(flatten)]
         bounds: Bounds,
         #[command(flatten)]

@@ -8,9 +8,7 @@ use overtake_checker::finding::replay::Taken;
 use overtake_checker::output::escape;
 use overtake_checker::property::no_program_panics;
 use overtake_checker::story::{Timeline, headline, opening, sentences, standing};
-use overtake_checker::{
-    Checked, Coverage, Expected, Finding, Options, Property, Scenario, Verdict, check as check_now,
-};
+use overtake_checker::{Checked, Expected, Finding, Options, Property, Scenario, Verdict, check as check_now};
 use overtake_sim::world::World;
 use serde_json::{Value, json};
 
@@ -19,40 +17,62 @@ use super::bounds::Bounds;
 use super::exit::{Exit, Failure, Outcome};
 use super::progress::Watcher;
 use super::result::ScenarioResult;
-use super::screen::{
-    self, BAD, BUG, GOOD, STRONG, counted, field, grouped, numbered, odds, paragraph, quoted, say, styled,
-};
-use super::wording::{SOURCE, Source, has_commands};
-use super::{CommandLine, interrupts, junit};
+use super::screen::{self, BUG, counted, field, grouped, numbered, odds, paragraph, quoted, say, styled};
+use super::wording::has_commands;
+use super::{CommandLine, interrupts, junit, verdict, warnings};
 use overtake_checker::check::guarded;
+
+/// What a pass must meet besides its scenario.
+#[derive(Clone, Copy, Default)]
+pub(super) struct Demands {
+    pub is_strict: bool,
+    pub denies_warnings: bool,
+}
+
+impl Demands {
+    fn apply(self, scenario: Scenario) -> Scenario {
+        let scenario = if self.is_strict { scenario.strict() } else { scenario };
+        if self.denies_warnings { scenario.deny_warnings() } else { scenario }
+    }
+
+    fn typed(self) -> Vec<String> {
+        let flags = [(self.is_strict, "--strict"), (self.denies_warnings, "--deny-warnings")];
+        flags.into_iter().filter(|(is_set, _)| *is_set).map(|(_, flag)| flag.into()).collect()
+    }
+}
+
+/// How the checks have ended.
+pub(super) struct Report {
+    pub exit: Exit,
+    pub has_saved_warnings: bool,
+}
 
 pub(super) fn check(
     line: &CommandLine,
     names: &[String],
-    is_strict: bool,
+    demands: Demands,
     bounds: &Bounds,
     search: &Search,
     output: &Output,
-) -> Outcome {
+) -> Outcome<Report> {
     let mut wanted = Vec::new();
     for name in names {
         let own = line.scenario(name)?;
-        let scenario = bounds.apply(own)?;
-        wanted.push((own, if is_strict { scenario.strict() } else { scenario }));
+        wanted.push((own, demands.apply(bounds.apply(own)?)));
     }
     let options = search.options();
     interrupts(&options.limits.stop);
     let mut exit = Exit::AsExpected;
     let mut told: Vec<Value> = Vec::new();
     let mut cases = Vec::new();
-    let mut failure = None;
+    let (mut failure, mut has_saved_warnings) = (None, false);
     for (at, (own, scenario)) in wanted.iter().enumerate() {
         let options = options_for(scenario, search, &options);
         if !output.json && at > 0 {
             say("")?;
         }
-        let strict = Vec::from_iter(is_strict.then(|| "--strict".into()));
-        let reproduce = [vec![line.command_for("check", scenario, bounds)], strict, search.typed()].concat().join(" ");
+        let reproduce =
+            [vec![line.command_for("check", scenario, bounds)], demands.typed(), search.typed()].concat().join(" ");
         let reproduce = line.reproduce.clone().unwrap_or(reproduce);
         let checked = match watched(scenario, search, &options) {
             Ok(checked) => checked,
@@ -67,6 +87,8 @@ pub(super) fn check(
         let interrupted = options.limits.stop.load(Ordering::Relaxed);
         let mut result = ScenarioResult::judged(scenario, own, &checked, interrupted);
         failure = failure.or(result.save(&output.out).err());
+        has_saved_warnings |= result.warnings.iter().any(|warning| warning.file.is_some());
+        warnings::annotate(&result);
         exit = exit.worse(result.verdict_exit);
         cases.push(result.case(scenario.subject_name(), result.verdict_exit));
         if output.json {
@@ -74,12 +96,14 @@ pub(super) fn check(
             value["reproduce"] = reproduce.into();
             told.push(value);
         } else {
-            verdict(&result, scenario.description())?;
+            verdict::lead(&result, scenario.description())?;
+            if matches!(checked.verdict, Verdict::Proved) {
+                held(scenario, &checked)?;
+                warnings::print(line, &result)?;
+            }
+            verdict::details(&result, output.verbose)?;
             if output.verbose && !scenario.link().is_empty() {
                 field("source", scenario.link())?;
-            }
-            if matches!(checked.verdict, Verdict::Proved) && !output.verbose {
-                held(scenario, &checked)?;
             }
             hint(line, scenario, bounds, &checked)?;
             if let Verdict::Falsified(findings) = &checked.verdict {
@@ -90,6 +114,9 @@ pub(super) fn check(
                 for (at, found) in findings.iter().enumerate() {
                     let is_told = at > 0 && findings[at - 1].trace.all_steps() == found.trace.all_steps();
                     finding(&checked, found, output.verbose, is_told)?;
+                    for warning in checked.warnings().iter().filter(|warning| warning.property == found.property) {
+                        field("help", warning.help)?;
+                    }
                     // A finding is reported even if it could not be saved.
                     if let Some(file) = result.findings[at].file.as_deref().filter(|_| !is_told) {
                         kept(line, scenario, file)?;
@@ -122,7 +149,7 @@ pub(super) fn check(
         wanted[cases.len()..].iter().map(|(_, scenario)| junit::not_run(scenario.subject_name(), scenario.name()));
     cases.extend(not_run.collect::<Vec<_>>());
     junit::write(output.junit.as_deref(), "check", cases)?;
-    failure.map_or(Ok(exit), Err)
+    failure.map_or(Ok(Report { exit, has_saved_warnings }), Err)
 }
 
 /// A scenario with an expected violation is searched by one thread by default, so that the result is deterministic.
@@ -150,14 +177,18 @@ fn properties(scenario: &Scenario) -> impl Iterator<Item = &Property> {
     scenario.all_properties().iter().filter(move |property| Some(property.name) != hidden)
 }
 
-/// Prints the properties that hold and the goals that were reached.
+/// Prints the properties that hold, the goals that were reached, and the properties that no run has tested.
 fn held(scenario: &Scenario, checked: &Checked) -> Outcome<()> {
     let is_tested = |p: &&Property| !checked.coverage.iter().any(|coverage| coverage.untested.contains(&p.name));
     let tested = properties(scenario).filter(is_tested);
     let (seen, held): (Vec<&Property>, Vec<_>) = tested.partition(|p| p.is_sometimes());
     let names = |of: &[&Property]| of.iter().map(|property| property.name).collect::<Vec<_>>().join("; ");
     field("holds", names(&held))?;
-    if seen.is_empty() { Ok(()) } else { field("seen", names(&seen)) }
+    if !seen.is_empty() {
+        field("seen", names(&seen))?;
+    }
+    let untested = checked.coverage.as_ref().map_or(&[][..], |coverage| &coverage.untested);
+    if untested.is_empty() { Ok(()) } else { field("not tested", untested.join("; ")) }
 }
 
 /// Prints the properties and the search options.
@@ -173,46 +204,6 @@ fn parameters(scenario: &Scenario, options: &Options) -> Outcome<()> {
     let all = [(on.symmetry, "symmetry"), (on.renumber, "renumbering"), (on.deliver_first, "partial order")];
     let used: Vec<&str> = all.into_iter().filter_map(|(is_on, name)| is_on.then_some(name)).collect();
     field("reductions", if used.is_empty() { "none".into() } else { used.join(", ") })
-}
-
-/// Prints the verdict, the scenario and its bounds. It omits the number of states, which depends on the compiler.
-pub(super) fn verdict(result: &ScenarioResult, about: &str) -> Outcome<()> {
-    let style = match result.verdict_exit {
-        Exit::AsExpected => GOOD,
-        Exit::Falsified => BUG,
-        _ => BAD,
-    };
-    let source = SOURCE.get();
-    // Commands can only be expected to hold, and `run` states no expectation at all.
-    let expects_a_pass = source == Source::File && result.expected == Expected::Proved.to_string();
-    let expected = if expects_a_pass { "holds" } else { &result.expected };
-    let note = match &result.unexpected {
-        _ if source == Source::Flags => String::new(),
-        None => " (as expected)".into(),
-        Some(_) if !result.other_bounds.is_empty() => format!(" (expected with its own bounds: {expected})"),
-        Some(_) => format!(" (expected: {expected})"),
-    };
-    say(format!("{}{note}  {}", styled(style, result.word()), styled(STRONG, &result.name)))?;
-    if !about.is_empty() {
-        paragraph(2, about)?;
-    }
-    paragraph(2, &result.bounds)?;
-    for bound in result.coverage.iter().flat_map(Coverage::lines) {
-        paragraph(2, &format!("within: {bound}"))?;
-    }
-    for assumption in &result.assumptions {
-        paragraph(2, &format!("assumes: {assumption}"))?;
-    }
-    for property in result.coverage.iter().flat_map(|coverage| &coverage.untested) {
-        paragraph(2, &format!("not tested, because no run could have violated it: {property}"))?;
-    }
-    if let Some(help) = result.coverage.as_ref().and_then(Coverage::help) {
-        paragraph(2, &format!("help: {help}"))?;
-    }
-    match &result.why {
-        Some(why) => paragraph(2, why),
-        None => Ok(()),
-    }
 }
 
 /// Prints the statistics of the search.

@@ -9,6 +9,7 @@ use super::exit::{Exit, Failure, Outcome};
 use super::files;
 use super::result::ScenarioResult;
 use super::screen::quoted;
+use super::warnings::SavedWarning;
 use super::wording::adapt;
 
 /// Claims the file of `--junit` before a command starts, so that one that fails or is killed leaves an error there and
@@ -68,10 +69,18 @@ impl ScenarioResult {
     pub fn case(&self, class: &str, exit: Exit) -> TestCase {
         let found =
             || self.findings.iter().map(|finding| format!("{}: {}", finding.trace.violates, finding.trace.because));
-        let sentence = self.unexpected.clone().or_else(|| self.why.clone());
+        let sentence = [&self.failure_alone, &self.unexpected, &self.why].into_iter().find_map(Clone::clone);
         let sentence = sentence.unwrap_or_else(|| found().collect::<Vec<_>>().join("; "));
         let mut case = case(class, &self.name, exit, &sentence);
         case.set_time(self.seen.time);
+        if !self.warnings.is_empty() {
+            let describe = |warning: &SavedWarning| {
+                let replay = warning.file.as_deref().map(|file| format!("replay: overtake replay {}\n", quoted(file)));
+                format!("warning: {}\n{}", warning.text(), replay.unwrap_or_default())
+            };
+            case.add_properties(self.warnings.iter().map(|it| ("warning", it.warning.kind)));
+            case.set_system_err(self.warnings.iter().map(describe).collect::<String>());
+        }
         if exit != Exit::AsExpected {
             let steps = self.findings.iter().map(|finding| {
                 let replay =

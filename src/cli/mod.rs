@@ -33,6 +33,8 @@ mod snapshots;
 mod stored;
 mod threads;
 mod units;
+mod verdict;
+mod warnings;
 mod wording;
 
 use std::collections::HashMap;
@@ -189,8 +191,9 @@ impl CommandLine {
             Some(Command::Check { names, show: Some(what), bounds, search, output, .. }) => {
                 show::show(self, names, what, bounds, search, output)
             }
-            Some(Command::Check { names, show: None, strict, bounds, search, output }) => {
-                check::check(self, names, *strict, bounds, search, output)
+            Some(Command::Check { names, show: None, strict, deny_warnings, bounds, search, output }) => {
+                let demands = check::Demands { is_strict: *strict, denies_warnings: *deny_warnings };
+                Ok(check::check(self, names, demands, bounds, search, output)?.exit)
             }
             Some(Command::Run(how)) => commands::run(self, how, typed),
             Some(Command::Replay(how)) => replay::replay(self, how),

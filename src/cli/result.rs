@@ -4,6 +4,7 @@ use std::path::Path;
 use std::time::Duration;
 
 use overtake_checker::expected::as_expected;
+use overtake_checker::prove::WARNINGS;
 use overtake_checker::search::Seen;
 use overtake_checker::{Checked, Coverage, Scenario, Trace, Verdict};
 use serde_json::{Value, json};
@@ -11,6 +12,7 @@ use serde_json::{Value, json};
 use super::exit::{Exit, Outcome};
 use super::files;
 use super::names::typed_bounds;
+use super::warnings::SavedWarning;
 use super::wording::adapt;
 
 /// A finding and its file.
@@ -46,6 +48,9 @@ pub(super) struct ScenarioResult {
     pub assumptions: Vec<String>,
     pub coverage: Option<Coverage>,
     pub findings: Vec<Written>,
+    pub warnings: Vec<SavedWarning>,
+    /// How a client fails even when it runs alone.
+    pub failure_alone: Option<String>,
     /// The exit code of the verdict, regardless of the expectation.
     pub verdict_exit: Exit,
     /// The flags for the bounds, if they differ from the scenario's own. The expected verdict does not apply to those.
@@ -53,10 +58,19 @@ pub(super) struct ScenarioResult {
 }
 
 impl ScenarioResult {
-    /// Writes the findings into the folder. A finding that cannot be written is still reported.
+    /// Writes the findings into the folder. A finding that cannot be written is still reported. A pass does not
+    /// depend on a writable folder, so a warning may stay without its file.
     pub fn save(&mut self, out: &Path) -> Outcome<()> {
         for finding in &mut self.findings {
             finding.file = Some(files::write_trace(out, &finding.trace, &self.other_bounds)?.display().to_string());
+        }
+        for SavedWarning { warning, file } in &mut self.warnings {
+            let denied = self.findings.iter().find(|finding| finding.trace.violates == warning.property);
+            let write = |trace| files::write_trace(&out.join(WARNINGS), trace, &self.other_bounds).ok();
+            *file = match denied {
+                Some(finding) => finding.file.clone(),
+                None => warning.trace.as_ref().and_then(write).map(|path| path.display().to_string()),
+            };
         }
         Ok(())
     }
@@ -79,6 +93,8 @@ impl ScenarioResult {
             assumptions: checked.assumptions().iter().map(ToString::to_string).collect(),
             coverage: checked.coverage.clone(),
             findings: findings(checked),
+            warnings: checked.warnings().iter().map(|it| SavedWarning { warning: it.clone(), file: None }).collect(),
+            failure_alone: checked.failure_alone().map(String::from),
             verdict_exit: verdict_exit(checked, interrupted),
             other_bounds: if bounds == typed_bounds(own) { String::new() } else { bounds.join(" ") },
         }
@@ -144,6 +160,8 @@ impl ScenarioResult {
             "assumptions": self.assumptions.iter().map(|it| adapt(it)).collect::<Value>(),
             "coverage": self.coverage.as_ref().map(coverage_json),
             "findings": findings.collect::<Vec<_>>(),
+            "warnings": self.warnings.iter().map(SavedWarning::json).collect::<Value>(),
+            "failure_alone": self.failure_alone,
         })
     }
 }
@@ -169,6 +187,8 @@ pub(super) fn coverage_json(coverage: &Coverage) -> Value {
         "cut_in_wait_seconds": seconds(coverage.cut_in_wait),
         "idle_after_seconds": seconds(coverage.idle_after),
         "untested_properties": coverage.untested,
+        "endless_clients": coverage.endless,
+        "has_complete_run": coverage.has_complete_run,
         "lines": coverage.lines(),
     })
 }
@@ -178,7 +198,7 @@ fn findings(checked: &Checked) -> Vec<Written> {
     let unsaved = found.iter().map(|finding| Written {
         trace: finding.trace.clone(),
         cycle: finding.cycle,
-        shortest: finding.cycle == 0,
+        shortest: finding.cycle == 0 && checked.warnings().is_empty(),
         preemptions: None,
         file: None,
     });

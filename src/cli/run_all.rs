@@ -18,7 +18,7 @@ use super::result::ScenarioResult;
 use super::screen::{BAD, BUG, FAINT, GOOD, STRONG, Table, counted, grouped, paragraph, quoted, say, seconds, styled};
 use super::snapshots::PICTURES;
 use super::wording::{SOURCE, Source};
-use super::{CommandLine, interrupts, junit, threads};
+use super::{CommandLine, interrupts, junit, threads, warnings};
 use overtake_checker::check::check_all;
 
 /// The subject of a table or a summary, and the unit that its searches count.
@@ -78,6 +78,7 @@ pub(super) fn everything(line: &CommandLine, args: &Cli) -> Outcome {
     }
     let threads_time = begin.elapsed() - scenarios_time;
     let done: Vec<&ScenarioResult> = results.iter().flatten().collect();
+    done.iter().for_each(|result| warnings::annotate(result));
     let mut exit =
         done.iter().copied().chain(&of_threads).map(ScenarioResult::expected_exit).fold(Exit::AsExpected, Exit::worse);
     if let Some(failure) = &failure {
@@ -108,6 +109,10 @@ pub(super) fn everything(line: &CommandLine, args: &Cli) -> Outcome {
                 print_each(THREADS, &threads)?;
             }
             summary(THREADS, &threads, threads_not_run, exit, threads_time)?;
+        }
+        for result in done.iter().filter(|result| !result.warnings.is_empty()) {
+            say(format!("\n{}", styled(STRONG, &result.name)))?;
+            warnings::print(line, result)?;
         }
         say("")?;
         summary(SCENARIOS, &done, not_run, exit, scenarios_time)?;
@@ -200,6 +205,8 @@ pub(super) fn summary(
             counts.push(format!("{number} {what}"));
         }
     }
+    let warnings = results.iter().map(|result| result.warnings.len()).sum();
+    counts.extend((warnings > 0).then(|| counted(warnings, "warning")));
     let end = match exit {
         Exit::Interrupted => styled(BAD, "interrupted"),
         _ if unexpected.is_empty() => styled(GOOD, "all as expected"),

@@ -11,12 +11,11 @@ use overtake_threads::checker::{Engine, Limits, Program, Verdict, search, shrink
 use serde_json::{Value, json};
 
 use super::args::Output;
-use super::check::verdict;
 use super::exit::{Exit, Failure, Outcome};
 use super::result::{ScenarioResult, Written};
 use super::run_all::{THREADS, print_each, summary};
 use super::screen::{self, BUG, counted, field, notice, paragraph, quoted, say, seconds, styled};
-use super::{CommandLine, interrupts, junit, list, names};
+use super::{CommandLine, interrupts, junit, list, names, verdict};
 
 /// How to search schedules.
 #[derive(Clone, Debug, Args)]
@@ -203,7 +202,8 @@ fn judge(program: &Program, engine: Engine, limits: &Limits, as_found: bool) -> 
 }
 
 fn show(line: &CommandLine, program: &Program, result: &ScenarioResult, typed: &str) -> Outcome<()> {
-    verdict(result, program.description())?;
+    verdict::lead(result, program.description())?;
+    verdict::details(result, false)?;
     if !program.link().is_empty() {
         field("source", program.link())?;
     }

@@ -4,7 +4,7 @@
 
 use std::cell::RefCell;
 
-use overtake_sim::world::{Budget, Engine, Reductions};
+use overtake_sim::world::{Budget, Engine, Reductions, World};
 
 use super::Options;
 use super::rounds::Round;
@@ -59,7 +59,7 @@ pub(super) fn shortest_paths(
             let property = &properties[id];
             let taken = follow(world, reductions, &path, property);
             if let Some(taken) = taken.filter(|taken| judge(world, taken, 0, property).is_some()) {
-                findings.push(confirm(scenario, round, property, &taken, 0)?);
+                findings.push(confirm(scenario, round.concrete, property, &taken, 0)?);
                 open &= !(1 << id);
             }
         }
@@ -99,7 +99,7 @@ pub(super) fn lassos(
         let taken = take(&mut Engine::new(world, Reductions::NONE), world.initial(), steps)
             .filter(|taken| judge(world, taken, cycle, property).is_some())
             .ok_or(NoCounterexample::Irreproducible)?;
-        findings.push(confirm(scenario, round, property, &taken, cycle)?);
+        findings.push(confirm(scenario, round.concrete, property, &taken, cycle)?);
     }
     Ok(findings)
 }
@@ -107,13 +107,13 @@ pub(super) fn lassos(
 /// Replays a path of the searched world with the concrete clients.
 pub(super) fn confirm(
     scenario: &Scenario,
-    round: &Round<'_>,
+    world: &World,
     property: &Property,
     taken: &[Taken],
     cycle: usize,
 ) -> Result<Finding, NoCounterexample> {
     let steps: Vec<String> = taken.iter().map(|step| step.text.clone()).collect();
-    let (world, selection) = (round.concrete, round.concrete.selection());
+    let selection = world.selection();
     let judged = replay(world, &steps).ok().and_then(|taken| Some((judge(world, &taken, cycle, property)?, taken)));
     // Replaying selects the instants of the trace.
     selection.into_iter().for_each(|selection| world.select((*selection).clone()));

@@ -5,6 +5,7 @@ use std::time::Duration;
 use overtake_platform::self_test;
 use overtake_sim::world::{Cuts, Selection, World, seconds};
 
+use super::alone::Alone;
 use crate::scenario::Scenario;
 
 /// The bounds that a pass on production code covers, besides the scenario's clients and faults.
@@ -46,8 +47,13 @@ pub struct Coverage {
     pub cut_in_wait: Option<Duration>,
     /// The earliest time after which idle clients were taken to stay idle forever.
     pub idle_after: Option<Duration>,
-    /// The default properties of commands that no run could have violated, such as one about a mark that is never set.
+    /// The properties that no run has put to the test: a goal that every run was cut before, or a default property of
+    /// commands about a mark that is never set.
     pub untested: Vec<&'static str>,
+    /// The clients that do not end when they run alone, if a run was cut or has stayed idle.
+    pub endless: Vec<String>,
+    /// Whether every client has ended in at least one run.
+    pub has_complete_run: bool,
     is_work_stated: bool,
     lines: Vec<String>,
 }
@@ -93,16 +99,52 @@ impl Coverage {
             reorderings: selection.reorderings,
             overtakes: selection.overtakes.filter(|_| cuts.overtakes),
             random_streams,
-            depth: cuts.depth.then_some(selection.depth),
+            depth: cuts.steps,
             horizon: cuts.horizon.map(millis),
             cut_in_wait: cuts.short_wait(bounds, false).map(millis),
             idle_after: cuts.stalled.map(millis),
             untested: Vec::new(),
+            endless: Vec::new(),
+            has_complete_run: false,
             is_work_stated: bounds.work.is_some(),
             lines: Vec::new(),
         };
         coverage.lines = coverage.describe(scenario, selection, cuts);
         coverage
+    }
+
+    pub(super) fn set_ends(&mut self, world: &World, alone: &Alone, has_complete_run: bool) {
+        let is_cut = self.horizon.is_some() || self.idle_after.is_some();
+        self.endless =
+            alone.endless().filter(|_| is_cut).map(|slot| world.setup().clients[slot].name.clone()).collect();
+        self.has_complete_run = has_complete_run;
+    }
+
+    /// How far the runs were followed, if clients are endless workers or no run has ended. A verdict leads with this.
+    pub fn reservation(&self) -> Option<String> {
+        let who = match &self.endless[..] {
+            [] if self.has_complete_run => return None,
+            [] => "no run has ended".into(),
+            [client] => format!("{client} is an endless worker"),
+            clients => format!("{} are endless workers", clients.join(", ")),
+        };
+        let time = |time: Duration| seconds(time.as_millis() as u64);
+        Some(match (self.depth, self.horizon, self.idle_after) {
+            (Some(depth), ..) => format!("only for the first {depth} steps: {who}"),
+            (None, Some(horizon), _) => format!("only for the first {}: {who}", time(horizon)),
+            (None, None, Some(_)) => format!("only until the clients are idle: {who}"),
+            (None, None, None) => who,
+        })
+    }
+
+    /// How far the runs were followed, in a few words.
+    pub fn extent(&self) -> &'static str {
+        match (self.has_complete_run, self.horizon, self.idle_after) {
+            (false, ..) => "no run was followed to its end",
+            (true, Some(_), _) => "some runs were cut before their end",
+            (true, None, Some(_)) => "every run was followed until it ended or stayed idle",
+            (true, None, None) => "every run was followed to its end",
+        }
     }
 
     /// The bounds in words, one for each line.
@@ -197,8 +239,11 @@ impl Coverage {
         let capped = cuts.wait_idle.then(|| {
             format!("a wait without a stated bound spans at most {} polls or heartbeats", selection.wait_idle)
         });
+        let late = cuts
+            .late_requests
+            .then(|| format!("an abandoned request arrives within {}", seconds(selection.bounds.longest_pause())));
         let selected = cuts.has_selected.then(|| "starts, work and pauses end at selected instants".into());
         let bounds = [Some(pauses), work, starts, Some(others.join(", ")), threads, overtakes];
-        bounds.into_iter().chain([cut, short, horizon, capped, idle, selected]).flatten().collect()
+        bounds.into_iter().chain([cut, short, horizon, capped, idle, late, selected]).flatten().collect()
     }
 }

@@ -5,25 +5,27 @@
 
 use std::time::Instant;
 
-use overtake_sim::world::{Cuts, Reductions, World};
+use overtake_sim::program::ProgramError;
+use overtake_sim::world::{Budget, Cuts, Reductions, World};
 
+use super::alone::Alone;
 use super::counterexample::{self, Finding, NoCounterexample};
 use super::coverage::Coverage;
 use super::evaluate::{self, Conclusion, Objection};
-use super::levels::Level;
+use super::levels::{DepthNeed, Level};
 use super::reason::Reason;
 use super::rounds::Round;
+use super::warnings::{Suspects, Warning};
 use super::{Options, Vacuity, timed_liveness, vacuity};
+use crate::property::final_data::SERIALIZABLE;
+use crate::property::{Kind, Property};
 use crate::scenario::Scenario;
 use crate::search::space::WorldSpace;
 use crate::search::{Limits, Seen, Stopped, breadth_first};
 
-/// This many states cost as much as one observation of a client.
-const STATES_PER_OBSERVATION: u64 = 8;
-
 /// A level that was searched completely, without a violation.
 struct Passed<'w> {
-    level: Level,
+    level: Level<'w>,
     cuts: Cuts,
     seen: Seen,
     space: WorldSpace<'w>,
@@ -32,7 +34,7 @@ struct Passed<'w> {
 enum Outcome<'w> {
     Passed(Box<Passed<'w>>),
     /// The search must be repeated at this level.
-    Repeat(Level),
+    Repeat(Level<'w>),
     OverBudget(Seen),
     Decided(Seen, Conclusion),
 }
@@ -41,6 +43,7 @@ pub(super) struct Deepening<'a> {
     scenario: &'a Scenario,
     world: &'a World,
     options: &'a Options,
+    alone: &'a Alone,
     start: Instant,
     /// The cost of the states of all levels so far.
     states: u64,
@@ -48,23 +51,28 @@ pub(super) struct Deepening<'a> {
     share: u64,
     /// Those of the options, without partial-order reduction once a property has read what that hides.
     reductions: Reductions,
+    suspects: Suspects,
+    warnings: Vec<Warning>,
 }
 
 impl<'a> Deepening<'a> {
-    pub fn new(scenario: &'a Scenario, world: &'a World, options: &'a Options, share: u64) -> Self {
-        Self { scenario, world, options, start: Instant::now(), states: 0, share, reductions: options.reductions }
+    pub fn new(scenario: &'a Scenario, world: &'a World, options: &'a Options, alone: &'a Alone) -> Self {
+        let streams = if scenario.draws_numbers() { scenario.streams().len() as u64 } else { 1 };
+        let share = if scenario.has_processes() { scenario.policy().process_cost } else { streams };
+        let (start, reductions, (states, suspects, warnings)) =
+            (Instant::now(), options.reductions, Default::default());
+        Self { scenario, world, options, alone, start, states, share, reductions, suspects, warnings }
     }
 
-    pub fn run(mut self) -> (Seen, Conclusion, Option<Coverage>) {
+    pub fn run(mut self) -> (Seen, Conclusion, Option<Coverage>, Vec<Warning>) {
         self.world.automaton().verify_on(self.options.limits.threads);
-        let result = self.deepen();
+        let (seen, conclusion, coverage) = self.deepen();
         self.world.automaton().unpark();
-        result
+        (seen, conclusion, coverage, self.warnings)
     }
 
     fn deepen(&mut self) -> (Seen, Conclusion, Option<Coverage>) {
-        let mut level =
-            Level::first(self.scenario.time(), self.scenario.budget().interrupts > 0, self.scenario.has_processes());
+        let mut level = Level::first(self.scenario, self.alone);
         let (mut passed, mut may_deepen, mut sides) = (None, true, Vec::new());
         loop {
             match self.search(&level) {
@@ -74,7 +82,12 @@ impl<'a> Deepening<'a> {
                     continue;
                 }
                 Outcome::OverBudget(seen) if level.is_required => {
-                    let (runs, depth) = (self.world.automaton().runs(), level.selection.depth);
+                    if let Some(shallower) = level.shallower(self.alone).filter(|_| self.world.cuts().depth) {
+                        level = shallower;
+                        continue;
+                    }
+                    let depths = (0..self.scenario.size()).map(|slot| level.selection.max_steps(slot));
+                    let (runs, depth) = (self.world.automaton().runs(), depths.max().unwrap_or_default());
                     let has_covered_prompt = passed.is_some();
                     let reason = Reason::OverBudget { runs, states: seen.states, depth, has_covered_prompt };
                     return (seen, Conclusion::Undecided(reason), None);
@@ -90,7 +103,12 @@ impl<'a> Deepening<'a> {
             if last.level.is_default() {
                 sides = last.level.side_searches(&last.cuts, clients, spent);
             }
-            match last.level.next(&last.cuts, clients, spent, may_deepen) {
+            let need = match () {
+                () if !last.space.has_complete_run() && self.alone.endless().next().is_none() => DepthNeed::Required,
+                () if may_deepen => DepthNeed::Optional,
+                () => DepthNeed::Exhausted,
+            };
+            match last.level.next(&last.cuts, clients, spent, need) {
                 Some(next) => level = next,
                 None => break,
             }
@@ -126,7 +144,7 @@ impl<'a> Deepening<'a> {
         self.world.automaton().observed() + self.states
     }
 
-    fn search(&mut self, level: &Level) -> Outcome<'a> {
+    fn search(&mut self, level: &Level<'a>) -> Outcome<'a> {
         let (world, automaton) = (self.world, self.world.automaton());
         let learnt = || (automaton.orders_of_lists(), automaton.names_return(), automaton.reordering_sites());
         let (before, budget) = (learnt(), level.budget(self.spent(), self.share));
@@ -136,7 +154,8 @@ impl<'a> Deepening<'a> {
 
         // Clients run one at a time, and one thread meets them in the same order every time.
         let limits = Limits { threads: 1, ..self.options.limits.since(self.start) };
-        let max_states = (budget * STATES_PER_OBSERVATION) as usize;
+        let states_per_observation = self.scenario.policy().states_per_observation;
+        let max_states = (budget * states_per_observation) as usize;
         let capped =
             Limits { states: Some(limits.states.map_or(max_states, |it| it.min(max_states))), ..limits.clone() };
         let space = WorldSpace::new(world, self.reductions, self.scenario.all_properties());
@@ -146,7 +165,8 @@ impl<'a> Deepening<'a> {
             self.reductions.deliver_first = false;
             return Outcome::Repeat(level.clone());
         }
-        self.states += seen.states as u64 / STATES_PER_OBSERVATION;
+        self.states += seen.states as u64 / states_per_observation;
+        self.suspects.note(world, &selection);
         let is_over_budget = space.is_too_dear() || seen.stopped == Some(Stopped::States) && seen.states >= max_states;
         if is_over_budget && seen.violated == 0 && world.error().is_none() {
             return Outcome::OverBudget(seen);
@@ -198,31 +218,64 @@ impl<'a> Deepening<'a> {
         self.world.verify_run(std::iter::once(self.world.initial()).chain(states));
     }
 
-    fn conclude(&self, passed: Passed<'_>) -> (Seen, Conclusion, Option<Coverage>) {
-        let Passed { level, cuts, mut seen, space } = passed;
+    fn conclude(&mut self, passed: Passed<'_>) -> (Seen, Conclusion, Option<Coverage>) {
+        let Passed { level, cuts, seen, space } = passed;
         let (world, scenario) = (self.world, self.scenario);
+        let limits = Limits { threads: 1, ..self.options.limits.since(self.start) };
+        let confirmed = self.suspects.confirm(scenario, world, self.reductions, &limits);
+        if let Some(error) = world.error().filter(|error| **error != ProgramError::Stopped) {
+            return (seen, Conclusion::Undecided(Reason::Client(error.clone())), None);
+        }
         world.select(level.selection.clone());
         let mut coverage = Coverage::new(scenario, world, &level.selection, &cuts);
-        // A client that never ends cannot reach the default goal.
-        if cuts.horizon.is_some() || cuts.stalled.is_some() {
-            let goals = scenario.all_properties().iter().enumerate();
-            goals.filter(|(_, goal)| goal.is_default_goal()).for_each(|(id, _)| seen.reached |= 1 << id);
+        coverage.set_ends(world, self.alone, space.has_complete_run());
+        let vacuous = self.vacuous(&seen, &space, &mut coverage);
+        let conclusion = match confirmed.stopped {
+            _ if scenario.denies_warnings() && !confirmed.findings.is_empty() => {
+                Conclusion::Falsified(confirmed.findings)
+            }
+            Some(limit) if scenario.denies_warnings() => Conclusion::Undecided(Reason::ShorteningCutOff(limit)),
+            _ if !vacuous.is_empty() => return (seen, Conclusion::Undecided(Reason::Vacuous(vacuous)), None),
+            _ if scenario.is_strict() && !coverage.is_exhaustive => {
+                return (seen, Conclusion::Undecided(Reason::NotExhaustive(coverage.lines().to_vec())), None);
+            }
+            _ => Conclusion::Proved,
+        };
+        self.warnings = confirmed.warnings;
+        let is_pass = matches!(conclusion, Conclusion::Proved);
+        (seen, conclusion, is_pass.then_some(coverage))
+    }
+
+    /// What keeps the search from being a pass. The properties that a pass has merely not tested go to the coverage.
+    fn vacuous(&self, seen: &Seen, space: &WorldSpace<'_>, coverage: &mut Coverage) -> Vec<Vacuity> {
+        let (world, scenario, time) = (self.world, self.scenario, self.scenario.time());
+        if !world.automaton().has_requests() {
+            return vec![Vacuity::NoRequests];
         }
-        let mut vacuous = vacuity::find(scenario, world, &seen, &space);
+        let is_cut = coverage.horizon.is_some() || coverage.idle_after.is_some();
+        let need_not_end = is_cut && (!coverage.endless.is_empty() || time.depth.is_some() || time.horizon.is_some());
+        // Every outcome of a single client is a serial one, unless a fault or the length of its work causes it.
+        let is_its_own_reference = scenario.size() == 1 && scenario.budget() == Budget::NONE && !coverage.has_work;
+        let mut excused = seen.clone();
+        for (id, property) in scenario.all_properties().iter().enumerate() {
+            let is_untested = match property {
+                Property { kind: Kind::Eventually(_), .. } => !space.has_met_goal(id),
+                Property { name: SERIALIZABLE, .. } => is_its_own_reference,
+                _ => property.is_default_goal() && need_not_end && seen.reached >> id & 1 == 0,
+            };
+            if is_untested {
+                excused.reached |= 1 << id;
+                coverage.untested.push(property.name);
+            }
+        }
+        let mut vacuous = vacuity::find(scenario, world, &excused, space);
         vacuous.retain(|vacuity| match vacuity {
             Vacuity::Property(name, _) if scenario.is_optional(name) => {
-                coverage.untested.push(name);
+                coverage.untested.extend((!coverage.untested.contains(name)).then_some(name));
                 false
             }
             _ => true,
         });
-        let conclusion = match () {
-            () if !vacuous.is_empty() => Conclusion::Undecided(Reason::Vacuous(vacuous)),
-            () if scenario.is_strict() && !coverage.is_exhaustive => {
-                Conclusion::Undecided(Reason::NotExhaustive(coverage.lines().to_vec()))
-            }
-            () => return (seen, Conclusion::Proved, Some(coverage)),
-        };
-        (seen, conclusion, None)
+        vacuous
     }
 }

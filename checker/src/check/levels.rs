@@ -1,42 +1,9 @@
 //! The order in which the bounds of a check of production code are raised, and what may be spent on that.
-//!
-//! Costs are counted in observations of clients, with so many states for one, so every check ends and repeats.
 
 use overtake_sim::world::{Cuts, Selection};
 
-use crate::scenario::TimeSettings;
-
-/// The default bound on each client's observations, and the highest.
-const MIN_DEPTH: u16 = 16;
-const MAX_DEPTH: u16 = 2048;
-/// The default for processes. A lock of Curator whose session expires needs more than 16 steps to show its late write.
-const MIN_PROCESS_DEPTH: u16 = 32;
-/// The highest depth that an endless client must be followed to with long waits, which multiply its histories.
-const MAX_REQUIRED_DEPTH: u16 = 48;
-/// The bounds on idle instants until the stage that raises them.
-const SHORT_WAIT: u32 = 64;
-const SHORT_PATIENCE: u32 = 32;
-/// The budgets of long waits in the last stages.
-const MORE_LONG_WAITS: [u8; 2] = [2, 8];
-/// How many wake-up times, and how many of their differences, select further start times.
-const MAX_WAKE_UPS: usize = 6;
-const MAX_START_OFFSETS: usize = 6;
-/// How many start times a side search has.
-const MAX_ALIGNED_OFFSETS: usize = 32;
-
-/// The default bounds must be covered within this cost.
-const REQUIRED_BUDGET: u64 = 1_000_000;
-/// Runs that were cut are followed further, and other bounds are raised, while less than this is spent.
-const DEPTH_BUDGET: u64 = 12_000;
-const STAGE_BUDGET: u64 = 8_000;
-/// Further instants are searched if the default bounds have cost less than this.
-const SIDE_BUDGET: u64 = 3_000;
-/// Leases fail by a pause together with a rival at the right moment, so that stage gets a multiple of both budgets.
-const COMBINED_FACTOR: u64 = 3;
-/// The search with one overtaking request is always tried. All streams of random numbers share this budget for it.
-const FIRST_OVERTAKE_BUDGET: u64 = 64_000;
-/// A search beyond the default bounds is abandoned when it has cost this much.
-const OPTIONAL_BUDGET: u64 = 16_000;
+use super::alone::Alone;
+use crate::scenario::{Policy, Scenario, TimeSettings};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Stage {
@@ -56,26 +23,47 @@ enum Stage {
     Overtaking,
 }
 
+/// Whether runs that were cut are followed further.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum DepthNeed {
+    /// Every client ends alone, but no run has ended yet.
+    Required,
+    Optional,
+    /// A deeper search has been abandoned.
+    Exhausted,
+}
+
 /// One search of the iterative deepening.
 #[derive(Clone, Debug)]
-pub(super) struct Level {
+pub(super) struct Level<'a> {
     stage: Stage,
+    policy: &'a Policy,
     settings: TimeSettings,
     /// Whether a verdict needs this search to be complete.
     pub is_required: bool,
     pub selection: Selection,
 }
 
-impl Level {
-    pub fn first(settings: TimeSettings, has_pauses: bool, has_processes: bool) -> Self {
+impl<'a> Level<'a> {
+    pub fn first(scenario: &'a Scenario, alone: &Alone) -> Self {
+        let (settings, policy, has_pauses) = (scenario.time(), scenario.policy(), scenario.budget().interrupts > 0);
         let mut selection = Selection::unlimited(settings.bounds());
-        selection.depth = settings.depth.unwrap_or(if has_processes { MIN_PROCESS_DEPTH } else { MIN_DEPTH });
+        selection.depth = settings.depth.unwrap_or(policy.depth);
+        if settings.depth.is_none() {
+            let least = if scenario.has_processes() { policy.min_process_length } else { 0 };
+            selection.lengths = alone.lengths.iter().map(|length| length.unwrap_or(0).max(least)).collect();
+        }
+        selection.max_idle = Selection::MAX_IDLE + alone.idle;
         selection.reorderings = settings.reorderings.unwrap_or(1);
         selection.overtakes = Some(settings.overtakes.unwrap_or(0));
-        (selection.long_waits, selection.wait_idle, selection.patience) = (0, SHORT_WAIT, SHORT_PATIENCE);
+        (selection.long_waits, selection.wait_idle) = (0, policy.short_wait);
+        // A client that is idle for long before it ends must not be taken to have stalled.
+        if alone.idle < policy.short_patience {
+            (selection.patience, selection.foresight) = (policy.short_patience, policy.short_foresight);
+        }
         let states_waits = settings.work.is_some() || settings.start_window.is_some() || settings.long_waits.is_some();
         selection.waits_beside_pauses = states_waits || !has_pauses;
-        Self { stage: Stage::Prompt, settings, is_required: true, selection }
+        Self { stage: Stage::Prompt, policy, settings, is_required: true, selection }
     }
 
     /// Whether a complete search at this level covers the default bounds.
@@ -86,33 +74,43 @@ impl Level {
     /// What the search may cost, if so much was spent before it and there are so many streams of random numbers.
     pub fn budget(&self, spent: u64, streams: u64) -> u64 {
         match self.stage {
-            _ if self.is_required => REQUIRED_BUDGET,
-            Stage::Combined => COMBINED_FACTOR * OPTIONAL_BUDGET,
-            Stage::Overtaking if self.selection.overtakes == Some(1) => FIRST_OVERTAKE_BUDGET / streams,
+            _ if self.is_required => self.policy.required_budget,
+            Stage::Combined => self.policy.combined_factor * self.policy.optional_budget,
+            Stage::Overtaking if self.selection.overtakes == Some(1) => self.policy.first_overtake_budget / streams,
             Stage::Side => 2 * self.side_budget(),
-            _ => OPTIONAL_BUDGET.max(spent),
+            _ => self.policy.optional_budget.max(spent),
         }
     }
 
-    /// The same level with the full patience, which a violation in a stalled run needs; `None` if it has that.
+    /// The same level with the full patience and foresight, which a violation in a stalled run needs; `None` if it has
+    /// those.
     pub fn with_patience(&self) -> Option<Self> {
         let mut next = Self { is_required: true, ..self.clone() };
-        next.selection.patience = Selection::MAX_PATIENCE;
-        (self.selection.patience < Selection::MAX_PATIENCE).then_some(next)
+        (next.selection.patience, next.selection.foresight) = (Selection::MAX_PATIENCE, Selection::MAX_FORESIGHT);
+        (next.selection != self.selection).then_some(next)
     }
 
-    /// The level after this complete one. `may_deepen` is false once a deeper search has been abandoned.
-    pub fn next(&self, cuts: &Cuts, clients: usize, spent: u64, may_deepen: bool) -> Option<Self> {
+    /// The default bounds for the depth of a closure, if they are too expensive for an endless process.
+    pub fn shallower(&self, alone: &Alone) -> Option<Self> {
+        let mut next = self.clone();
+        next.selection.lengths = alone.lengths.iter().map(|length| length.unwrap_or(0)).collect();
+        let may_shrink = self.stage == Stage::Default && self.settings.depth.is_none();
+        (may_shrink && next.selection != self.selection).then_some(next)
+    }
+
+    /// The level after this complete one.
+    pub fn next(&self, cuts: &Cuts, clients: usize, spent: u64, depth_need: DepthNeed) -> Option<Self> {
         let mut next = Self { is_required: false, ..self.clone() };
-        let depth = self.selection.depth;
+        let (depth, policy) = (self.selection.depth, self.policy);
+        let may_deepen = cuts.depth && self.settings.depth.is_none() && depth < policy.max_depth;
         // A stated length must be covered, even if another client needs many steps meanwhile.
         let is_short = self.is_required && cuts.short_wait(self.selection.bounds, true).is_some();
-        if is_short && self.settings.depth.is_none() && depth < MAX_DEPTH {
-            next.selection.depth = (2 * depth).min(MAX_DEPTH);
+        if may_deepen && (is_short || depth_need == DepthNeed::Required) {
+            next.selection.depth = (2 * depth).min(policy.max_depth);
             return Some(Self { is_required: true, ..next });
         }
-        if cuts.depth && may_deepen && self.settings.depth.is_none() && depth < MAX_DEPTH && spent < DEPTH_BUDGET {
-            next.selection.depth = (depth + depth / 2).min(MAX_DEPTH);
+        if may_deepen && depth_need == DepthNeed::Optional && spent < policy.depth_budget {
+            next.selection.depth = (depth + depth.div_ceil(2)).min(policy.max_depth);
             return Some(next);
         }
         if self.stage == Stage::Prompt {
@@ -120,20 +118,21 @@ impl Level {
         }
         if !self.selection.waits_beside_pauses {
             (next.stage, next.selection.waits_beside_pauses) = (Stage::Combined, true);
-            return (spent < COMBINED_FACTOR * STAGE_BUDGET).then_some(next);
+            return (spent < self.policy.combined_factor * self.policy.stage_budget).then_some(next);
         }
-        let may_be_more_patient = cuts.wait_idle || cuts.stalled.is_some() && self.with_patience().is_some();
+        let may_be_more_patient =
+            cuts.wait_idle || cuts.stalled.is_some() && self.selection.patience < Selection::MAX_PATIENCE;
         let has_more_waits = cuts.long_waits || clients - 1 > self.selection.long_waits.into();
         let more = if let Stage::Slow(at) = self.stage { at + 1 } else { 0 };
         if self.stage < Stage::Patient && may_be_more_patient {
             next.stage = Stage::Patient;
             (next.selection.wait_idle, next.selection.patience) = (Selection::MAX_PATIENCE, Selection::MAX_PATIENCE);
         } else if has_more_waits && self.settings.long_waits.is_none() {
-            (next.stage, next.selection.long_waits) = (Stage::Slow(more), *MORE_LONG_WAITS.get(more)?);
+            (next.stage, next.selection.long_waits) = (Stage::Slow(more), *self.policy.more_long_waits.get(more)?);
         } else {
             return None;
         }
-        (spent < STAGE_BUDGET).then_some(next)
+        (spent < self.policy.stage_budget).then_some(next)
     }
 
     /// This complete level with more overtaking requests, if it has left some out.
@@ -141,7 +140,7 @@ impl Level {
         let most = self.selection.overtakes.filter(|_| cuts.overtakes && self.settings.overtakes.is_none())?;
         let mut next = Self { stage: Stage::Overtaking, is_required: false, ..self.clone() };
         next.selection.overtakes = Some(most.checked_mul(2)?.max(1));
-        (most == 0 || spent < STAGE_BUDGET).then_some(next)
+        (most == 0 || spent < self.policy.stage_budget).then_some(next)
     }
 
     /// Whether this level has the default bounds, and at most combines them with pauses.
@@ -160,13 +159,17 @@ impl Level {
             aligned.selection.start_offsets = self.aligned_offsets(cuts);
         }
         let has_long_work = cuts.has_work && self.selection.long_waits > 0 && self.selection.bounds.work != Some(0);
-        probed.selection.probes_work = has_long_work && spent < SIDE_BUDGET;
+        probed.selection.probes_work = has_long_work && spent < self.policy.side_budget;
         [aligned, probed].into_iter().filter(|side| side.selection != self.selection).collect()
     }
 
     /// A stated window has few start times, and its user cares about them.
     fn side_budget(&self) -> u64 {
-        if self.settings.start_window.is_some() { OPTIONAL_BUDGET * COMBINED_FACTOR } else { SIDE_BUDGET }
+        if self.settings.start_window.is_some() {
+            self.policy.optional_budget * self.policy.combined_factor
+        } else {
+            self.policy.side_budget
+        }
     }
 
     fn aligned_offsets(&self, cuts: &Cuts) -> Vec<u64> {
@@ -176,7 +179,7 @@ impl Level {
             let wake_ups = cuts.wake_ups.iter().filter(|time| **time > 0);
             for offset in wake_ups.flat_map(|time| targets.iter().map(|target| target.abs_diff(*time))) {
                 let is_new = offset > 0 && window.is_none_or(|window| offset < window) && !offsets.contains(&offset);
-                offsets.extend((is_new && offsets.len() < MAX_ALIGNED_OFFSETS).then_some(offset));
+                offsets.extend((is_new && offsets.len() < self.policy.max_aligned_offsets).then_some(offset));
             }
         }
         offsets.sort_unstable();
@@ -187,21 +190,22 @@ impl Level {
         let mut next = Self { stage: Stage::Default, is_required: true, ..self.clone() };
         let depth = self.selection.depth;
         // Waiting adds a few steps to a client that ends. One that does not is cheaper at a lower bound.
-        let default = if cuts.depth { (depth / 2).clamp(MIN_DEPTH, MAX_REQUIRED_DEPTH) } else { 2 * depth };
+        let default =
+            if cuts.depth { (depth / 2).min(self.policy.max_required_depth).max(self.policy.depth) } else { 2 * depth };
         next.selection.depth = self.settings.depth.unwrap_or(default);
         next.selection.long_waits = self.settings.long_waits.unwrap_or(1);
-        next.selection.start_offsets = start_offsets(&cuts.wake_ups);
+        next.selection.start_offsets = start_offsets(&cuts.wake_ups, self.policy);
         next
     }
 }
 
 /// The start times at which a request of the late client, after one of its timers, meets a request of another.
-fn start_offsets(wake_ups: &[u64]) -> Vec<u64> {
-    let times: Vec<u64> = wake_ups.iter().copied().filter(|time| *time > 0).take(MAX_WAKE_UPS).collect();
+fn start_offsets(wake_ups: &[u64], policy: &Policy) -> Vec<u64> {
+    let times: Vec<u64> = wake_ups.iter().copied().filter(|time| *time > 0).take(policy.max_wake_ups).collect();
     let differences = (1..times.len()).flat_map(|later| (0..later).map(move |earlier| (later, earlier)));
     let mut offsets: Vec<u64> = differences.map(|(later, earlier)| times[later] - times[earlier]).collect();
     offsets.retain(|offset| !times.contains(offset));
-    offsets.truncate(MAX_START_OFFSETS);
+    offsets.truncate(policy.max_start_offsets);
     offsets.sort_unstable();
     offsets.dedup();
     offsets
@@ -213,7 +217,7 @@ mod tests {
 
     #[test]
     fn a_late_start_lines_up_two_timers() {
-        assert_eq!(start_offsets(&[0, 70, 100]), [30]);
-        assert!(start_offsets(&[0, 100, 200, 300]).is_empty(), "these instants are busy anyway");
+        assert_eq!(start_offsets(&[0, 70, 100], &Policy::default()), [30]);
+        assert!(start_offsets(&[0, 100, 200, 300], &Policy::default()).is_empty(), "these instants are busy anyway");
     }
 }

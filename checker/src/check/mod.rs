@@ -2,8 +2,9 @@
 //!
 //! [`check`] validates the scenario, searches it once for each sampled stream of random numbers, and rechecks a small
 //! proof without shortcuts. A search of models consists of `rounds`, and `evaluate` decides what the last one shows.
-//! A search of production code is an iterative `deepening`.
+//! Production code is first followed `alone`, then searched by iterative `deepening`, and a pass may have `warnings`.
 
+mod alone;
 mod assumptions;
 mod counterexample;
 mod coverage;
@@ -17,14 +18,16 @@ mod rounds;
 mod timed_liveness;
 mod vacuity;
 mod verdict;
+mod warnings;
 
 use std::time::Instant;
 
 use overtake_platform::{Refusal, panics};
-use overtake_sim::program::ProgramError;
+use overtake_sim::program::{NodeId, ProgramError};
 use overtake_sim::runner::Profile;
 use overtake_sim::world::Reductions;
 
+use self::alone::Alone;
 pub use self::assumptions::Assumption;
 pub(crate) use self::counterexample::finding;
 pub use self::counterexample::{Finding, named_faults};
@@ -37,9 +40,10 @@ pub(crate) use self::reason::Reason;
 use self::rounds::Rounds;
 pub(crate) use self::vacuity::Vacuity;
 pub use self::verdict::{Checked, Options, Verdict};
+pub use self::warnings::Warning;
 // The released path; nothing in this module uses it.
 pub use crate::batch::check_all;
-use crate::property::{Property, everybody_is_done};
+use crate::property::{Property, everybody_is_done, no_program_fails, no_program_panics};
 use crate::scenario::Scenario;
 use crate::search::Limits;
 use crate::search::space::MOST_PROPERTIES;
@@ -47,12 +51,6 @@ use crate::search::table::collision_odds;
 
 /// A proof with at most this many states is rechecked.
 const MAX_STATES_TO_RECHECK: usize = 2_000;
-
-/// Processes get another stream of random numbers if the last one took at most this many observations.
-const MAX_COST_TO_RESAMPLE: u64 = 8_000;
-
-/// The budgets for raising bounds are divided by this for processes, whose observations are more expensive.
-const PROCESS_COST: u64 = 4;
 
 /// Which nondeterminism a search explores.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -76,7 +74,13 @@ pub(crate) fn try_check(scenario: &Scenario, options: &Options) -> Result<Checke
         let start = Instant::now();
         let scenario = with_default_goal(scenario);
         validate(&scenario)?;
-        let checked = search_each_random_stream(&scenario, options)?;
+        let alone = follow_alone(&scenario, options)?;
+        let mut checked = search_each_random_stream(&scenario, &options.since(start), &alone)?;
+        if matches!(checked.verdict, Verdict::Proved) && scenario.leaves_results_open() && has_results(&checked) {
+            let scenario = scenario.clone().serializable_if_it_applies();
+            validate(&scenario)?;
+            checked = search_each_random_stream(&scenario, &options.since(start), &alone)?;
+        }
         let mut checked = recheck_small_proof(&scenario, checked, &options.since(start))?;
         checked.seen.time = start.elapsed();
         Ok(checked)
@@ -101,13 +105,27 @@ fn validate(scenario: &Scenario) -> Result<(), CheckError> {
     Ok(())
 }
 
-fn search_each_random_stream(scenario: &Scenario, options: &Options) -> Result<Checked, CheckError> {
+fn follow_alone(scenario: &Scenario, options: &Options) -> Result<Alone, CheckError> {
+    if !scenario.has_clock() {
+        return Ok(Alone::default());
+    }
+    let end = options.limits.end();
+    let setup = scenario.try_setup(Some(&end)).map_err(CheckError::InvalidScenario)?;
+    Ok(Alone::follow(scenario, &setup, end))
+}
+
+fn has_results(checked: &Checked) -> bool {
+    let automaton = checked.world.automaton();
+    (0..automaton.len() as NodeId).any(|id| !automaton.node(id).output().results.is_empty())
+}
+
+fn search_each_random_stream(scenario: &Scenario, options: &Options, alone: &Alone) -> Result<Checked, CheckError> {
     let start = Instant::now();
-    let (mut done, mut weakest) = (Vec::new(), None);
+    let (mut done, mut weakest, mut warnings) = (Vec::new(), None, Vec::<Warning>::new());
     let mut stream = 0;
     loop {
         scenario.select_stream(stream);
-        let checked = search(scenario, &options.since(start), Scope::Usual)?;
+        let checked = search(scenario, &options.since(start), alone, Scope::Usual)?;
         // A program revealed a source of nondeterminism, and is run accordingly from now on.
         if matches!(checked.world.error(), Some(ProgramError::LearntMore { .. })) {
             continue;
@@ -116,10 +134,15 @@ fn search_each_random_stream(scenario: &Scenario, options: &Options) -> Result<C
             return Ok(checked);
         }
         done.push(stream);
+        for warning in &checked.warnings {
+            warnings.extend(warnings.iter().all(|known| known.kind != warning.kind).then(|| warning.clone()));
+        }
         // The pass reports the bounds of the stream that has covered least.
         let strength = |checked: &Checked| checked.coverage.as_ref().map(Coverage::strength);
-        let is_expensive = scenario.has_processes() && checked.world.automaton().observed() > MAX_COST_TO_RESAMPLE;
+        let is_expensive =
+            scenario.has_processes() && checked.world.automaton().observed() > scenario.policy().resample_budget;
         let mut checked = weakest.take().filter(|other| strength(other) < strength(&checked)).unwrap_or(checked);
+        checked.warnings.clone_from(&warnings);
         let next = scenario.streams().into_iter().find(|stream| !done.contains(stream));
         match next.filter(|_| scenario.draws_numbers()) {
             Some(_) if is_expensive => {
@@ -142,27 +165,27 @@ fn recheck_small_proof(scenario: &Scenario, checked: Checked, options: &Options)
     }
     let limits = Limits { states: Some(8 * MAX_STATES_TO_RECHECK), ..options.limits.clone() };
     let reductions = Reductions { renumber: false, ..options.reductions };
-    let again = search(scenario, &Options { reductions, limits }, Scope::Recheck)?;
+    let again = search(scenario, &Options { reductions, limits }, &Alone::default(), Scope::Recheck)?;
     Ok(if matches!(again.verdict, Verdict::Falsified(_)) { again } else { checked })
 }
 
-fn search(scenario: &Scenario, options: &Options, scope: Scope) -> Result<Checked, CheckError> {
-    let start = Instant::now();
-    let world = scenario.try_world().map_err(CheckError::InvalidScenario)?;
-    world.automaton().ends(options.limits.end());
+fn search(scenario: &Scenario, options: &Options, alone: &Alone, scope: Scope) -> Result<Checked, CheckError> {
+    let (start, end) = (Instant::now(), options.limits.end());
+    let world = scenario.try_world_until(Some(&end)).map_err(CheckError::InvalidScenario)?;
+    world.automaton().ends(end);
+    alone.error.iter().for_each(|error| world.automaton().fail(error.clone()));
     if scope == Scope::Recheck {
         world.automaton().coalesce();
         world.automaton().list_in_any_order();
     }
-    let (seen, conclusion, classes, coverage) = if world.has_clock() {
-        let streams = if scenario.draws_numbers() { scenario.streams().len() as u64 } else { 1 };
-        let share = if scenario.has_processes() { PROCESS_COST } else { streams };
-        let (seen, conclusion, coverage) = Deepening::new(scenario, &world, options, share).run();
-        (seen, conclusion, None, coverage)
+    let (seen, conclusion, classes, coverage, warnings) = if world.has_clock() {
+        let (seen, conclusion, coverage, warnings) =
+            Deepening::new(scenario, &world, &options.since(start), alone).run();
+        (seen, conclusion, None, coverage, warnings)
     } else {
         let rounds = Rounds::new(&world, scenario.all_properties(), options);
         let (seen, conclusion, classes) = rounds.run(|round| evaluate(scenario, &options.since(start), round, scope));
-        (seen, conclusion, classes, None)
+        (seen, conclusion, classes, None, Vec::new())
     };
     let searched = classes.as_ref().unwrap_or(&world);
     let (verdict, reason, assumptions) = match conclusion {
@@ -170,7 +193,11 @@ fn search(scenario: &Scenario, options: &Options, scope: Scope) -> Result<Checke
         Conclusion::Falsified(findings) => (Verdict::Falsified(findings), None, Vec::new()),
         Conclusion::Undecided(reason) => (reason.verdict(), Some(reason), Vec::new()),
     };
+    let is_failure = |it: &Finding| [no_program_fails().name, no_program_panics().name].contains(&it.property);
+    let has_failure = matches!(&verdict, Verdict::Falsified(findings) if findings.iter().any(is_failure));
     Ok(Checked {
+        failure_alone: alone.failure.clone().filter(|_| has_failure),
+        warnings,
         verdict,
         reason,
         assumptions,

@@ -60,7 +60,7 @@ fn counterexample(
         Engine::new(world, Reductions { renumber: LASSO.renumber && options.reductions.renumber, ..LASSO });
     let replay = |steps: Vec<Step>, cycle: usize| {
         let taken = take(&mut Engine::new(world, Reductions::NONE), world.initial(), steps.into_iter());
-        confirm(scenario, round, property, &taken.ok_or(NoCounterexample::Irreproducible)?, cycle)
+        confirm(scenario, round.concrete, property, &taken.ok_or(NoCounterexample::Irreproducible)?, cycle)
     };
     let mut graph = Unfinished { states: vec![(engine.initial(), None)] };
     let (mut known, mut loops) = (FxHashSet::default(), FxHashSet::default());

@@ -8,6 +8,7 @@ use super::assumptions::Assumption;
 use super::counterexample::Finding;
 use super::coverage::Coverage;
 use super::reason::Reason;
+use super::warnings::Warning;
 use crate::search::{Limits, Seen};
 
 /// The options of a check.
@@ -89,6 +90,8 @@ pub struct Checked {
     /// The quotient world, if the last search was over classes of client states.
     pub(super) classes: Option<World>,
     pub(super) assumptions: Vec<Assumption>,
+    pub(super) warnings: Vec<Warning>,
+    pub(super) failure_alone: Option<String>,
     /// The typed form of [`Verdict::why`].
     pub(crate) reason: Option<Reason>,
 }
@@ -111,5 +114,16 @@ impl Checked {
     /// The assumptions of a proof, besides the scenario's [bounds](crate::Scenario::bounds). Other verdicts have none.
     pub fn assumptions(&self) -> &[Assumption] {
         &self.assumptions
+    }
+
+    /// The guesses that a pass on production code has needed. With [`deny_warnings`](crate::Scenario::deny_warnings)
+    /// they are the verdict's counterexamples, too.
+    pub fn warnings(&self) -> &[Warning] {
+        &self.warnings
+    }
+
+    /// If a client's failure is no race, because it also fails alone and without faults: its error and its last output.
+    pub fn failure_alone(&self) -> Option<&str> {
+        self.failure_alone.as_deref()
     }
 }

@@ -249,7 +249,7 @@ pub(crate) fn scenario_of(scenarios: &[Scenario], trace: &Trace) -> Result<Scena
         let scenario = scenarios[at].clone();
         return Ok(match dropped_property(scenarios, trace) {
             Some(property) => scenario.with_only(property).expect_violation(property.name),
-            None => scenario,
+            None => scenario.with_implied_property(&trace.violates),
         });
     }
     let help = match former::lookup(&trace.scenario) {

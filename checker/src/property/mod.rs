@@ -1,6 +1,7 @@
 //! Properties: invariants, liveness and reachability goals.
 
 pub(crate) mod final_data;
+pub(crate) mod leniency;
 mod outcome;
 mod requirement;
 

@@ -1,12 +1,13 @@
 //! The properties of the final data, which need no code beside ordinary programs.
 
-use overtake_sim::program::{Context, Program, ProgramResult};
+use overtake_sim::program::{Context, End, Program, ProgramResult};
 use overtake_sim::world::{Ignored, Setup, World};
 
 use super::Scenario;
 use super::auxiliary::Auxiliary;
 use super::error::Mistake;
 use crate::property::final_data::{self, FinalCheck, Judges, SerialOrders};
+use crate::property::leniency::Leniency;
 
 /// The stream of random numbers of the check, which no client uses.
 const CHECK_STREAM: u64 = 201;
@@ -16,6 +17,8 @@ pub(super) struct FinalDataSettings {
     check: Option<Auxiliary>,
     is_serializable: bool,
     ignored: Vec<String>,
+    ignores_output: bool,
+    ignores_results: bool,
 }
 
 impl Scenario {
@@ -61,22 +64,20 @@ impl Scenario {
     /// what they leave when they run one after another, in some order and without faults. This finds lost updates in
     /// production code without any further specification.
     ///
-    /// The order may omit a client that
+    /// The order may omit a client that failed, crashed or ended with the mark `"skipped"`. If clients declare
+    /// [results](Context::result), these must be those of the same order. Otherwise the order may also omit a client
+    /// that has left no write, and a pass that needs this has a [warning](crate::Checked::warnings).
     ///
-    /// - failed or crashed;
-    /// - ended with the mark `"skipped"`;
-    /// - left no write, because its writes were refused, or it took them back as with a lock. Overwriting a value with
-    ///   the same value is a write, and so are replacing another client's value without a condition and a removal
-    ///   that finds nothing where another client has written.
+    /// Every outcome of one client's concurrent tasks counts as a serial one.
     ///
     /// An order in which a client waits forever, such as a consumer before its producer, does not count. If all orders
     /// are like that, the scenario is not checkable.
     ///
     /// The comparison leaves out generated ids, random words of eight or more characters, versions, TTLs, ephemeral
     /// nodes, empty parent nodes, the sequence numbers of nodes, and the order of documents and of a set's members.
-    /// Timestamps may differ by the length of the runs. Data with a TTL is compared only if both sides have it and it
-    /// cannot have expired during the run. Use [`ignoring`](Self::ignoring) for anything else, such as a counter of
-    /// attempts. A pass lists what was left out among its assumptions.
+    /// A number that moves with the wall clock may differ by the length of the runs. Data with a TTL is compared only
+    /// if both sides have it and it cannot have expired during the run. Use [`ignoring`](Self::ignoring) for anything
+    /// else, such as a counter of attempts. A pass lists what was left out among its assumptions.
     ///
     /// ```
     /// # async fn increment(_: String) {}
@@ -116,6 +117,36 @@ impl Scenario {
         self
     }
 
+    /// Does not compare the lines that clients print with those of serial orders.
+    #[doc(hidden)]
+    pub fn ignoring_output(mut self) -> Self {
+        self.final_data.ignores_output = true;
+        self
+    }
+
+    /// Does not let declared results imply [`serializable`](Self::serializable).
+    #[doc(hidden)]
+    pub fn ignoring_results(mut self) -> Self {
+        self.final_data.ignores_results = true;
+        self
+    }
+
+    /// Whether declared results would add the comparison with serial orders.
+    pub(crate) fn leaves_results_open(&self) -> bool {
+        self.has_clock() && !self.final_data.is_serializable && !self.final_data.ignores_results
+    }
+
+    /// Adds the named property if a check can add it by itself: for declared results, or for a warning.
+    pub(crate) fn with_implied_property(self, name: &str) -> Self {
+        let leniency = Leniency::ALL.into_iter().find(|leniency| leniency.name() == name);
+        let is_serial = name == final_data::SERIALIZABLE || leniency.is_some_and(|it| it != Leniency::Uncaught);
+        if !self.has_clock() || self.properties.iter().any(|property| property.name == name) {
+            return self;
+        }
+        let scenario = if is_serial { self.serializable() } else { self };
+        leniency.into_iter().fold(scenario, |scenario, leniency| scenario.property(leniency.property()))
+    }
+
     /// Finds a method that only applies to production code in a scenario of models.
     pub(super) fn needs_production_code(&self) -> Option<Mistake> {
         let has_models = self.any_runner(|profile| !profile.shared_clock);
@@ -130,15 +161,18 @@ impl Scenario {
         methods.into_iter().find(|(_, is_wrong)| *is_wrong).map(|(method, _)| Mistake::NeedsProductionCode(method))
     }
 
-    pub(super) fn attach_judges(&self, world: &mut World) {
-        let FinalDataSettings { check, is_serializable, ignored } = &self.final_data;
+    pub(super) fn attach_judges(&self, world: &mut World, end: Option<&End>) {
+        let FinalDataSettings { check, is_serializable, ignored, ignores_output, .. } = &self.final_data;
         let Setup { naming, zxids, .. } = *world.setup();
-        let check = check.as_ref().map(|check| FinalCheck::new(self.alone(check, naming, zxids)));
+        let check = check.as_ref().map(|check| FinalCheck::new(self.alone(check, naming, zxids), end.cloned()));
         let serial = is_serializable.then(|| {
             let ignored = Ignored::new(ignored, !naming.literal_numbers);
             world.track_writes(ignored.clone());
-            SerialOrders::new(world, ignored, self.time.bounds().skew)
+            SerialOrders::new(world, ignored, self.time.bounds().skew, !ignores_output, end.cloned())
         });
+        if *ignores_output || !is_serializable {
+            world.automaton().forget_printed();
+        }
         if check.is_some() || serial.is_some() {
             world.attach(Judges::new(check, serial));
         }

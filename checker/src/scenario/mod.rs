@@ -4,6 +4,7 @@ mod auxiliary;
 mod error;
 mod faults;
 mod final_data;
+mod policy;
 mod requirements;
 mod runners;
 mod setup;
@@ -26,6 +27,8 @@ use self::error::Mistake;
 pub(crate) use self::error::ScenarioError;
 use self::faults::FaultSettings;
 use self::final_data::FinalDataSettings;
+#[doc(hidden)]
+pub use self::policy::Policy;
 use self::setup::SetupSettings;
 use self::stores::StoreSettings;
 pub(crate) use self::time::TimeSettings;
@@ -101,6 +104,9 @@ pub struct Scenario {
     faults: FaultSettings,
     time: TimeSettings,
     is_strict: bool,
+    denies_warnings: bool,
+    policy: Policy,
+    tracks_locks: bool,
     /// Production code runs without the shared clock.
     is_clockless: bool,
     naming: Naming,

@@ -16,7 +16,16 @@ impl Scenario {
                 _ => {}
             }
         }
+        if self.tracks_locks {
+            stores.track_locks();
+        }
         stores
+    }
+
+    /// Lets properties ask whether a run has used a key as a lock.
+    #[doc(hidden)]
+    pub fn tracking_locks(self) -> Self {
+        Self { tracks_locks: true, ..self }
     }
 
     pub(super) fn inapplicable_property(&self) -> Option<Mistake> {

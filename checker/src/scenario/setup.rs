@@ -2,9 +2,9 @@
 
 use std::sync::{Arc, Mutex, PoisonError};
 
-use overtake_sim::program::{Context, Naming, Outcome, Program, ProgramResult};
+use overtake_sim::program::{Context, End, Naming, Outcome, Program, ProgramError, ProgramResult};
 use overtake_sim::stores::Stores;
-use overtake_sim::world::{Ending, ServerData, Setup, Solo};
+use overtake_sim::world::{Ending, ServerData, Solo, SoloRun};
 use overtake_sim::zookeeper::{Config, ZooKeeper};
 
 use super::auxiliary::Auxiliary;
@@ -64,26 +64,34 @@ impl Scenario {
         Self { setup: SetupSettings { program: Some(program), results: Arc::default() }, ..self }
     }
 
-    /// The declared tree and stores, as the setup program leaves them.
-    pub(super) fn initial_data(&self, tree: ZooKeeper, naming: Naming) -> Result<(ZooKeeper, Stores), ScenarioError> {
+    /// The declared tree and stores, as the setup program leaves them. If the end interrupts that program, they are as
+    /// declared, and the same end stops the check before a client runs.
+    pub(super) fn initial_data(
+        &self,
+        tree: ZooKeeper,
+        naming: Naming,
+        end: Option<&End>,
+    ) -> Result<(ZooKeeper, Stores), ScenarioError> {
         let (stores, config) = (self.stores.resolve(), Config { track_zxids: tree.tracks_zxids() });
         let Some(program) = &self.setup.program else { return Ok((tree, stores)) };
         // The result must not depend on the bounds, which decide whether zxids are tracked.
-        let data = ServerData::initial(tree.into_seed(Config { track_zxids: true }), stores);
+        let data = ServerData::initial(tree.clone().into_seed(Config { track_zxids: true }), stores.clone());
         let mut results = self.setup.results.lock().unwrap_or_else(PoisonError::into_inner);
-        let at = results.iter().position(|(known, _)| *known == data).unwrap_or_else(|| {
-            let result = run(self.alone(program, naming, true), &data);
-            results.push((data, result));
-            results.len() - 1
-        });
+        let at = results.iter().position(|(known, _)| *known == data).unwrap_or(results.len());
+        if at == results.len() {
+            match Solo::new(self.alone(program, naming, true)).until(end.cloned()).run(0, &data) {
+                Err(ProgramError::Stopped) => return Ok((tree, stores)),
+                run => results.push((data, result_of(run))),
+            }
+        }
         let failure = |evidence| ScenarioError { scenario: self.name.clone(), mistake: Mistake::SetupFailed(evidence) };
         let (tree, stores) = results[at].1.clone().map_err(failure)?;
         Ok((tree.into_seed(config), stores))
     }
 }
 
-fn run(setup: Setup, data: &ServerData) -> SetupResult {
-    let run = Solo::new(setup).run(0, data).map_err(|error| format!("cannot be run: {error}"))?;
+fn result_of(run: Result<SoloRun, ProgramError>) -> SetupResult {
+    let run = run.map_err(|error| format!("cannot be run: {error}"))?;
     let evidence = match run.ending {
         Ending::Ended(Outcome::Finished) => return Ok(run.data.into_initial()),
         Ending::Ended(Outcome::Failed(error)) => format!("ended with the error “{error}”"),

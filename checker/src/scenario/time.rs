@@ -5,7 +5,7 @@ use std::time::Duration;
 use overtake_sim::world::TimeBounds;
 
 use super::error::Mistake;
-use super::{Scenario, ScenarioError};
+use super::{Policy, Scenario, ScenarioError};
 use crate::property::Property;
 
 /// The longest time that a bound can state. Servers add it to their clocks.
@@ -135,7 +135,7 @@ impl Scenario {
     /// The number of replies, events and timers for which each client is followed, not counting idle polls and
     /// heartbeats.
     ///
-    /// By default this is 16, and more until every client has ended or that becomes expensive.
+    /// By default a client is followed for 16 more than it needs to end alone, and further while that is cheap.
     pub fn depth(mut self, steps: u16) -> Self {
         self.time.depth = Some(steps);
         self
@@ -146,6 +146,25 @@ impl Scenario {
     pub fn strict(mut self) -> Self {
         self.is_strict = true;
         self
+    }
+
+    /// Turns each [warning](crate::Checked::warnings) of a pass into a counterexample.
+    pub fn deny_warnings(self) -> Self {
+        Self { denies_warnings: true, ..self }
+    }
+
+    pub(crate) fn denies_warnings(&self) -> bool {
+        self.denies_warnings
+    }
+
+    /// Replaces the default bounds and the budgets, for tests of the checker.
+    #[doc(hidden)]
+    pub fn with_policy(self, policy: Policy) -> Self {
+        Self { policy, ..self }
+    }
+
+    pub(crate) fn policy(&self) -> &Policy {
+        &self.policy
     }
 
     /// Undoes [`strict`](Self::strict).

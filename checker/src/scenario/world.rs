@@ -1,7 +1,7 @@
 //! What a scenario comes to: its bounds in words, and the world that is searched.
 
 use overtake_sim::names::Text;
-use overtake_sim::program::Naming;
+use overtake_sim::program::{End, Naming};
 use overtake_sim::stores::Redis;
 use overtake_sim::world::{ClientSetup, Fault, Setup, World};
 use overtake_sim::zookeeper::{Config, ZooKeeper};
@@ -71,6 +71,28 @@ impl Scenario {
     }
 
     pub(crate) fn try_world(&self) -> Result<World, ScenarioError> {
+        self.try_world_until(None)
+    }
+
+    /// Builds the world. No program of production code runs after the end, not even the setup.
+    pub(crate) fn try_world_until(&self, end: Option<&End>) -> Result<World, ScenarioError> {
+        let setup = self.try_setup(end)?;
+        let mut world = match self.has_clock() {
+            true => World::with_clock_until(setup, self.time.bounds(), end.cloned()),
+            false => World::new(setup),
+        };
+        self.attach_judges(&mut world, end);
+        Ok(world)
+    }
+
+    /// By slot, the first slot of the client's group.
+    pub(crate) fn first_of_group(&self) -> Vec<usize> {
+        let mut firsts = Vec::new();
+        self.groups.iter().for_each(|group| firsts.resize(firsts.len() + group.count, firsts.len()));
+        firsts
+    }
+
+    pub(crate) fn try_setup(&self, end: Option<&End>) -> Result<Setup, ScenarioError> {
         self.validate_settings()?;
         let budget = self.budget();
         let breaks = budget.disconnects + budget.elections > 0;
@@ -98,7 +120,7 @@ impl Scenario {
         if self.tree.is_empty() {
             zookeeper.set_counter(Text::new("/"), 0);
         }
-        let (zookeeper, stores) = self.initial_data(zookeeper, naming)?;
+        let (zookeeper, stores) = self.initial_data(zookeeper, naming, end)?;
         let mut stores = self.stores_for_properties(stores);
         if budget.node_losses > 0 {
             stores.redis = stores.redis.into_iter().map(Redis::with_replica).collect();
@@ -122,7 +144,7 @@ impl Scenario {
                 clients.push(ClientSetup { name, program: programs.len() as u16 - 1, ..group.setup });
             }
         }
-        let setup = Setup {
+        Ok(Setup {
             zookeeper,
             followers: self.servers - 1,
             quirks: self.quirks,
@@ -134,9 +156,6 @@ impl Scenario {
             naming,
             calls_are_steps: self.calls_are_steps,
             zxids,
-        };
-        let mut world = if self.has_clock() { World::with_clock(setup, self.time.bounds()) } else { World::new(setup) };
-        self.attach_judges(&mut world);
-        Ok(world)
+        })
     }
 }

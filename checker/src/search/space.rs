@@ -108,6 +108,10 @@ struct Looked {
     struck: AtomicU32,
     /// Under a clock: bits of the `eventually` properties whose goal does not hold in a state where a run ends.
     missed: AtomicU64,
+    /// Under a clock: bits of those whose goal holds in a state in which a client is alive.
+    met: AtomicU64,
+    /// Under a clock: whether every client has ended in some run.
+    ended: AtomicBool,
     /// What the properties have asked for by name.
     named: Mutex<Vec<(PropertyId, Named)>>,
 }
@@ -154,6 +158,16 @@ impl<'w> WorldSpace<'w> {
     /// Under a clock: whether a run came to rest, or was cut, without the goal of that `eventually` property.
     pub(crate) fn has_ended_without_goal(&self, id: PropertyId) -> bool {
         self.looked.missed.load(Relaxed) >> id & 1 == 1
+    }
+
+    /// Under a clock: whether any run has reached the goal of that `eventually` property.
+    pub(crate) fn has_met_goal(&self, id: PropertyId) -> bool {
+        self.looked.met.load(Relaxed) >> id & 1 == 1
+    }
+
+    /// Under a clock: whether every client has ended in some run.
+    pub(crate) fn has_complete_run(&self) -> bool {
+        self.looked.ended.load(Relaxed)
     }
 
     /// Whether anybody was woken by anything.
@@ -293,6 +307,25 @@ impl Outlines {
     }
 }
 
+impl WorldWorker<'_> {
+    /// Records the goals that a state under a clock meets. A cut run meets none, and violates none either.
+    fn note_goals(&mut self, row: &[u32]) {
+        let (world, looked) = (self.engine.world(), self.looked);
+        let view = world.view(row);
+        let crashed = view.clients().filter(|client| client.is_crashed()).count();
+        if crashed == 0 && view.everybody_is_done() {
+            looked.ended.store(true, Relaxed);
+        }
+        let open = !looked.met.load(Relaxed);
+        for Judged { id, property, .. } in self.judged.iter().filter(|it| open >> it.id & 1 == 1) {
+            let Kind::Eventually(goal) = &property.kind else { continue };
+            let is_met = crashed < world.setup().clients.len()
+                && Looks::default().note(|| self.engine.any_arrangement(row, |row| goal(&world.view(row))));
+            looked.met.fetch_or(u64::from(is_met) << *id, Relaxed);
+        }
+    }
+}
+
 impl Worker for WorldWorker<'_> {
     type Step = Step;
 
@@ -329,6 +362,9 @@ impl Worker for WorldWorker<'_> {
         // The dead rest as well, but nobody wants to know.
         if forced == 0 && !looked.rested.load(Relaxed) && world.view(row).clients().any(|client| !client.is_crashed()) {
             looked.rested.store(true, Relaxed);
+        }
+        if world.has_clock() {
+            self.note_goals(row);
         }
         self.states += 1;
         let (engine, arrangements) = (&mut self.engine, self.arrangements);

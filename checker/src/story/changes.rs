@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use overtake_sim::names::{OwnerId, Text, slot_of};
-use overtake_sim::program::{OpView, Outcome};
+use overtake_sim::program::{HOLDER_MARKS, OpView, Outcome};
 use overtake_sim::world::{ClientView, Frame, StepKind, View};
 
 use super::moment::{Moment, named};
@@ -177,6 +177,7 @@ pub(super) fn carries(client: &ClientView<'_>, mark: &str) -> String {
     match (mark, value) {
         ("holds", Some(path)) => format!("holds the lock ({path})"),
         ("holds", None) => "holds the lock".into(),
+        (further, _) if HOLDER_MARKS.contains(&further) => "holds the lock in another task".into(),
         ("wants", _) => "wants the lock".into(),
         ("gave up", _) => "has given up".into(),
         (other, Some(value)) => format!("is marked “{other}” ({value})"),
@@ -206,6 +207,7 @@ fn marks(was: &ClientView<'_>, is: &ClientView<'_>) -> Vec<String> {
             "wants" if holds_now => {}
             "wants" => changes.push(format!("{name} no longer wants the lock")),
             "holds" => changes.push(format!("{name} no longer holds the lock")),
+            further if HOLDER_MARKS.contains(&further) => changes.push(format!("a task of {name} releases the lock")),
             other => changes.push(format!("{name} is no longer marked “{other}”")),
         }
     }

@@ -44,8 +44,10 @@ pub enum DefaultProperty {
     Holds,
     /// Nobody deletes, overwrites or renews another client's lock
     Keys,
-    /// The final data is that of a serial order
+    /// The final data and the declared results are those of a serial order
     Serial,
+    /// No line is printed more often than in a serial order (a warning)
+    Output,
 }
 
 #[derive(Clone, Debug, Default, Deserialize, Serialize)]
@@ -76,6 +78,8 @@ pub struct Definition {
     pub without: Vec<DefaultProperty>,
     #[serde(default, skip_serializing_if = "is_default")]
     pub ignore: Vec<String>,
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub deny_warnings: bool,
     /// Every other key is a flag for a bound.
     #[serde(flatten)]
     pub bounds: toml::Table,
@@ -177,17 +181,23 @@ impl Definition {
             scenario = scenario.property_if_it_applies(properties::at_most_one_live_holder());
         }
         if has(DefaultProperty::Keys) {
-            scenario = scenario.property_if_it_applies(nobody_takes_anothers_lock());
+            scenario = scenario.tracking_locks().property_if_it_applies(nobody_takes_anothers_lock());
         }
         if has(DefaultProperty::Ends) {
             scenario = scenario.property_if_it_applies(properties::nobody_waits_forever());
             scenario = scenario.property(properties::everybody_ends());
         }
-        if has(DefaultProperty::Serial) && self.check.is_none() {
-            scenario = self
-                .ignore
-                .iter()
-                .fold(scenario.serializable_if_it_applies(), |scenario, pattern| scenario.ignoring(pattern));
+        scenario = self.ignore.iter().fold(scenario, |scenario, pattern| scenario.ignoring(pattern));
+        if !has(DefaultProperty::Serial) {
+            scenario = scenario.ignoring_results();
+        } else if self.check.is_none() {
+            scenario = scenario.serializable_if_it_applies();
+        }
+        if !has(DefaultProperty::Output) {
+            scenario = scenario.ignoring_output();
+        }
+        if self.deny_warnings {
+            scenario = scenario.deny_warnings();
         }
         scenario.property(properties::no_program_fails())
     }

@@ -8,6 +8,7 @@ use super::config;
 use super::definition::{DefaultProperty, Definition, Servers, Words};
 use crate::cli::args::{Output, Search};
 use crate::cli::bounds::{self, Bounds};
+use crate::cli::check::Demands;
 use crate::cli::exit::{Exit, Failure, Outcome};
 use crate::cli::screen::quoted;
 use crate::cli::wording::{SOURCE, Source};
@@ -40,7 +41,8 @@ pub struct Running {
     /// A command that creates the initial data
     #[arg(long, value_name = "CMD", help_heading = "Properties")]
     setup: Option<String>,
-    /// A command that must exit with 0 on the final data. It replaces the comparison with serial orders
+    /// A command that must exit with 0 on the final data. It replaces the comparison with serial orders, unless
+    /// clients declare results
     #[arg(long, value_name = "CMD", help_heading = "Properties")]
     check: Option<String>,
     /// Leave matching keys, paths, collections or fields out of the comparison with serial orders
@@ -49,6 +51,9 @@ pub struct Running {
     /// Turn off a default property
     #[arg(long, value_name = "PROPERTY", value_delimiter = ',', help_heading = "Properties")]
     without: Vec<DefaultProperty>,
+    /// Exit with 1 if a pass has a warning
+    #[arg(long, help_heading = "Properties")]
+    deny_warnings: bool,
     /// Allow clients to exit with an error
     #[arg(long, help_heading = "Properties")]
     may_fail: bool,
@@ -90,6 +95,7 @@ impl Running {
             check: self.check.clone().map(Words::Line),
             without: self.without.clone(),
             ignore: self.ignore.clone(),
+            deny_warnings: self.deny_warnings,
             bounds: self.bounds.pairs().map(|(flag, text)| (flag.into(), value(text))).collect(),
             ..Definition::default()
         })
@@ -129,9 +135,13 @@ pub fn run(line: &CommandLine, how: &Running, typed: &[OsString]) -> Outcome {
         reproduce: Some([line.program.clone()].into_iter().chain(arguments).collect::<Vec<_>>().join(" ")),
         ..CommandLine::new(vec![scenario])
     };
-    let exit = check::check(&own, &[definition.name], false, &Bounds::default(), &how.search, &how.output)?;
-    if matches!(exit, Exit::Falsified | Exit::Inconclusive) {
-        files::write(&path, &text)?;
+    let (names, bounds) = ([definition.name], Bounds::default());
+    let report = check::check(&own, &names, Demands::default(), &bounds, &how.search, &how.output)?;
+    match report.exit {
+        Exit::Falsified | Exit::Inconclusive => files::write(&path, &text)?,
+        // A pass does not depend on a writable folder.
+        _ if report.has_saved_warnings => _ = files::write(&path, &text),
+        _ => {}
     }
-    Ok(exit)
+    Ok(report.exit)
 }

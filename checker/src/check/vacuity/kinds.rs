@@ -17,6 +17,8 @@ pub(crate) enum Vacuity {
         plural: &'static str,
     },
     KeyExpiriesNotStated,
+    /// No client of production code asks a server for anything.
+    NoRequests,
     /// Every run ends with an error, such as this one.
     AlwaysFails(String),
     HitWhileNeverMarked {
@@ -78,6 +80,11 @@ impl Vacuity {
                 "key expiry not configured",
                 "the scenario rules pauses out with `.pauses(0)`, and does not say whether a key may expire early",
                 "add `.key_expiries(1)`, or `.key_expiries(0)` to let keys expire only by the clock",
+            ),
+            Self::NoRequests => Diagnostic::new(
+                "no client sends a request",
+                "in no run did a client ask a server for anything, so nothing was checked",
+                "make sure that the client takes the server's address from Overtake, and reaches the code that uses it",
             ),
             Self::AlwaysFails(error) => Diagnostic::new(
                 "every run fails",

@@ -1,7 +1,7 @@
 //! Runs a program against the final data.
 
 use overtake_platform::Refusal;
-use overtake_sim::program::{Outcome, ProgramError};
+use overtake_sim::program::{End, Outcome, ProgramError};
 use overtake_sim::world::{Ending, Ignored, ServerData, Setup, Solo, View};
 use rustc_hash::FxHashMap;
 
@@ -18,9 +18,9 @@ pub(crate) struct FinalCheck {
 
 impl FinalCheck {
     /// The setup's only client is the check.
-    pub fn new(setup: Setup) -> Self {
+    pub fn new(setup: Setup, end: Option<End>) -> Self {
         let name = setup.programs[0].name().into();
-        Self { name, solo: Solo::new(setup).verifying(), known: FxHashMap::default() }
+        Self { name, solo: Solo::new(setup).verifying().until(end), known: FxHashMap::default() }
     }
 
     pub(super) fn judge(&mut self, view: &View<'_>) -> Judgement {

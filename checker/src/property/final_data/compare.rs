@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use overtake_sim::world::{Ignored, Life, Record, ServerData};
 
 use super::pattern::{Pattern, blur_all, unpaired};
+use super::results::{self, Returned};
 
 /// Timestamps may always differ by this many milliseconds, because a server makes successive ones distinct.
 const MIN_SLACK: u64 = 10;
@@ -12,6 +13,9 @@ const MIN_SLACK: u64 = 10;
 const ROUNDING: u64 = 1_000;
 /// How many characters of a value a message has.
 const MAX_SHOWN: usize = 160;
+
+/// Stands for the results where records are named.
+const RESULTS: &str = "a result";
 
 /// The faults that have removed data in a run.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
@@ -22,13 +26,14 @@ pub(super) struct Losses {
     pub cleanup: bool,
 }
 
-/// Data that is ready for comparisons.
+/// Data and results that are ready for comparisons.
 #[derive(Clone, Debug)]
 pub(super) struct Contents {
     records: Vec<Record>,
     /// The name and the value of each record.
     patterns: Vec<Pattern>,
-    now: u64,
+    pub now: u64,
+    pub results: Vec<Returned>,
 }
 
 /// How two [`Contents`] differ.
@@ -38,18 +43,93 @@ pub(super) struct Comparison {
     pub differences: BTreeMap<String, [Vec<String>; 2]>,
     /// The kinds of data that were not compared exactly, each with a name or a group.
     pub left_out: BTreeSet<(&'static str, String)>,
+    /// A client of the run has results that none of the serial order has.
+    pub has_other_results: bool,
+    /// The records with a value that was taken for random as a whole.
+    pub opaque: BTreeSet<String>,
+}
+
+impl Comparison {
+    pub fn is_match(&self) -> bool {
+        self.distance() == (false, 0)
+    }
+
+    pub fn distance(&self) -> (bool, usize) {
+        (self.has_other_results, self.differences.len())
+    }
 }
 
 impl Contents {
     pub fn new(data: &ServerData, ignored: &Ignored) -> Self {
         let records = data.records(ignored);
         let pattern = |record: &Record| Pattern::List(vec![Pattern::text(&record.name), Pattern::of(&record.value)]);
-        Self { patterns: records.iter().map(pattern).collect(), records, now: data.now() }
+        Self { patterns: records.iter().map(pattern).collect(), records, now: data.now(), results: Vec::new() }
     }
 
     /// Stops comparing the words of at least `min_len` bytes in which the twin differs.
     pub fn blur(&mut self, twin: &Self, min_len: usize) {
         blur_all(&mut self.patterns, &twin.patterns, min_len);
+        self.results.iter_mut().zip(&twin.results).for_each(|(own, twin)| _ = own.pattern.blur(&twin.pattern, min_len));
+    }
+
+    /// The records whose wildcards may hide more than a random token.
+    pub fn opaque(&self) -> BTreeSet<String> {
+        let is_opaque = |pattern: &Pattern| matches!(pattern, Pattern::List(parts) if parts[1].is_opaque());
+        let records = self.records.iter().zip(&self.patterns).filter(|(_, pattern)| is_opaque(pattern));
+        let results = self.results.iter().filter(|result| result.pattern.is_opaque());
+        records.map(|(record, _)| record.group.clone()).chain(results.map(|_| RESULTS.into())).collect()
+    }
+
+    /// Each pattern, with the group of its record.
+    fn named(&self) -> impl Iterator<Item = (&str, &Pattern)> {
+        let records = self.records.iter().map(|record| record.group.as_str()).zip(&self.patterns);
+        records.chain(self.results.iter().map(|result| (RESULTS, &result.pattern)))
+    }
+
+    fn patterns_mut(&mut self) -> impl Iterator<Item = &mut Pattern> {
+        self.patterns.iter_mut().chain(self.results.iter_mut().map(|result| &mut result.pattern))
+    }
+
+    /// The numbers and dates that look like timestamps, sorted.
+    fn times(&self) -> Vec<i64> {
+        let mut times = Vec::new();
+        self.named().for_each(|(_, pattern)| pattern.collect_times(&mut times));
+        times.sort_unstable();
+        times
+    }
+
+    pub fn has_times(&self) -> bool {
+        !self.times().is_empty()
+    }
+
+    /// Takes everything that looks like a timestamp for one.
+    pub fn with_moving_times(mut self) -> Self {
+        self.patterns_mut().for_each(|pattern| pattern.let_times_move(&|_| true));
+        self
+    }
+
+    /// Takes a number for a timestamp if it has moved in the twin, which has started `delay` milliseconds later.
+    pub fn find_moving_times(&mut self, twin: &Self, delay: u64) {
+        let (mut gone, mut new) = (self.times(), twin.times());
+        gone.retain(|time| new.binary_search(time).map(|at| new.remove(at)).is_err());
+        // One timestamp may have moved to where another was, which has then moved on.
+        let mut moved = gone.clone();
+        for time in self.times().into_iter().filter(|time| !gone.contains(time)) {
+            let is_displaced = moved.iter().any(|from| time.abs_diff(from + delay as i64) <= ROUNDING);
+            moved.extend(is_displaced.then_some(time));
+        }
+        self.patterns_mut().for_each(|pattern| pattern.let_times_move(&|time| moved.contains(&time)));
+    }
+
+    /// By how much a timestamp of this run may differ from that of a serial order. Wall clocks differ by up to `skew`.
+    pub fn slack(&self, serial: &Self, skew: u64) -> u64 {
+        let elapsed = self.now + serial.now + skew;
+        MIN_SLACK + if elapsed > 0 { elapsed + ROUNDING } else { 0 }
+    }
+
+    /// Whether two serial runs have left the same records, whenever they have written them.
+    pub fn is_equivalent(&self, other: &Self) -> bool {
+        self.compare(other, Losses::default(), u64::MAX).is_match()
     }
 
     /// Whether the group has a record with a TTL, or an empty node, whose value a comparison looks at.
@@ -67,14 +147,13 @@ impl Contents {
         is_intact && matches!(record.life, Life::Expiring(left) if left > self.now as i64)
     }
 
-    /// Compares this, the data of a run, with that of a serial order. Wall clocks differ by up to `skew`.
-    pub fn compare(&self, serial: &Self, losses: Losses, skew: u64) -> Comparison {
-        let elapsed = self.now + serial.now + skew;
-        let slack = MIN_SLACK + if elapsed > 0 { elapsed + ROUNDING } else { 0 };
+    /// Compares this, the data of a run, with that of a serial order.
+    pub fn compare(&self, serial: &Self, losses: Losses, slack: u64) -> Comparison {
         let (expected, actual) = (serial.keyed(), self.keyed());
         let (missing, extra) =
             unpaired(&expected, &actual, |own, other| own.0 == other.0 && own.1.matches(other.1, slack));
-        let mut comparison = Comparison { left_out: serial.inexact(), ..Comparison::default() };
+        let has_other_results = !results::fit(&self.results, &serial.results, slack);
+        let mut comparison = Comparison { left_out: serial.inexact(), has_other_results, ..Comparison::default() };
         let sides = [(self, &extra), (serial, &missing)];
         for (side, (own, unpaired)) in sides.iter().enumerate() {
             let (other, rivals) = sides[1 - side];
@@ -119,16 +198,17 @@ impl Contents {
     }
 
     fn inexact(&self) -> BTreeSet<(&'static str, String)> {
-        let is_wildcard = |part: &Pattern| matches!(part, Pattern::Any | Pattern::AnyWord(..));
         let mut inexact = BTreeSet::new();
-        for (record, pattern) in self.records.iter().zip(&self.patterns) {
+        for (group, pattern) in self.named() {
             let kinds = [
-                ("timestamps", pattern.contains(&|part| matches!(part, Pattern::Time(_)))),
-                ("values that depend on chance or the clock", pattern.contains(&is_wildcard)),
-                ("generated ids", format!("{} {}", record.name, record.value).contains("<id>")),
+                ("timestamps", pattern.contains(&|part| matches!(part, Pattern::Timestamp(_)))),
+                ("values that depend on chance or the clock", pattern.contains(&Pattern::is_wildcard)),
             ];
-            inexact.extend(kinds.into_iter().filter(|(_, applies)| *applies).map(|it| (it.0, record.group.clone())));
+            inexact.extend(kinds.into_iter().filter(|(_, applies)| *applies).map(|it| (it.0, group.to_owned())));
         }
+        let records = self.records.iter().map(|it| (it.group.as_str(), format!("{} {}", it.name, it.value)));
+        let texts = records.chain(self.results.iter().map(|result| (RESULTS, result.texts.concat())));
+        inexact.extend(texts.filter(|(_, text)| text.contains("<id>")).map(|it| ("generated ids", it.0.to_owned())));
         inexact
     }
 }

@@ -2,13 +2,18 @@
 
 mod check;
 mod compare;
+mod explain;
+mod groups;
 mod orders;
 mod pattern;
+mod printed;
+mod reference;
+mod results;
 mod serial;
 mod timestamps;
 
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Mutex, PoisonError};
+use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use overtake_platform::Refusal;
 use overtake_sim::program::ProgramError;
@@ -18,6 +23,7 @@ use overtake_sim::world::{View, World};
 pub(crate) use self::check::{FinalCheck, with_log};
 pub(crate) use self::serial::SerialOrders;
 use super::Property;
+use super::leniency::Leniency;
 
 pub(crate) const CHECK_PASSES: &str = "the check passes";
 pub(crate) const SERIALIZABLE: &str = "the final data is that of a serial order";
@@ -45,8 +51,16 @@ impl Judges {
 
     /// The data that the comparisons with serial orders have ignored.
     pub fn left_out(world: &World) -> Vec<String> {
-        let serial = world.attachment::<Self>().and_then(|judges| judges.serial.as_ref());
-        serial.map_or_else(Vec::new, |serial| serial.lock().unwrap_or_else(PoisonError::into_inner).left_out())
+        Self::serial(world).map_or_else(Vec::new, |serial| serial.left_out(world.setup()))
+    }
+
+    /// Whether a final state has matched a serial order only with this leniency.
+    pub fn has_needed(world: &World, leniency: Leniency) -> bool {
+        Self::serial(world).is_some_and(|serial| serial.needed.contains(&leniency))
+    }
+
+    fn serial(world: &World) -> Option<MutexGuard<'_, SerialOrders>> {
+        Some(world.attachment::<Self>()?.serial.as_ref()?.lock().unwrap_or_else(PoisonError::into_inner))
     }
 }
 
@@ -58,10 +72,16 @@ pub(crate) fn serializable() -> Property {
     of_final_states(SERIALIZABLE, |judges| judges.serial.as_ref(), SerialOrders::judge)
 }
 
+/// The comparison with serial orders, without this leniency.
+pub(super) fn strictly(leniency: Leniency) -> Property {
+    let judge = move |serial: &mut SerialOrders, view: &View<'_>| serial.judge_without(view, leniency);
+    of_final_states(leniency.name(), |judges| judges.serial.as_ref(), judge)
+}
+
 fn of_final_states<J: 'static>(
     name: &'static str,
     select: fn(&Judges) -> Option<&Mutex<J>>,
-    judge: fn(&mut J, &View<'_>) -> Judgement,
+    judge: impl Fn(&mut J, &View<'_>) -> Judgement + Send + Sync + 'static,
 ) -> Property {
     let holds = move |view: &View<'_>| {
         if !view.everybody_is_done() || view.world().error().is_some() {

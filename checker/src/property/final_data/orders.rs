@@ -1,11 +1,14 @@
-//! Runs clients serially, and caches the final data of each sequence.
+//! Runs clients serially, and caches the outcomes of each sequence.
 
-use overtake_sim::program::ProgramError;
-use overtake_sim::world::{Ending, Ignored, ServerData, Solo};
+use std::sync::Arc;
+
+use overtake_sim::program::{Outcome, Output, ProgramError};
+use overtake_sim::world::{Ending, Ignored, Interleavings, Measures, ServerData, Solo, SoloRun};
 use rustc_hash::FxHashMap;
 
 use super::check::with_log;
 use super::compare::Contents;
+use super::results::Returned;
 
 /// A client that polls this often in vain, with nothing pending, waits for another client.
 const PATIENCE: u32 = 128;
@@ -19,60 +22,119 @@ pub(super) enum Turn {
     WaitUntil(u64),
 }
 
+/// The same turns, so many milliseconds later.
+pub(super) fn delayed(turns: &[Turn], by: u64) -> Vec<Turn> {
+    let shifted =
+        turns.iter().map(|turn| if let Turn::WaitUntil(time) = turn { Turn::WaitUntil(time + by) } else { *turn });
+    std::iter::once(Turn::WaitUntil(by)).chain(shifted).collect()
+}
+
+/// The orders of a client's own concurrency in which it is run. `None` stands for one order.
+pub(super) type Breadth = Option<Interleavings>;
+
+/// How one client has ended.
+#[derive(Debug, PartialEq, Eq)]
+pub(super) struct Ended {
+    pub slot: usize,
+    pub has_failed: bool,
+    pub output: Output,
+}
+
+/// One outcome of a sequence of turns.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(super) struct Serial {
+    /// The index of the data.
+    data: usize,
+    pub runs: Vec<Arc<Ended>>,
+}
+
 pub(super) struct Orders {
     solo: Solo,
     ignored: Ignored,
     /// The first is the initial data.
-    outcomes: Vec<(ServerData, Contents)>,
+    data: Vec<(ServerData, Contents)>,
     indices: FxHashMap<ServerData, usize>,
-    /// `None` if the client does not end.
-    edges: FxHashMap<(usize, Turn), Option<usize>>,
+    /// The outcomes of one turn. There is none if the client does not end.
+    edges: FxHashMap<(usize, Turn, Breadth), Vec<Serial>>,
+    /// By slot, the first run of each client that has ended.
+    pub measures: FxHashMap<usize, Measures>,
     /// The slot of the first client that did not end, and why.
     pub first_hang: Option<(usize, String)>,
 }
 
 impl Orders {
     pub fn new(solo: Solo, initial: ServerData, ignored: Ignored) -> Self {
-        let (outcomes, indices, edges) = Default::default();
-        let mut orders =
-            Self { solo: solo.with_patience(PATIENCE), ignored, outcomes, indices, edges, first_hang: None };
+        let (data, indices, edges, measures) = Default::default();
+        let solo = solo.with_patience(PATIENCE);
+        let mut orders = Self { solo, ignored, data, indices, edges, measures, first_hang: None };
         orders.intern(initial);
         orders
     }
 
-    /// Returns the final data of the turns, or `None` if a client does not end.
-    pub fn outcome(&mut self, turns: &[Turn]) -> Result<Option<&Contents>, ProgramError> {
-        let mut at = 0;
+    /// The outcomes of the turns in which every client ends.
+    pub fn outcomes(&mut self, turns: &[Turn], breadth: Breadth) -> Result<Vec<Serial>, ProgramError> {
+        let mut outcomes = vec![Serial::default()];
         for &turn in turns {
-            if !self.edges.contains_key(&(at, turn)) {
-                let next = self.take(at, turn)?.map(|data| self.intern(data));
-                self.edges.insert((at, turn), next);
+            for before in std::mem::take(&mut outcomes) {
+                let key = (before.data, turn, breadth);
+                if !self.edges.contains_key(&key) {
+                    let edges = self.take(before.data, turn, breadth)?;
+                    self.edges.insert(key, edges);
+                }
+                for edge in &self.edges[&key] {
+                    let after = Serial { data: edge.data, runs: [&before.runs[..], &edge.runs].concat() };
+                    outcomes.extend((!outcomes.contains(&after)).then_some(after));
+                }
             }
-            let Some(next) = self.edges[&(at, turn)] else { return Ok(None) };
-            at = next;
         }
-        Ok(Some(&self.outcomes[at].1))
+        Ok(outcomes)
     }
 
-    fn take(&mut self, from: usize, turn: Turn) -> Result<Option<ServerData>, ProgramError> {
-        let data = &self.outcomes[from].0;
-        let (slot, run) = match turn {
-            Turn::WaitUntil(time) => return Ok(Some(data.clone().at(time))),
-            Turn::Run(slot) => (slot, self.solo.run(slot, data)?),
+    /// Whether the client, alone on the initial data, leaves other records in another order of its requests.
+    pub fn has_several_outcomes(&mut self, slot: usize, breadth: Breadth) -> Result<bool, ProgramError> {
+        let outcomes = self.outcomes(&[Turn::Run(slot)], breadth)?;
+        Ok(outcomes.windows(2).any(|pair| !self.data[pair[0].data].1.is_equivalent(&self.data[pair[1].data].1)))
+    }
+
+    /// The data and the results of an outcome.
+    pub fn contents(&self, serial: &Serial) -> Contents {
+        let results = serial.runs.iter().filter(|run| !run.has_failed);
+        let results = results.map(|run| Returned::new(run.slot, &run.output.results));
+        let mut contents = self.data[serial.data].1.clone();
+        contents.results = results.collect();
+        contents
+    }
+
+    fn take(&mut self, from: usize, turn: Turn, breadth: Breadth) -> Result<Vec<Serial>, ProgramError> {
+        let data = &self.data[from].0;
+        let (slot, runs) = match (turn, breadth) {
+            (Turn::WaitUntil(time), _) => {
+                return Ok(vec![Serial { data: self.intern(data.clone().at(time)), runs: Vec::new() }]);
+            }
+            (Turn::Run(slot), None) => (slot, vec![self.solo.run(slot, data)?]),
+            (Turn::Run(slot), Some(orders)) => (slot, self.solo.run_all(slot, data, orders)?),
         };
+        Ok(runs.into_iter().filter_map(|run| self.edge(slot, run)).collect())
+    }
+
+    fn edge(&mut self, slot: usize, run: SoloRun) -> Option<Serial> {
         let why = match run.ending {
-            Ending::Ended(_) => return Ok(Some(run.data)),
+            Ending::Ended(outcome) => {
+                self.measures.entry(slot).or_insert(run.measures);
+                let ended = Ended { slot, has_failed: outcome != Outcome::Finished, output: run.output };
+                return Some(Serial { data: self.intern(run.data), runs: vec![ended.into()] });
+            }
             Ending::Hangs(why) => why,
             Ending::Cut => format!("it is still running after {} steps", Solo::MAX_STEPS),
         };
         self.first_hang.get_or_insert_with(|| (slot, with_log(why, &run.logged)));
-        Ok(None)
+        None
     }
 
     fn intern(&mut self, data: ServerData) -> usize {
         *self.indices.entry(data).or_insert_with_key(|data| {
-            self.outcomes.push((data.clone(), Contents::new(data, &self.ignored)));
-            self.outcomes.len() - 1
+            self.data.push((data.clone(), Contents::new(data, &self.ignored)));
+            self.data.len() - 1
         })
     }
 }

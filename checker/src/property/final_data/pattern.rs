@@ -8,21 +8,32 @@ use super::timestamps;
 
 /// The characters that do not end a word, so that it may be a UUID, a decimal fraction or Base64.
 const JOINERS: [char; 5] = ['-', '_', '+', '/', '.'];
+/// Two random tokens share fewer bytes than this at their ends, even if they begin with a time as a UUID does.
+const MIN_ENCODED_LEN: usize = 16;
 
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Pattern {
     /// A run of letters and digits, or one other character.
     Word(String),
-    /// A Unix time in milliseconds.
-    Time(i64),
+    /// A number or a date that could be a timestamp: its Unix time in milliseconds, and its text.
+    Time(i64, String),
+    /// A Unix time that was seen to move with the wall clock. Matches any time near it.
+    Timestamp(i64),
     /// Matches any word with this prefix and this suffix.
-    AnyWord(String, String),
+    AnyWord {
+        prefix: String,
+        suffix: String,
+        /// Much of the word does not depend on chance, as in the Base64 of a record with a token.
+        is_encoded: bool,
+    },
     /// Matches anything.
     Any,
     /// A string, as its words.
     Text(Vec<Pattern>),
     List(Vec<Pattern>),
     Set(Vec<Pattern>),
+    /// A name and its value.
+    Field(Vec<Pattern>),
 }
 
 impl Pattern {
@@ -31,7 +42,7 @@ impl Pattern {
             Shape::Text(text) => Self::text(text),
             Shape::List(elements) => Self::List(elements.iter().map(Self::of).collect()),
             Shape::Set(elements) => Self::Set(elements.iter().map(Self::of).collect()),
-            Shape::Field(name, value) => Self::List(vec![Self::text(name), Self::of(value)]),
+            Shape::Field(name, value) => Self::Field(vec![Self::text(name), Self::of(value)]),
         }
     }
 
@@ -39,21 +50,27 @@ impl Pattern {
         let mut words = Vec::new();
         while let Some(time) = timestamps::find(text) {
             push_words(&text[..time.start], &mut words);
-            words.push(Self::Time(time.millis));
+            words.push(Self::Time(time.millis, text[time.start..time.end].into()));
             text = &text[time.end..];
         }
         push_words(text, &mut words);
         Self::Text(words)
     }
 
-    /// Whether the value fits this pattern. Timestamps may differ by `slack` milliseconds.
+    /// Whether the value fits this pattern. Timestamps may differ by `slack` milliseconds. With the highest slack, so
+    /// may everything that looks like one.
     pub fn matches(&self, value: &Self, slack: u64) -> bool {
         match (self, value) {
             (Self::Any, _) => true,
             (Self::Word(own), Self::Word(other)) => own == other,
-            (Self::AnyWord(prefix, suffix), Self::Word(word)) => word.starts_with(prefix) && word.ends_with(suffix),
-            (Self::Time(own), Self::Time(other)) => own.abs_diff(*other) <= slack,
-            (Self::Text(own), Self::Text(other)) | (Self::List(own), Self::List(other)) => {
+            (Self::AnyWord { prefix, suffix, .. }, Self::Word(word)) => {
+                word.starts_with(prefix) && word.ends_with(suffix)
+            }
+            (Self::Time(_, own), Self::Time(_, other)) => own == other || slack == u64::MAX,
+            (Self::Timestamp(own), Self::Time(other, _)) => own.abs_diff(*other) <= slack,
+            (Self::Text(own), Self::Text(other))
+            | (Self::List(own), Self::List(other))
+            | (Self::Field(own), Self::Field(other)) => {
                 own.len() == other.len() && own.iter().zip(other).all(|(own, other)| own.matches(other, slack))
             }
             (Self::Set(own), Self::Set(other)) => {
@@ -68,7 +85,11 @@ impl Pattern {
     pub fn blur(&mut self, twin: &Self, min_len: usize) -> usize {
         let may_blur = self.len() >= min_len && self != twin;
         match (&mut *self, twin) {
-            (Self::Text(own), Self::Text(other)) | (Self::List(own), Self::List(other)) if own.len() == other.len() => {
+            (Self::Text(own), Self::Text(other))
+            | (Self::List(own), Self::List(other))
+            | (Self::Field(own), Self::Field(other))
+                if own.len() == other.len() =>
+            {
                 own.iter_mut().zip(other).map(|(own, other)| own.blur(other, min_len)).sum()
             }
             (Self::Set(own), Self::Set(other)) => blur_all(own, other, min_len).into_iter().sum(),
@@ -85,10 +106,53 @@ impl Pattern {
         }
     }
 
-    pub fn contains(&self, test: &impl Fn(&Self) -> bool) -> bool {
+    fn parts(&self) -> Option<&[Self]> {
         match self {
-            Self::Text(parts) | Self::List(parts) | Self::Set(parts) => parts.iter().any(|part| part.contains(test)),
-            leaf => test(leaf),
+            Self::Text(parts) | Self::List(parts) | Self::Set(parts) | Self::Field(parts) => Some(parts),
+            _ => None,
+        }
+    }
+
+    pub fn contains(&self, test: &impl Fn(&Self) -> bool) -> bool {
+        self.parts().map_or_else(|| test(self), |parts| parts.iter().any(|part| part.contains(test)))
+    }
+
+    pub fn is_wildcard(&self) -> bool {
+        matches!(self, Self::Any | Self::AnyWord { .. })
+    }
+
+    /// Whether wildcards stand for all of the value, or for a word of it that is not just a token.
+    pub fn is_opaque(&self) -> bool {
+        self.contains(&|part| matches!(part, Self::AnyWord { is_encoded: true, .. }))
+            || self.contains(&Self::is_wildcard) && !self.has_fixed_content()
+    }
+
+    /// Whether anything but punctuation, the names of fields and a document's id is compared.
+    fn has_fixed_content(&self) -> bool {
+        let is_content = |text: &str| text.contains(char::is_alphanumeric);
+        match self {
+            Self::Word(word) => is_content(word),
+            Self::AnyWord { prefix, suffix, is_encoded: false } => is_content(prefix) || is_content(suffix),
+            Self::Field(parts) => parts[0] != Self::text("_id") && parts[1].has_fixed_content(),
+            other => other.parts().is_some_and(|parts| parts.iter().any(Self::has_fixed_content)),
+        }
+    }
+
+    pub fn collect_times(&self, times: &mut Vec<i64>) {
+        match self {
+            Self::Time(time, _) => times.push(*time),
+            other => other.parts().into_iter().flatten().for_each(|part| part.collect_times(times)),
+        }
+    }
+
+    /// Turns the times that pass the test into timestamps.
+    pub fn let_times_move(&mut self, test: &impl Fn(i64) -> bool) {
+        match self {
+            Self::Time(time, _) if test(*time) => *self = Self::Timestamp(*time),
+            Self::Text(parts) | Self::List(parts) | Self::Set(parts) | Self::Field(parts) => {
+                parts.iter_mut().for_each(|part| part.let_times_move(test));
+            }
+            _ => {}
         }
     }
 
@@ -106,7 +170,12 @@ fn common_ends(word: &str, twin: &str) -> Pattern {
     let joints = || word.match_indices(JOINERS).map(|(at, _)| at);
     let prefix = joints().map(|at| &word[..=at]).rfind(|prefix| twin.starts_with(prefix));
     let suffix = joints().map(|at| &word[at..]).find(|suffix| twin.ends_with(suffix));
-    Pattern::AnyWord(prefix.unwrap_or_default().into(), suffix.unwrap_or_default().into())
+    let (prefix, suffix) = (prefix.unwrap_or_default(), suffix.unwrap_or_default());
+    let is_equal = |(own, other): &(u8, u8)| own == other;
+    let common = word.bytes().zip(twin.bytes()).take_while(is_equal).count()
+        + word.bytes().rev().zip(twin.bytes().rev()).take_while(is_equal).count();
+    let is_encoded = common >= prefix.len() + suffix.len() + MIN_ENCODED_LEN;
+    Pattern::AnyWord { prefix: prefix.into(), suffix: suffix.into(), is_encoded }
 }
 
 fn push_words(mut text: &str, words: &mut Vec<Pattern>) {
@@ -194,8 +263,9 @@ mod tests {
     #[test]
     fn a_wildcard_yields_the_element_that_another_needs() {
         let set = |words: [Pattern; 2]| Pattern::Set(words.into());
-        let pattern = set([Pattern::Any, Pattern::Time(10)]);
-        assert!(pattern.matches(&set([Pattern::Time(11), Pattern::Time(50)]), 1));
-        assert!(!pattern.matches(&set([Pattern::Time(12), Pattern::Time(50)]), 1));
+        let time = |millis: i64| Pattern::Time(millis, millis.to_string());
+        let pattern = set([Pattern::Any, Pattern::Timestamp(10)]);
+        assert!(pattern.matches(&set([time(11), time(50)]), 1));
+        assert!(!pattern.matches(&set([time(12), time(50)]), 1));
     }
 }

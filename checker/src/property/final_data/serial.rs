@@ -1,148 +1,242 @@
-//! Looks for a serial order of the clients that leaves the same data as a run.
-//!
-//! Plain orders cost little, because the search has explored their histories already. Other random numbers and other
-//! start times need new runs, and are tried only when no plain order fits.
+//! Judges a final state by the serial orders of its clients: leniently for the verdict, and strictly for warnings.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use overtake_platform::Diagnostic;
-use overtake_sim::program::{Outcome, ProgramError};
-use overtake_sim::world::{ClientView, Fault, Ignored, ServerData, Setup, Solo, View, World};
+use overtake_sim::program::{End, Outcome, ProgramError};
+use overtake_sim::world::{ClientView, Fault, Ignored, Interleavings, ServerData, Setup, View, World};
 use rustc_hash::FxHashMap;
 
-use super::Judgement;
-use super::compare::{Comparison, Contents, Losses};
-use super::orders::{Orders, Turn};
+use super::compare::{Contents, Losses};
+use super::groups::{Group, any_order, groups, has_struck, has_succeeded, is_complete, names, turns};
+use super::orders::{Breadth, Serial, Turn, delayed};
+use super::printed::{self, Lines, Template};
+use super::reference::{Candidate, Found, Query, Reference, SHORT_DELAY};
+use super::results::Returned;
+use super::{Judgement, explain};
+use crate::property::leniency::Leniency;
 
-/// The mark of a client that has rightly done nothing.
-const SKIPPED: &str = "skipped";
-/// A stream of random numbers that no search uses.
-const OTHER_STREAM: u64 = 200;
-/// A shorter random word may be an amount, whose sum must be right.
-const MIN_TOKEN_LEN: usize = 8;
-/// How many differences, and how many names of each kind of data that was left out, a message has.
-const MAX_DIFFERENCES: usize = 8;
+/// How many names of each kind of data that was left out a message has.
 const MAX_NAMES: usize = 4;
-
-/// Clients that run the same program, and are therefore interchangeable.
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
-struct Group {
-    slots: Vec<usize>,
-    /// How many runs a serial order must have, and how many it may have.
-    required: usize,
-    allowed: usize,
-}
+/// How many of a client's requests may overtake others in a serial run, before a violation is reported.
+const MAX_OVERTAKES: u8 = 2;
 
 /// All that the verdict on a final state depends on.
 #[derive(Clone, PartialEq, Eq, Hash)]
 struct Case {
     data: ServerData,
-    groups: Vec<Group>,
+    /// Every client that has succeeded is required.
+    strict: Vec<Group>,
+    /// Without declared results, only those that have also left a write.
+    lenient: Vec<Group>,
+    /// If results are declared, those of each client that has succeeded, by its slot.
+    results: Option<Vec<(usize, Vec<String>)>>,
     losses: Losses,
+    reorderings: u8,
 }
 
-/// How much freedom a serial order has.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-enum Stage {
-    Plain,
-    /// Words that change with the random numbers match any word.
-    Random,
-    /// Also, the clients from some point on start as late as the run has ended, and words that change with the start
-    /// time match any word.
-    Late,
+/// The leniencies with which the first serial order that fits a case does so.
+#[derive(Clone, Default)]
+struct Fit {
+    leaves_out: bool,
+    opaque: BTreeSet<String>,
 }
 
 pub(crate) struct SerialOrders {
     ignored: Ignored,
-    skew: u64,
-    plain: Orders,
-    /// The same with other random numbers.
-    random: Option<Orders>,
-    known: FxHashMap<Case, Option<String>>,
+    compares_output: bool,
+    reference: Reference,
+    known: FxHashMap<Case, Result<Fit, String>>,
+    known_strictly: FxHashMap<(Case, Leniency), Option<String>>,
+    known_output: FxHashMap<(Vec<Group>, Lines), Option<String>>,
+    /// The leniencies that a final state has needed.
+    pub needed: Vec<Leniency>,
     left_out: BTreeSet<(&'static str, String)>,
     has_left_clients_out: bool,
+    has_results: bool,
 }
 
 impl SerialOrders {
-    pub fn new(world: &World, ignored: Ignored, skew: u64) -> Self {
-        let plain = Orders::new(Solo::beside(world), initial_data(world.setup()), ignored.clone());
-        // Without a shared clock, each client has its own time.
-        let skew = if world.has_clock() { skew } else { u32::MAX.into() };
-        let (known, left_out) = Default::default();
-        Self { ignored, skew, plain, random: None, known, left_out, has_left_clients_out: false }
+    pub fn new(world: &World, ignored: Ignored, skew: u64, compares_output: bool, end: Option<End>) -> Self {
+        let reference = Reference::new(world, ignored.clone(), skew, end);
+        let (known, known_strictly, known_output, needed, left_out, has_left_clients_out, has_results) =
+            Default::default();
+        Self {
+            ignored,
+            compares_output,
+            reference,
+            known,
+            known_strictly,
+            known_output,
+            needed,
+            left_out,
+            has_left_clients_out,
+            has_results,
+        }
     }
 
+    /// Why no serial order fits the state, however lenient the comparison is.
     pub(super) fn judge(&mut self, view: &View<'_>) -> Judgement {
-        let data = ServerData::of(view);
-        let (actual, losses) = (Contents::new(&data, &self.ignored), losses(view));
-        let case = Case { data, groups: groups(view, &actual, losses), losses };
-        if let Some(known) = self.known.get(&case) {
+        let (case, actual) = self.case(view)?;
+        let fit = match self.fit(view.world().setup(), &case, &actual)? {
+            Ok(fit) => fit,
+            Err(violation) => return Ok(Some(violation)),
+        };
+        for leniency in Leniency::ALL {
+            if !self.needed.contains(&leniency) && self.warning(view, (&case, &actual, &fit), leniency)?.is_some() {
+                self.needed.push(leniency);
+            }
+        }
+        Ok(None)
+    }
+
+    /// Why a serial order fits the state only with this leniency.
+    pub(super) fn judge_without(&mut self, view: &View<'_>, leniency: Leniency) -> Judgement {
+        let (case, actual) = self.case(view)?;
+        match self.fit(view.world().setup(), &case, &actual)? {
+            Ok(fit) => self.warning(view, (&case, &actual, &fit), leniency),
+            Err(_) => Ok(None),
+        }
+    }
+
+    fn case(&mut self, view: &View<'_>) -> Result<(Case, Contents), ProgramError> {
+        let (data, losses, strict) = (ServerData::of(view), losses(view), groups(view, has_succeeded));
+        let mut actual = Contents::new(&data, &self.ignored);
+        let declared = |client: ClientView<'_>| client.output().map_or(Vec::new(), |output| output.results.clone());
+        let has_results = view.clients().any(|it| !declared(it).is_empty()) || self.have_serial_results(&strict)?;
+        self.has_results |= has_results;
+        let results = view.clients().filter(has_succeeded).map(|client| (client.slot(), declared(client)));
+        let results = has_results.then(|| results.collect::<Vec<_>>());
+        let leader = |slot: &usize| strict.iter().find(|it| it.slots.contains(slot)).map_or(*slot, |it| it.slots[0]);
+        actual.results = results.iter().flatten().map(|(slot, texts)| Returned::new(leader(slot), texts)).collect();
+        let has_written = |client: &ClientView<'_>| {
+            let lasts = |(group, is_lasting)| is_lasting || actual.has_transient_data(group, losses);
+            view.written_by(client.slot()).any(lasts)
+        };
+        let lenient = groups(view, |client| has_succeeded(client) && (has_results || has_written(client)));
+        Ok((Case { data, strict, lenient, results, losses, reorderings: view.reorderings() }, actual))
+    }
+
+    /// Whether a client declares a result in the first serial order that ends.
+    fn have_serial_results(&mut self, groups: &[Group]) -> Result<bool, ProgramError> {
+        let mut has_results = false;
+        any_order(groups, &mut Vec::new(), &mut |order| {
+            let outcomes = self.reference.plain.outcomes(&turns(groups, order), None)?;
+            has_results = outcomes.iter().flat_map(|it| &it.runs).any(|run| !run.output.results.is_empty());
+            Ok(!outcomes.is_empty())
+        })?;
+        Ok(has_results)
+    }
+
+    fn fit(&mut self, setup: &Setup, case: &Case, actual: &Contents) -> Result<Result<Fit, String>, ProgramError> {
+        if let Some(known) = self.known.get(case) {
             return Ok(known.clone());
         }
-        let violation = self.search(view.world().setup(), &case, &actual)?;
-        self.known.insert(case, violation.clone());
-        Ok(violation)
+        let breadths = [None, narrow(), Some(Interleavings::new(MAX_OVERTAKES, case.reorderings))];
+        let (losses, groups) = (case.losses, &case.lenient[..]);
+        let query = Query { setup, actual, losses, groups, breadths: &breadths, allows_opaque: true };
+        let fit = match self.reference.find(query)? {
+            Found::Fit(Candidate { order, comparison, .. }) => {
+                self.left_out.extend(comparison.left_out);
+                self.has_left_clients_out |= order.len() < setup.clients.len();
+                Ok(Fit { leaves_out: !is_complete(&case.strict, &order), opaque: comparison.opaque })
+            }
+            Found::Nearest(nearest) => {
+                let order = names(setup, groups, &nearest.order);
+                Err(explain::violation(setup, case.results.as_deref(), &order, &nearest))
+            }
+            Found::Nothing => return Err(self.no_order_ends(setup)),
+        };
+        self.known.insert(case.clone(), fit.clone());
+        Ok(fit)
     }
 
-    fn search(&mut self, setup: &Setup, case: &Case, actual: &Contents) -> Judgement {
-        let (now, clients) = (case.data.now(), setup.clients.len());
-        let draws = setup.programs.iter().any(|program| program.draws_numbers());
-        let stages = [Some(Stage::Plain), draws.then_some(Stage::Random), (now > 0).then_some(Stage::Late)];
-        let (mut nearest, mut has_complete_order) = (None::<(Vec<usize>, Comparison)>, false);
-        for stage in stages.into_iter().flatten() {
-            let mut fits = |order: &[usize]| {
-                for turns in schedules(&case.groups, order, (stage == Stage::Late).then_some(now)) {
-                    let Some(expected) = self.expected(setup, &turns, stage, now)? else { continue };
-                    has_complete_order |= order.len() >= clients;
-                    let comparison = actual.compare(&expected, case.losses, self.skew);
-                    if comparison.differences.is_empty() {
-                        self.left_out.extend(comparison.left_out);
-                        self.has_left_clients_out |= order.len() < clients;
-                        return Ok(true);
-                    }
-                    if nearest.as_ref().is_none_or(|(_, best)| comparison.differences.len() < best.differences.len()) {
-                        nearest = Some((order.into(), comparison));
-                    }
-                }
-                Ok(false)
-            };
-            if any_order(&case.groups, &mut Vec::new(), &mut fits)? {
+    fn warning(&mut self, view: &View<'_>, judged: (&Case, &Contents, &Fit), leniency: Leniency) -> Judgement {
+        let (setup, (case, actual, fit)) = (view.world().setup(), judged);
+        let groups = match leniency {
+            Leniency::Output if self.compares_output && case.results.is_none() => return self.output(view),
+            Leniency::OwnConcurrency => return self.own_concurrency(setup),
+            Leniency::LeftOut if fit.leaves_out => &case.strict,
+            Leniency::Random if !fit.opaque.is_empty() => &case.lenient,
+            _ => return Ok(None),
+        };
+        let key = (case.clone(), leniency);
+        if let Some(known) = self.known_strictly.get(&key) {
+            return Ok(known.clone());
+        }
+        let (losses, allows_opaque) = (case.losses, leniency != Leniency::Random && !fit.opaque.is_empty());
+        let query = Query { setup, actual, losses, groups, breadths: &[None, narrow()], allows_opaque };
+        let warning = match self.reference.find(query)? {
+            Found::Fit(_) => None,
+            _ if leniency == Leniency::Random => Some(explain::opaque(&fit.opaque)),
+            Found::Nearest(nearest) => Some(explain::left_out(Some(&nearest.comparison))),
+            Found::Nothing => Some(explain::left_out(None)),
+        };
+        self.known_strictly.insert(key, warning.clone());
+        Ok(warning)
+    }
+
+    fn output(&mut self, view: &View<'_>) -> Judgement {
+        let actual = printed::sum(view.clients().filter_map(|client| Some(&client.output()?.printed)));
+        if actual.is_empty() {
+            return Ok(None);
+        }
+        let key = (groups(view, |_| false), actual);
+        if !self.known_output.contains_key(&key) {
+            let excess = self.excess(&key.0, &key.1)?;
+            self.known_output.insert(key.clone(), excess);
+        }
+        Ok(self.known_output[&key].clone())
+    }
+
+    fn excess(&mut self, groups: &[Group], actual: &Lines) -> Judgement {
+        let mut all = Vec::new();
+        any_order(groups, &mut Vec::new(), &mut |order| {
+            all.push(turns(groups, order));
+            Ok(false)
+        })?;
+        let mut serial = Vec::new();
+        for breadth in [None, narrow()] {
+            for turns in &all {
+                serial.extend(self.lines(turns, breadth)?);
+            }
+            if printed::excess(actual, &serial, &[]).is_none() {
                 return Ok(None);
             }
         }
-        match nearest.filter(|_| has_complete_order) {
-            Some((order, comparison)) => Ok(Some(explain(&names(setup, &case.groups, &order), &comparison))),
-            None => Err(self.no_order_ends(setup)),
+        let mut templates = Vec::new();
+        for turns in &all {
+            let later = self.lines(&delayed(turns, SHORT_DELAY), None)?;
+            templates.extend(self.lines(turns, None)?.iter().zip(&later).flat_map(|(a, b)| Template::between(a, b)));
         }
+        Ok(printed::excess(actual, &serial, &templates))
     }
 
-    /// What the turns leave, as a pattern; `None` if a client does not end.
-    fn expected(
-        &mut self,
-        setup: &Setup,
-        turns: &[Turn],
-        stage: Stage,
-        now: u64,
-    ) -> Result<Option<Contents>, ProgramError> {
-        let Some(mut expected) = self.plain.outcome(turns)?.cloned() else { return Ok(None) };
-        if stage >= Stage::Random && setup.programs.iter().any(|program| program.draws_numbers()) {
-            let random = self.random.get_or_insert_with(|| {
-                let programs =
-                    setup.programs.iter().map(|it| it.with_stream(OTHER_STREAM).unwrap_or_else(|| it.clone()));
-                let solo = Solo::new(Setup { programs: programs.collect(), ..setup.clone() });
-                Orders::new(solo, initial_data(setup), self.ignored.clone())
-            });
-            random.outcome(turns)?.into_iter().for_each(|twin| expected.blur(twin, MIN_TOKEN_LEN));
+    /// What each outcome of the turns prints.
+    fn lines(&mut self, turns: &[Turn], breadth: Breadth) -> Result<Vec<Lines>, ProgramError> {
+        let sum = |outcome: &Serial| printed::sum(outcome.runs.iter().map(|run| &run.output.printed));
+        Ok(self.reference.plain.outcomes(turns, breadth)?.iter().map(sum).collect())
+    }
+
+    /// Finds a client with concurrent requests whose races no comparison can show: the only client, or the only one of
+    /// its program if its outcome depends on their order.
+    fn own_concurrency(&mut self, setup: &Setup) -> Judgement {
+        let orders = &mut self.reference.plain;
+        for (slot, client) in setup.clients.iter().enumerate() {
+            let name = |program: u16| setup.programs[usize::from(program)].name();
+            let is_alone = setup.clients.iter().filter(|it| name(it.program) == name(client.program)).count() == 1;
+            if !is_alone || !orders.measures.get(&slot).is_some_and(|it| it.is_concurrent && it.writes) {
+                continue;
+            }
+            if setup.clients.len() == 1 || orders.has_several_outcomes(slot, narrow())? {
+                return Ok(Some(explain::own_concurrency(&client.name)));
+            }
         }
-        if stage == Stage::Late && !turns.iter().any(|turn| matches!(turn, Turn::WaitUntil(_))) {
-            let later = [&[Turn::WaitUntil(now)], turns].concat();
-            self.plain.outcome(&later)?.into_iter().for_each(|twin| expected.blur(twin, 1));
-        }
-        Ok(Some(expected))
+        Ok(None)
     }
 
     fn no_order_ends(&self, setup: &Setup) -> ProgramError {
-        let (slot, why) = self.plain.first_hang.clone().unwrap_or_default();
+        let (slot, why) = self.reference.plain.first_hang.clone().unwrap_or_default();
         let client = &setup.clients[slot];
         let diagnostic = Diagnostic::new(
             "no serial order ends",
@@ -153,7 +247,7 @@ impl SerialOrders {
         ProgramError::Limit { program, what: diagnostic.to_string() }
     }
 
-    pub(super) fn left_out(&self) -> Vec<String> {
+    pub(super) fn left_out(&self, setup: &Setup) -> Vec<String> {
         let mut kinds = BTreeMap::<_, Vec<_>>::new();
         self.left_out.iter().for_each(|(kind, name)| kinds.entry(*kind).or_default().push(name.as_str()));
         let kinds = kinds.into_iter().map(|(kind, mut names)| {
@@ -163,17 +257,26 @@ impl SerialOrders {
             format!("{kind} ({})", names.join(", "))
         });
         let patterns = self.ignored.patterns().iter().map(|pattern| format!("{pattern:?}"));
-        let clients = self.has_left_clients_out.then(|| "clients that failed, skipped or left no write".into());
-        patterns.chain(kinds).chain(clients).chain(["TTLs, versions and ephemeral nodes".into()]).collect()
+        let clients = if self.has_results {
+            "clients that failed or skipped"
+        } else {
+            "clients that failed, skipped or left no write"
+        };
+        let clients = self.has_left_clients_out.then(|| clients.into());
+        let sees_output = self.compares_output && !setup.programs.iter().any(|it| it.is_production_closure());
+        let output = (!sees_output && !self.has_results).then(|| "what clients print or return".into());
+        patterns
+            .chain(kinds)
+            .chain(clients)
+            .chain(output)
+            .chain(["TTLs, versions and ephemeral nodes".into()])
+            .collect()
     }
 }
 
-fn initial_data(setup: &Setup) -> ServerData {
-    ServerData::initial(setup.zookeeper.clone(), setup.stores.clone())
-}
-
-fn has_struck(view: &View<'_>, fault: Fault) -> usize {
-    (view.world().setup().budget.get(fault) - view.budget().get(fault)).into()
+/// The orders of a client's own requests that cost little.
+fn narrow() -> Breadth {
+    Some(Interleavings::new(0, 0))
 }
 
 fn losses(view: &View<'_>) -> Losses {
@@ -181,78 +284,4 @@ fn losses(view: &View<'_>) -> Losses {
     let has_failed = view.clients().any(|client| client.outcome() != Some(&Outcome::Finished));
     let cleanup = has_failed || Fault::ALL.into_iter().any(|fault| has_struck(view, fault) > 0);
     Losses { early_expiry: has_struck(view, Fault::KeyExpiry) > 0, eviction, cleanup }
-}
-
-fn groups(view: &View<'_>, actual: &Contents, losses: Losses) -> Vec<Group> {
-    let is_required = |client: &ClientView<'_>| {
-        let lasts = |(group, is_lasting)| is_lasting || actual.has_transient_data(group, losses);
-        client.outcome() == Some(&Outcome::Finished)
-            && !client.is_marked(SKIPPED)
-            && view.written_by(client.slot()).any(lasts)
-    };
-    // A client that was restarted may have done its work before, too.
-    let allowed = has_struck(view, Fault::Restart);
-    let mut groups = BTreeMap::new();
-    for (client, setup) in view.clients().zip(&view.world().setup().clients) {
-        let group = groups.entry(setup.program).or_insert(Group { slots: Vec::new(), required: 0, allowed });
-        group.slots.push(client.slot());
-        group.required += usize::from(is_required(&client));
-        group.allowed += 1;
-    }
-    groups.into_values().collect()
-}
-
-/// Tests each sequence of groups that extends `order` and has the required runs, before any of its prefixes.
-fn any_order(
-    groups: &[Group],
-    order: &mut Vec<usize>,
-    test: &mut impl FnMut(&[usize]) -> Result<bool, ProgramError>,
-) -> Result<bool, ProgramError> {
-    let runs = |order: &[usize], group: usize| order.iter().filter(|it| **it == group).count();
-    for (at, group) in groups.iter().enumerate() {
-        if runs(order, at) < group.allowed {
-            order.push(at);
-            if any_order(groups, order, test)? {
-                return Ok(true);
-            }
-            order.pop();
-        }
-    }
-    Ok(groups.iter().enumerate().all(|(at, group)| runs(order, at) >= group.required) && test(order)?)
-}
-
-/// The turns of an order, and with `late` also those in which one client and its successors start at that time.
-fn schedules(groups: &[Group], order: &[usize], late: Option<u64>) -> Vec<Vec<Turn>> {
-    let plain: Vec<_> = order.iter().map(|group| Turn::Run(groups[*group].slots[0])).collect();
-    let delayed = |time, at| [&plain[..at], &[Turn::WaitUntil(time)], &plain[at..]].concat();
-    let delayed = late.into_iter().flat_map(|time| (0..order.len()).map(move |at| delayed(time, at)));
-    std::iter::once(plain.clone()).chain(delayed).collect()
-}
-
-fn names<'a>(setup: &'a Setup, groups: &[Group], order: &[usize]) -> Vec<&'a str> {
-    let name = |(at, group): (usize, &usize)| {
-        let (slots, earlier) = (&groups[*group].slots, order[..at].iter().filter(|it| *it == group).count());
-        setup.clients[slots[earlier % slots.len()]].name.as_str()
-    };
-    order.iter().enumerate().map(name).collect()
-}
-
-fn explain(order: &[&str], comparison: &Comparison) -> String {
-    let order = match order {
-        [] => "that in which no client runs".into(),
-        [client] => format!("{client} alone"),
-        clients => clients.join(", then "),
-    };
-    let mut text = format!("no serial order leaves this data; the nearest is {order}:");
-    for (name, values) in comparison.differences.iter().take(MAX_DIFFERENCES) {
-        let [actual, serial] =
-            values.each_ref().map(|it| if it.is_empty() { "absent".into() } else { it.join(" and ") });
-        text += &format!("\n  {name} is {actual}, and would be {serial}");
-    }
-    if let Some(more @ 1..) = comparison.differences.len().checked_sub(MAX_DIFFERENCES) {
-        text += &format!("\n  and {more} more");
-    }
-    text + "\nif that is intended, leave data out with `--ignore PATTERN` (`.ignoring`),\n\
-            set the mark \"skipped\" in a client that gives up,\n\
-            or state what must hold with `--check CMD` (`.final_check`)"
 }

@@ -1,4 +1,4 @@
-//! Recognises timestamps in text. Every run starts on the same date, so only times near that date count.
+//! Finds what could be a timestamp in a text. Every run starts on the same date, so only times near that date count.
 
 use overtake_sim::world::ServerData;
 

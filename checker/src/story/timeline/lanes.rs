@@ -48,8 +48,10 @@ fn beliefs(views: &[View<'_>], slot: usize) -> impl Iterator<Item = Option<Strin
         shown.retain(|mark| marks.contains(mark));
         let new: Vec<_> = marks.into_iter().rev().filter(|mark| !shown.contains(mark)).collect();
         shown.extend(new);
-        if client.is_marked("holds") {
-            return Some("holds the lock".into());
+        match client.holder_marks().count() {
+            0 => {}
+            1 => return Some("holds the lock".into()),
+            tasks => return Some(format!("holds the lock in {tasks} tasks")),
         }
         shown.last().map(|(mark, value)| value.map_or((*mark).into(), |value| format!("{mark} {}", value.short())))
     })

@@ -1,0 +1,94 @@
+//! Finds a run for each leniency that a pass has needed.
+
+use overtake_sim::world::{Reductions, Selection, World};
+
+use super::counterexample::{self, Finding};
+use crate::finding::replay::follow;
+use crate::finding::trace::Trace;
+use crate::property::leniency::Leniency;
+use crate::scenario::Scenario;
+use crate::search::space::WorldSpace;
+use crate::search::{Limits, Stopped, shortest};
+
+/// A guess in the client's favour without which a check would not have passed. It may hide a bug.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Warning {
+    /// A stable name: `output`, `left-out`, `random`, `own-concurrency` or `uncaught`.
+    pub kind: &'static str,
+    /// The strict property that does not hold.
+    pub property: &'static str,
+    /// What happens, in a sentence.
+    pub message: String,
+    /// The cure, in one line.
+    pub help: &'static str,
+    /// A run that needs the guess. It is `None` only if the time or the memory ran out in the search for it.
+    pub trace: Option<Trace>,
+}
+
+/// The leniencies that the searches of a world have met, each with the bounds of the first search that did.
+#[derive(Default)]
+pub(super) struct Suspects(Vec<(Leniency, Selection)>);
+
+/// The warnings, with the counterexamples of their properties.
+#[derive(Default)]
+pub(super) struct Confirmed {
+    pub warnings: Vec<Warning>,
+    pub findings: Vec<Finding>,
+    /// The limit that has ended the search for a trace.
+    pub stopped: Option<Stopped>,
+}
+
+impl Suspects {
+    /// Must be called after each search.
+    pub fn note(&mut self, world: &World, selection: &Selection) {
+        for leniency in Leniency::ALL {
+            if self.0.iter().all(|(known, _)| *known != leniency) && leniency.was_met(world) {
+                self.0.push((leniency, selection.clone()));
+            }
+        }
+    }
+
+    /// Repeats those searches for the strict properties. The histories are known, so no client has to run.
+    pub fn confirm(&self, scenario: &Scenario, world: &World, reductions: Reductions, limits: &Limits) -> Confirmed {
+        let mut confirmed = Confirmed::default();
+        for (leniency, selection) in &self.0 {
+            let (property, help) = (leniency.property(), leniency.help(world));
+            let (message, trace) = match find(scenario, world, (*leniency, selection), reductions, limits) {
+                Ok(None) => continue,
+                Ok(Some(finding)) => {
+                    confirmed.findings.push(finding.clone());
+                    (finding.because, Some(finding.trace))
+                }
+                Err(limit) => {
+                    confirmed.stopped = Some(limit);
+                    (format!("a run violates “{}”, and the search for its trace was cut off", property.name), None)
+                }
+            };
+            confirmed.warnings.push(Warning { kind: leniency.kind(), property: property.name, message, help, trace });
+        }
+        confirmed
+    }
+}
+
+fn find(
+    scenario: &Scenario,
+    world: &World,
+    (leniency, selection): (Leniency, &Selection),
+    reductions: Reductions,
+    limits: &Limits,
+) -> Result<Option<Finding>, Stopped> {
+    let (properties, mut selection) = ([leniency.property()], selection.clone());
+    selection.max_observed = u64::MAX;
+    for reductions in [reductions, Reductions::NONE] {
+        world.select(selection.clone());
+        let Some((_, path)) = shortest(&WorldSpace::new(world, reductions, &properties), 1, limits)?.pop() else {
+            return Ok(None);
+        };
+        let taken = follow(world, reductions, &path, &properties[0]);
+        if let Some(Ok(finding)) = taken.map(|it| counterexample::confirm(scenario, world, &properties[0], &it, 0)) {
+            return Ok(Some(finding));
+        }
+    }
+    Err(Stopped::Error)
+}

@@ -1,0 +1,84 @@
+//! Says how a run differs from the serial orders.
+
+use std::collections::BTreeSet;
+
+use overtake_sim::world::Setup;
+
+use super::compare::Comparison;
+use super::reference::Candidate;
+use super::results;
+
+/// How many differences a message has.
+const MAX_DIFFERENCES: usize = 8;
+
+/// `declared` has the results of the run by slot, and `order` the clients of the nearest serial order.
+pub(super) fn violation(
+    setup: &Setup,
+    declared: Option<&[(usize, Vec<String>)]>,
+    order: &[&str],
+    Candidate { comparison, contents, .. }: &Candidate,
+) -> String {
+    let nearest = match order {
+        [] => "that in which no client runs".into(),
+        [client] => format!("{client} alone"),
+        clients => clients.join(", then "),
+    };
+    let Some(declared) = declared else {
+        return format!(
+            "no serial order leaves this data; the nearest is {nearest}:{}\n\
+             if that is intended, leave data out with `--ignore PATTERN` (`.ignoring`),\n\
+             set the mark \"skipped\" in a client that gives up,\n\
+             or state what must hold with `--check CMD` (`.final_check`)",
+            differences(comparison)
+        );
+    };
+    let named: Vec<_> = declared.iter().map(|(slot, texts)| (setup.clients[*slot].name.as_str(), &texts[..])).collect();
+    let returned = results::describe(&named, setup.clients.len());
+    if !comparison.has_other_results {
+        return format!(
+            "{returned}; no serial order with these results leaves this data; the nearest is {nearest}:{}\n\
+             if that is intended, leave data out with `--ignore PATTERN` (`.ignoring`)",
+            differences(comparison)
+        );
+    }
+    let serial: Vec<_> = contents.results.iter().map(|it| results::quoted(&it.texts)).collect();
+    let serial = if serial.is_empty() { "nothing".into() } else { serial.join(" and ") };
+    format!(
+        "{returned}; no serial order does\n\
+         the nearest is {nearest}, which returns {serial}{}\n\
+         if a client rightly gives up, set the mark \"skipped\" in it",
+        differences(comparison)
+    )
+}
+
+/// A line for each record, with a line break before it.
+fn differences(comparison: &Comparison) -> String {
+    let mut text = String::new();
+    for (name, values) in comparison.differences.iter().take(MAX_DIFFERENCES) {
+        let [actual, serial] =
+            values.each_ref().map(|it| if it.is_empty() { "absent".into() } else { it.join(" and ") });
+        text += &format!("\n  {name} is {actual}, and would be {serial}");
+    }
+    if let Some(more @ 1..) = comparison.differences.len().checked_sub(MAX_DIFFERENCES) {
+        text += &format!("\n  and {more} more");
+    }
+    text
+}
+
+/// `nearest` compares the run with an order that has every successful client.
+pub(super) fn left_out(nearest: Option<&Comparison>) -> String {
+    let with_it = nearest.map(differences).filter(|text| !text.is_empty()).map(|text| format!("; with it:{text}"));
+    format!(
+        "a client that ended without an error had to be left out of the serial order{}",
+        with_it.unwrap_or_default()
+    )
+}
+
+pub(super) fn opaque(records: &BTreeSet<String>) -> String {
+    let records: Vec<_> = records.iter().map(String::as_str).take(MAX_DIFFERENCES).collect();
+    format!("a serial order fits only because a whole value was taken for random, in {}", records.join(", "))
+}
+
+pub(super) fn own_concurrency(client: &str) -> String {
+    format!("{client} has concurrent requests and no equal to compare with, so the serial order may contain its race")
+}

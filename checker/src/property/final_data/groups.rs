@@ -1,0 +1,90 @@
+//! Which clients a serial order must have and may have, and the orders that result.
+
+use std::collections::BTreeMap;
+
+use overtake_sim::program::{Outcome, ProgramError};
+use overtake_sim::world::{ClientView, Fault, Setup, View};
+
+use super::orders::Turn;
+
+/// The mark of a client that has rightly done nothing.
+const SKIPPED: &str = "skipped";
+
+/// Clients that run the same program, and are therefore interchangeable.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(super) struct Group {
+    pub slots: Vec<usize>,
+    /// How many runs a serial order must have, and how many it may have.
+    pub required: usize,
+    pub allowed: usize,
+}
+
+pub(super) fn has_struck(view: &View<'_>, fault: Fault) -> usize {
+    (view.world().setup().budget.get(fault) - view.budget().get(fault)).into()
+}
+
+/// Whether the client has ended without an error, and does not say that it has done nothing.
+pub(super) fn has_succeeded(client: &ClientView<'_>) -> bool {
+    client.outcome() == Some(&Outcome::Finished) && !client.is_marked(SKIPPED)
+}
+
+pub(super) fn groups(view: &View<'_>, is_required: impl Fn(&ClientView<'_>) -> bool) -> Vec<Group> {
+    // A client that was restarted may have done its work before, too.
+    let allowed = has_struck(view, Fault::Restart);
+    let mut groups = BTreeMap::new();
+    for (client, setup) in view.clients().zip(&view.world().setup().clients) {
+        let group = groups.entry(setup.program).or_insert(Group { slots: Vec::new(), required: 0, allowed });
+        group.slots.push(client.slot());
+        group.required += usize::from(is_required(&client));
+        group.allowed += 1;
+    }
+    groups.into_values().collect()
+}
+
+/// Whether a sequence of groups has the required runs.
+pub(super) fn is_complete(groups: &[Group], order: &[usize]) -> bool {
+    groups.iter().enumerate().all(|(at, group)| runs(order, at) >= group.required)
+}
+
+fn runs(order: &[usize], group: usize) -> usize {
+    order.iter().filter(|it| **it == group).count()
+}
+
+/// Tests each sequence of groups that extends `order` and has the required runs, before any of its prefixes.
+pub(super) fn any_order(
+    groups: &[Group],
+    order: &mut Vec<usize>,
+    test: &mut impl FnMut(&[usize]) -> Result<bool, ProgramError>,
+) -> Result<bool, ProgramError> {
+    for (at, group) in groups.iter().enumerate() {
+        if runs(order, at) < group.allowed {
+            order.push(at);
+            if any_order(groups, order, test)? {
+                return Ok(true);
+            }
+            order.pop();
+        }
+    }
+    Ok(is_complete(groups, order) && test(order)?)
+}
+
+pub(super) fn turns(groups: &[Group], order: &[usize]) -> Vec<Turn> {
+    order.iter().map(|group| Turn::Run(groups[*group].slots[0])).collect()
+}
+
+/// The turns of an order, and with `late` also those in which one client and its successors start at that time.
+pub(super) fn schedules(groups: &[Group], order: &[usize], late: Option<u64>) -> Vec<Vec<Turn>> {
+    let plain = turns(groups, order);
+    let delayed = |time, at| [&plain[..at], &[Turn::WaitUntil(time)], &plain[at..]].concat();
+    let delayed = late.into_iter().flat_map(|time| (0..order.len()).map(move |at| delayed(time, at)));
+    std::iter::once(plain.clone()).chain(delayed).collect()
+}
+
+/// The clients of an order.
+pub(super) fn names<'a>(setup: &'a Setup, groups: &[Group], order: &[usize]) -> Vec<&'a str> {
+    let name = |(at, group): (usize, &usize)| {
+        let slots = &groups[*group].slots;
+        setup.clients[slots[runs(&order[..at], *group) % slots.len()]].name.as_str()
+    };
+    order.iter().enumerate().map(name).collect()
+}

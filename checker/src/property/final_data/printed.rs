@@ -1,0 +1,111 @@
+//! Compares the lines that the clients of a run have printed with those of the serial orders.
+
+use std::collections::BTreeMap;
+
+/// How often each line is printed.
+pub(super) type Lines = BTreeMap<String, u32>;
+
+pub(super) fn sum<'a>(all: impl Iterator<Item = &'a Lines>) -> Lines {
+    let mut sum = Lines::new();
+    all.flatten().for_each(|(line, count)| *sum.entry(line.clone()).or_default() += count);
+    sum
+}
+
+/// The words of a line, without those that move with the wall clock.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Template(Vec<Option<String>>);
+
+impl Template {
+    /// The templates of the lines that read differently when the same run starts later.
+    pub fn between(lines: &Lines, later: &Lines) -> Vec<Self> {
+        let only = |own: &'_ Lines, other: &Lines| -> Vec<Vec<String>> {
+            let lines = own.keys().filter(|line| !other.contains_key(*line));
+            lines.map(|line| line.split_whitespace().map(String::from).collect()).collect()
+        };
+        let twins = only(later, lines);
+        let template = |words: Vec<String>| {
+            let common =
+                |twin: &Vec<String>| words.iter().zip(twin).map(|(a, b)| (a == b).then(|| a.clone())).collect();
+            twins.iter().filter(|twin| twin.len() == words.len()).map(common).map(Self).max_by_key(Self::fixed_words)
+        };
+        only(lines, later).into_iter().filter_map(template).collect()
+    }
+
+    fn fixed_words(&self) -> usize {
+        self.0.iter().flatten().count()
+    }
+
+    fn matches(&self, line: &str) -> bool {
+        let words: Vec<_> = line.split_whitespace().collect();
+        let fits = |(own, word): (&Option<String>, &&str)| own.as_ref().is_none_or(|own| own == word);
+        words.len() == self.0.len()
+            && self.0.iter().zip(&words).all(fits)
+            && line.contains(|c: char| c.is_ascii_digit())
+    }
+}
+
+/// Counts the lines that fit a template as the most general such template.
+fn generalise(lines: &Lines, templates: &[Template]) -> Lines {
+    let mut general = Lines::new();
+    for (line, count) in lines {
+        let template = templates.iter().filter(|it| it.matches(line)).min_by_key(|it| (it.fixed_words(), *it));
+        let words =
+            |it: &Template| it.0.iter().map(|word| word.as_deref().unwrap_or("…")).collect::<Vec<_>>().join(" ");
+        *general.entry(template.map_or_else(|| line.clone(), words)).or_default() += count;
+    }
+    general
+}
+
+/// Describes a line that the run prints too often, unless one serial order prints each line at least as often. A line
+/// that no serial order prints is due to contention, and is ignored.
+pub(super) fn excess(actual: &Lines, serial: &[Lines], templates: &[Template]) -> Option<String> {
+    let actual = generalise(actual, templates);
+    let serial: Vec<_> = serial.iter().map(|lines| generalise(lines, templates)).collect();
+    let count = |order: &Lines, line: &str| order.get(line).copied().unwrap_or(0);
+    let most = |line: &str| serial.iter().map(|order| count(order, line)).max().unwrap_or(0);
+    let known: Vec<_> = actual.iter().filter(|(line, _)| most(line) > 0).collect();
+    if let Some((line, printed)) = known.iter().find(|(line, printed)| **printed > most(line)) {
+        let (printed, most) = (times(**printed), times(most(line)));
+        return Some(format!("'{line}' is printed {printed}, and at most {most} in any serial order"));
+    }
+    let too_many = |order: &Lines| known.iter().find(|(line, printed)| **printed > count(order, line)).map(|it| it.0);
+    let mut lines: Vec<_> = serial.iter().map(too_many).collect::<Option<_>>()?;
+    lines.sort_unstable();
+    lines.dedup();
+    let lines: Vec<_> = lines.iter().map(|line| format!("'{line}'")).collect();
+    (!lines.is_empty()).then(|| format!("no serial order prints {} together, as this run does", lines.join(" and ")))
+}
+
+fn times(count: u32) -> String {
+    match count {
+        1 => "once".into(),
+        2 => "twice".into(),
+        _ => format!("{count} times"),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn lines(all: &[(&str, u32)]) -> Lines {
+        all.iter().map(|(line, count)| (line.to_string(), *count)).collect()
+    }
+
+    #[test]
+    fn lines_that_exclude_each_other_are_in_excess_together() {
+        let serial = [lines(&[("ann won", 1), ("lost", 1)]), lines(&[("bob won", 1), ("lost", 1)])];
+        assert_eq!(excess(&lines(&[("bob won", 1), ("retrying", 3)]), &serial, &[]), None);
+        let both = excess(&lines(&[("ann won", 1), ("bob won", 1)]), &serial, &[]).unwrap();
+        assert!(both.contains("'ann won' and 'bob won' together"), "{both}");
+    }
+
+    #[test]
+    fn the_time_in_a_line_does_not_count() {
+        let serial = [lines(&[("Dec 31 23:59:59 started", 1), ("Jan 1 00:00:01 started", 1), ("00:00:01 paid", 1)])];
+        let later = lines(&[("Jan 1 00:00:02 started", 1), ("Jan 1 00:00:03 started", 1), ("00:00:03 paid", 1)]);
+        let templates = Template::between(&serial[0], &later);
+        assert_eq!(excess(&lines(&[("Dec 31 23:59:59 started", 2)]), &serial, &templates), None);
+        assert!(excess(&lines(&[("00:00:01 paid", 2)]), &serial, &templates).unwrap().starts_with("'… paid'"));
+    }
+}

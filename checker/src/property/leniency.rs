@@ -1,0 +1,94 @@
+//! The guesses that a pass may need. Each has a strict property, whose violation is a warning.
+
+use overtake_sim::program::{NodeId, Program};
+use overtake_sim::world::{View, World};
+
+use super::Property;
+use super::final_data::{self, Judges};
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub(crate) enum Leniency {
+    /// Output is not part of the final data.
+    Output,
+    /// A client that has left no write may be left out of the serial order.
+    LeftOut,
+    /// A word that changes with the random numbers matches any word.
+    Random,
+    /// Every outcome of a client's own concurrency is a serial one.
+    OwnConcurrency,
+    /// Only a process's exit code says whether it has failed.
+    Uncaught,
+}
+
+impl Leniency {
+    pub const ALL: [Self; 5] = [Self::Output, Self::LeftOut, Self::Random, Self::OwnConcurrency, Self::Uncaught];
+
+    pub fn kind(self) -> &'static str {
+        match self {
+            Self::Output => "output",
+            Self::LeftOut => "left-out",
+            Self::Random => "random",
+            Self::OwnConcurrency => "own-concurrency",
+            Self::Uncaught => "uncaught",
+        }
+    }
+
+    /// The name of the strict property, which traces record.
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::Output => "the output is that of a serial order",
+            Self::LeftOut => "no successful client is left out",
+            Self::Random => "no record is taken for random",
+            Self::OwnConcurrency => "the serial order has no race of its own",
+            Self::Uncaught => "no thread dies of an exception",
+        }
+    }
+
+    pub fn property(self) -> Property {
+        match self {
+            Self::Uncaught => Property::always(self.name(), "", no_thread_dies).seen_to_fail().symmetric(),
+            _ => final_data::strictly(self),
+        }
+    }
+
+    /// Whether a state that was visited may violate the strict property.
+    pub fn was_met(self, world: &World) -> bool {
+        let automaton = world.automaton();
+        match self {
+            Self::Uncaught => (0..automaton.len() as NodeId).any(|id| automaton.node(id).output().uncaught.is_some()),
+            _ => Judges::has_needed(world, self),
+        }
+    }
+
+    /// The cure, for commands or for closures.
+    pub fn help(self, world: &World) -> &'static str {
+        match (self, world.setup().programs.iter().any(Program::is_production_closure)) {
+            (Self::Output, false) => {
+                "print `overtake: result TEXT` for what the caller is told, or use `--without output` for a mere log"
+            }
+            (Self::Output, true) => "declare what the caller is told with `host.result(…)`",
+            (Self::LeftOut, false) => {
+                "fix the lost write, or print `overtake: mark skipped` in a client that rightly gives up"
+            }
+            (Self::LeftOut, true) => "fix the lost write, or call `host.mark(\"skipped\")` in a client that gives up",
+            (Self::Random, false) => "test the value with `--check CMD`, or leave it out with `--ignore PATTERN`",
+            (Self::Random, true) => "test the value with `.final_check(…)`, or leave it out with `.ignoring(…)`",
+            (Self::OwnConcurrency, false) => {
+                "run each task as a client of its own, or state what must hold with `--check CMD`"
+            }
+            (Self::OwnConcurrency, true) => {
+                "run each task as a client of its own, or use `.final_check(…)` instead of `.serializable()`"
+            }
+            (Self::Uncaught, _) => "handle the exception in its thread, or let it fail the client",
+        }
+    }
+}
+
+fn no_thread_dies(view: &View<'_>) -> Result<(), String> {
+    for client in view.clients() {
+        if let Some(report) = client.output().and_then(|output| output.uncaught.as_ref()) {
+            return Err(format!("a thread of {} died of an uncaught exception: {report}", client.name()));
+        }
+    }
+    Ok(())
+}

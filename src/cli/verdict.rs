@@ -1,0 +1,58 @@
+//! Prints a verdict: first what was covered, and then the bounds and assumptions that it rests on.
+
+use overtake_checker::{Coverage, Expected};
+
+use super::exit::{Exit, Outcome};
+use super::result::ScenarioResult;
+use super::screen::{BAD, BUG, GOOD, STRONG, counted, field, paragraph, say, styled};
+use super::wording::{SOURCE, Source};
+
+/// Prints the verdict, the scenario and its bounds. It omits the number of states, which depends on the compiler.
+pub(super) fn lead(result: &ScenarioResult, about: &str) -> Outcome<()> {
+    let style = match result.verdict_exit {
+        Exit::AsExpected => GOOD,
+        Exit::Falsified => BUG,
+        _ => BAD,
+    };
+    let warnings = (!result.warnings.is_empty() && result.verdict_exit == Exit::AsExpected)
+        .then(|| format!("with {}", counted(result.warnings.len(), "warning")));
+    let reservations: Vec<_> =
+        warnings.into_iter().chain(result.coverage.iter().flat_map(Coverage::reservation)).collect();
+    let reservations = if reservations.is_empty() { String::new() } else { format!("  ({})", reservations.join("; ")) };
+    let (word, name) = (styled(style, result.word()), styled(STRONG, &result.name));
+    say(format!("{word}{}  {name}{reservations}", expectation(result)))?;
+    if !about.is_empty() {
+        paragraph(2, about)?;
+    }
+    match &result.coverage {
+        Some(coverage) => paragraph(2, &format!("{}; {}", result.bounds, coverage.extent())),
+        None => paragraph(2, &result.bounds),
+    }
+}
+
+fn expectation(result: &ScenarioResult) -> String {
+    let source = SOURCE.get();
+    // Commands can only be expected to hold, and `run` states no expectation at all.
+    let expects_a_pass = source == Source::File && result.expected == Expected::Proved.to_string();
+    let expected = if expects_a_pass { "holds" } else { &result.expected };
+    match &result.unexpected {
+        _ if source == Source::Flags => String::new(),
+        None => " (as expected)".into(),
+        Some(_) if !result.other_bounds.is_empty() => format!(" (expected with its own bounds: {expected})"),
+        Some(_) => format!(" (expected: {expected})"),
+    }
+}
+
+/// Prints every bound and assumption of a pass, one to a line if `verbose`, or the reason for another verdict.
+pub(super) fn details(result: &ScenarioResult, verbose: bool) -> Outcome<()> {
+    let bounds = result.coverage.as_ref().map_or(&[][..], Coverage::lines);
+    for (label, items) in [("within", bounds), ("assumes", &result.assumptions)] {
+        match verbose {
+            true => items.iter().try_for_each(|item| field(label, item))?,
+            false if items.is_empty() => {}
+            false => field(label, items.join(" · "))?,
+        }
+    }
+    result.coverage.iter().flat_map(Coverage::help).try_for_each(|help| field("help", help))?;
+    result.failure_alone.iter().chain(&result.why).try_for_each(|text| paragraph(2, text))
+}
