@@ -8,7 +8,7 @@ use overtake_sim::stores::Call;
 use super::data::{list, masked};
 use super::link::{Link, Reply};
 use super::protocol::zookeeper::Session;
-use super::protocol::{Address, Kind};
+use super::protocol::{Address, Kind, Likeness};
 use super::server::Servers;
 use super::sessions::Sessions;
 use super::{Result, Stop};
@@ -139,7 +139,13 @@ impl Client {
                 None => "nothing".into(),
             };
             let what = format!("the reply of {} to {name}", server.title);
-            Stop::unless_equal(what, protocol.describe(request, simulated), real)?;
+            match request.zip(reply.as_ref()).map(|(request, real)| protocol.compare(request, simulated, &real.bytes)) {
+                Some(Likeness::Same) => {}
+                Some(Likeness::Undecidable(why)) => {
+                    return Err(Stop::Unforceable(format!("{why}, and {what} differs")));
+                }
+                _ => Stop::unless_equal(what, protocol.describe(request, simulated), real)?,
+            }
             bytes.extend(reply.into_iter().flat_map(|reply| connection.pass(reply, &mut stage.sessions)));
         }
         Ok(bytes)

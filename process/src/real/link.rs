@@ -1,6 +1,6 @@
 //! A connection to a real server. It holds requests until they are forwarded, and replies until they are taken.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 use std::io::{ErrorKind, Read, Write};
 use std::net::{Ipv4Addr, TcpStream};
 use std::time::Duration;
@@ -32,13 +32,30 @@ pub struct Link {
     /// The requests without a reply, each with whether it is only a fence.
     asked: VecDeque<(Request, bool)>,
     replies: VecDeque<Reply>,
+    /// The requests of an open transaction.
+    queue: Vec<Vec<u8>>,
+    /// Another connection, which asks the server what a script has called.
+    observer: Option<Box<Link>>,
 }
 
 impl Link {
     pub fn new(address: Address, port: u16) -> Self {
         let (held, partial_request, partial_reply, asked, replies) = Default::default();
-        let (stream, has_requests, is_closed) = Default::default();
-        Self { address, port, held, stream, has_requests, is_closed, partial_request, partial_reply, asked, replies }
+        let (stream, has_requests, is_closed, queue, observer) = Default::default();
+        Self {
+            address,
+            port,
+            held,
+            stream,
+            has_requests,
+            is_closed,
+            partial_request,
+            partial_reply,
+            asked,
+            replies,
+            queue,
+            observer,
+        }
     }
 
     pub fn protocol(&self) -> &'static dyn Protocol {
@@ -53,7 +70,7 @@ impl Link {
             let bytes: Vec<_> = self.partial_request.drain(..len).collect();
             let is_first = !std::mem::replace(&mut self.has_requests, true);
             let (expect, is_aside) = (protocol.expect(&bytes), protocol.is_aside(&bytes, is_first));
-            self.held.push_back(Request { bytes, is_first, expect, is_aside, order });
+            self.held.push_back(Request { is_first, is_aside, order, ..Request::new(bytes, expect) });
         }
         self.held.len() - before
     }
@@ -89,7 +106,27 @@ impl Link {
         Ok(())
     }
 
-    fn send(&mut self, request: Request, is_fence: bool) -> Result<()> {
+    /// The server's counts of commands, if the request may run a script.
+    fn count_calls(&mut self, request: &Request) -> Result<BTreeMap<String, u64>> {
+        let (protocol, address, port) = (self.protocol(), self.address, self.port);
+        if !protocol.may_run_script(&request.bytes) {
+            return Ok(BTreeMap::new());
+        }
+        protocol.count_calls(self.observer.get_or_insert_with(|| Box::new(Self::new(address, port))))
+    }
+
+    /// Adds to a request what the server has run for it.
+    fn complete(&mut self, mut request: Request, reply: &[u8]) -> Result<Request> {
+        self.protocol().enqueue(&mut self.queue, &mut request, reply);
+        let mut calls = self.count_calls(&request)?;
+        for (command, count) in &mut calls {
+            *count = count.saturating_sub(request.calls.get(command).copied().unwrap_or(0));
+        }
+        Ok(Request { calls, ..request })
+    }
+
+    fn send(&mut self, mut request: Request, is_fence: bool) -> Result<()> {
+        request.calls = self.count_calls(&request)?;
         let stream = match &mut self.stream {
             Some(stream) => stream,
             None => {
@@ -130,7 +167,10 @@ impl Link {
             let answered = self.asked.iter().position(|(request, _)| protocol.answers(request, &bytes));
             match answered.and_then(|at| self.asked.remove(at)) {
                 Some((_, true)) => {}
-                asked => self.replies.push_back(Reply { bytes, request: asked.map(|(request, _)| request) }),
+                asked => {
+                    let request = asked.map(|(request, _)| self.complete(request, &bytes)).transpose()?;
+                    self.replies.push_back(Reply { bytes, request });
+                }
             }
         }
         Ok(true)

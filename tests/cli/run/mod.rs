@@ -7,6 +7,7 @@ mod client;
 mod config;
 mod errors;
 mod real;
+mod real_order;
 mod verdicts;
 mod wording;
 

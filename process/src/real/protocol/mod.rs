@@ -5,6 +5,7 @@ mod mongodb;
 pub mod redis;
 pub mod zookeeper;
 
+use std::collections::BTreeMap;
 use std::path::Path;
 use std::process::Command;
 
@@ -58,6 +59,25 @@ pub struct Request {
     pub is_aside: bool,
     /// Orders the requests on all connections of a client.
     pub order: usize,
+    /// Once it has ended a transaction, the requests that the server had queued for it.
+    pub queued: Vec<Vec<u8>>,
+    /// Once it may have run a script, how often the server has executed each command meanwhile.
+    pub calls: BTreeMap<String, u64>,
+}
+
+impl Request {
+    pub fn new(bytes: Vec<u8>, expect: Expect) -> Self {
+        Self { bytes, is_first: false, expect, is_aside: false, order: 0, queued: Vec::new(), calls: BTreeMap::new() }
+    }
+}
+
+/// How a real reply relates to the simulated one, from best to worst.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Likeness {
+    Same,
+    /// They differ in a way that the server may be free to choose, for this reason.
+    Undecidable(&'static str),
+    Different,
 }
 
 /// What follows a request.
@@ -114,6 +134,20 @@ pub trait Protocol {
     }
     /// The part of a frame on which a simulated and a real server must agree.
     fn describe(&self, request: Option<&Request>, reply: &[u8]) -> String;
+    fn compare(&self, request: &Request, simulated: &[u8], real: &[u8]) -> Likeness {
+        let is_same = self.describe(Some(request), simulated) == self.describe(Some(request), real);
+        if is_same { Likeness::Same } else { Likeness::Different }
+    }
+    /// Follows the `queue` of a connection's transaction, and hands it to the request that ends it.
+    fn enqueue(&self, _queue: &mut Vec<Vec<u8>>, _request: &mut Request, _reply: &[u8]) {}
+    /// Whether the reply can contain those of commands that the request does not name.
+    fn may_run_script(&self, _request: &[u8]) -> bool {
+        false
+    }
+    /// How often the server has executed each command so far.
+    fn count_calls(&self, _admin: &mut Link) -> Result<BTreeMap<String, u64>> {
+        Ok(BTreeMap::new())
+    }
     /// Hides how the real server was set up from a client that has connected to `port`.
     fn disguise(&self, _request: &Request, reply: Vec<u8>, _port: u16) -> Vec<u8> {
         reply

@@ -1,5 +1,9 @@
 //! Redis. Its clock follows the trace, so TTLs, `TIME` and the timeouts of blocking commands are exact.
 
+mod order;
+mod value;
+
+use std::collections::BTreeMap;
 use std::path::Path;
 use std::process::Command;
 
@@ -9,81 +13,13 @@ use overtake_sim::stores::deployment::Endpoint;
 use overtake_sim::stores::{self, redis::Reply};
 use overtake_sim::world::{ServerData, View};
 
-use super::{Clock, Expect, Protocol, Request, clock_runs, line, number, unexpected};
-use crate::real::data::{Entry, list, masked, quoted, set};
+use self::value::Value;
+use super::{Clock, Expect, Likeness, Protocol, Request, clock_runs, line, number, unexpected};
+use crate::real::data::{Entry, masked, quoted};
 use crate::real::link::Link;
 use crate::real::{Result, Stop};
 
 pub struct Redis;
-
-/// A value in either version of the protocol.
-#[derive(Debug)]
-enum Value<'a> {
-    Nil,
-    /// The byte that gives the type, and the text.
-    Text(u8, &'a [u8]),
-    /// The same, and the elements. A map has two for each pair.
-    Many(u8, Vec<Value<'a>>),
-}
-
-impl<'a> Value<'a> {
-    /// The first value, and what follows it.
-    fn parse(bytes: &'a [u8]) -> Option<(Self, &'a [u8])> {
-        let (head, mut rest) = line(bytes)?;
-        let (kind, text) = head.split_first().map_or((b'+', head), |(kind, text)| (*kind, text));
-        let value = match (kind, number(text).and_then(|len| usize::try_from(len).ok())) {
-            (b'_', _) | (b'$' | b'*', None) => Self::Nil,
-            (b'$' | b'=' | b'!', Some(len)) => Self::Text(kind, &rest.split_off(..len + 2)?[..len]),
-            (b'*' | b'~' | b'>' | b'%', Some(len)) => {
-                let mut next = || Self::parse(rest).inspect(|(_, after)| rest = after).map(|(value, _)| value);
-                let len = if kind == b'%' { 2 * len } else { len };
-                Self::Many(kind, (0..len).map(|_| next()).collect::<Option<_>>()?)
-            }
-            _ => Self::Text(kind, text),
-        };
-        Some((value, rest))
-    }
-
-    fn of(frame: &'a [u8]) -> Self {
-        Self::parse(frame).map_or(Self::Nil, |(value, _)| value)
-    }
-
-    fn text(&self) -> &'a [u8] {
-        if let Self::Text(_, text) = self { text } else { &[] }
-    }
-
-    fn elements(&self) -> &[Self] {
-        if let Self::Many(_, elements) = self { elements } else { &[] }
-    }
-
-    /// `command` decides whether the order of a list matters.
-    fn describe(&self, command: &str) -> String {
-        let all = |values: &[Self], command| values.iter().map(|value| value.describe(command)).collect::<Vec<_>>();
-        let pairs = |values| set(all(values, "").chunks(2).map(|pair| pair.join(": ")));
-        match (self, command) {
-            (Self::Nil, _) => "nil".into(),
-            // The wording of an error depends on the version.
-            (Self::Text(b'-' | b'!', text), _) => {
-                format!("the error {}", masked(text).split(' ').next().unwrap_or_default())
-            }
-            (Self::Text(b'$' | b'=', text), _) => quoted(text),
-            (Self::Text(_, text), _) => masked(text),
-            (Self::Many(b'%', values), _) | (Self::Many(_, values), "HGETALL") => pairs(values),
-            (Self::Many(b'~', values), _)
-            | (Self::Many(_, values), "KEYS" | "HKEYS" | "HVALS" | "SMEMBERS" | "SDIFF" | "SINTER" | "SUNION") => {
-                set(all(values, ""))
-            }
-            (Self::Many(_, values), "SCAN" | "SSCAN") => list(all(values, "KEYS")),
-            (Self::Many(_, values), "HSCAN") => list(all(values, "HGETALL")),
-            (Self::Many(_, values), _) => list(all(values, "")),
-        }
-    }
-
-    /// The word with which a message, or the reply to a change of subscriptions, starts.
-    fn topic(&self) -> &'a [u8] {
-        if let [first, _, _, ..] = self.elements() { first.text() } else { &[] }
-    }
-}
 
 /// The words of a request, which may be an inline command.
 pub fn words(request: &[u8]) -> Vec<&[u8]> {
@@ -94,7 +30,12 @@ pub fn words(request: &[u8]) -> Vec<&[u8]> {
 }
 
 fn name(request: &[u8]) -> String {
-    words(request).first().map(|name| masked(name).to_uppercase()).unwrap_or_default()
+    word(&words(request), 0)
+}
+
+/// A word of a command in upper case, or nothing.
+fn word(command: &[&[u8]], at: usize) -> String {
+    command.get(at).map(|word| masked(word).to_uppercase()).unwrap_or_default()
 }
 
 fn encoded(reply: &Reply) -> Vec<u8> {
@@ -126,7 +67,7 @@ fn read(databases: Vec<usize>, mut ask: impl FnMut(&[&[u8]]) -> Result<Vec<u8>>)
                 "stream" => &[b"XRANGE", key, b"-", b"+"],
                 _ => &[b"GET", key],
             };
-            let value = Value::of(&ask(command)?).describe(&masked(command[0]));
+            let value = order::describe(command, &[], &Value::of(&ask(command)?));
             let ttl = if Value::of(&ask(&[b"PTTL", key])?).text() == b"-1" { "" } else { " with a TTL" };
             entries.push(Entry {
                 name: format!("the key {}{}", masked(key), if database == 0 { "" } else { &place }),
@@ -176,10 +117,34 @@ impl Protocol for Redis {
     }
 
     fn describe(&self, request: Option<&Request>, reply: &[u8]) -> String {
-        match &*request.map(|request| name(&request.bytes)).unwrap_or_default() {
-            "HELLO" | "INFO" | "CLIENT" | "COMMAND" | "CONFIG" => "something about the server".into(),
-            command => Value::of(reply).describe(command),
+        let Some(request) = request else { return Value::of(reply).describe() };
+        order::describe(&words(&request.bytes), &request.queued, &Value::of(reply))
+    }
+
+    fn compare(&self, request: &Request, simulated: &[u8], real: &[u8]) -> Likeness {
+        order::compare(request, &Value::of(simulated), &Value::of(real))
+    }
+
+    fn enqueue(&self, queue: &mut Vec<Vec<u8>>, request: &mut Request, reply: &[u8]) {
+        // Only the reply tells: a transaction survives some refused commands, such as `WATCH`.
+        match (&*name(&request.bytes), reply) {
+            (_, b"+QUEUED\r\n") => queue.push(request.bytes.clone()),
+            ("MULTI", b"+OK\r\n") => queue.clear(),
+            ("EXEC", _) => request.queued = std::mem::take(queue),
+            _ => {}
         }
+    }
+
+    fn may_run_script(&self, request: &[u8]) -> bool {
+        order::is_script(&words(request)) || name(request) == "EXEC"
+    }
+
+    fn count_calls(&self, admin: &mut Link) -> Result<BTreeMap<String, u64>> {
+        let count = |line: &str| {
+            let (command, rest) = line.strip_prefix("cmdstat_")?.split_once(":calls=")?;
+            Some((command.to_uppercase(), rest.split(',').next()?.parse().ok()?))
+        };
+        Ok(String::from_utf8_lossy(&ask(admin, &[b"INFO", b"commandstats"])?).lines().filter_map(count).collect())
     }
 
     fn clock(&self) -> Clock {
