@@ -43,10 +43,6 @@ pub(super) fn shrink(line: &CommandLine, traces: &[PathBuf], out: &Path, memory:
             Some(program) => of_threads(program, &trace, path, &limits, as_json)?,
             None => of_scenario(line, &trace, path, &limits, as_json)?,
         };
-        if limits.stop.load(Ordering::Relaxed) {
-            exit = Exit::Interrupted;
-            break;
-        }
         let file = out.join(path.file_name().unwrap_or_default());
         let file =
             files::store_trace(&file, &annotated(&shrunk, &files::read_trace(path)?, path))?.display().to_string();
@@ -60,6 +56,10 @@ pub(super) fn shrink(line: &CommandLine, traces: &[PathBuf], out: &Path, memory:
         } else {
             field("replay", format!("{} replay {}", line.program, quoted(&file)))?;
         }
+        if limits.stop.load(Ordering::Relaxed) {
+            exit = Exit::Interrupted;
+            break;
+        }
     }
     if as_json {
         say(json!({ "traces": results, "exit": exit as u8 }))?;
@@ -72,7 +72,7 @@ fn of_scenario(line: &CommandLine, trace: &Trace, path: &Path, limits: &Limits, 
     let repair = line.scenarios.iter().find(|s| scenario.repair() == Some(s.name()));
     let shrunk = guarded(|| shrink_now(&scenario, repair, trace, limits))
         .map_err(|why| Failure::bad_input(format!("{}: {why}", path.display())))?;
-    if !quiet && !limits.stop.load(Ordering::Relaxed) {
+    if !quiet {
         say(format!("{} {}", styled(STRONG, size(&shrunk.finding.trace)), path.display()))?;
         field("before", size(trace))?;
         match shrunk.doubts.is_empty() {

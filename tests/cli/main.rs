@@ -17,6 +17,7 @@ mod guard;
 mod linearizable;
 mod malformed_traces;
 mod run;
+mod stopping;
 mod stored_files;
 mod time;
 mod timelines;

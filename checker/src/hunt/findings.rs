@@ -1,4 +1,4 @@
-//! The findings of a hunt. Each is written as soon as it is found, and shrunk when the hunt ends.
+//! The findings of a hunt. Each is written as soon as it is found, and shrunk later.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -13,15 +13,19 @@ use super::sampling::same_runs;
 use super::{Hunt, Progress, Trouble};
 use crate::check::finding;
 use crate::finding::replay::{judge, replay, take};
-use crate::finding::shrink::shrink;
 use crate::finding::stored::replay_stored;
 use crate::finding::trace::Trace;
 use crate::output::files::{Place, place, read_generated};
 use crate::property::Property;
+use crate::regression::shrink::shrink_or_stop;
+use crate::search::Limits;
 use crate::simulation::Run;
 
 /// The folder, below that of the hunt, for traces as they were found.
 const AS_FOUND: &str = "found";
+/// The same for traces whose shrinking was cut short. A resumed hunt starts again from the original, so that its final
+/// files do not depend on where it was stopped.
+const PARTLY_SHRUNK: &str = "partly-shrunk";
 
 /// The first run that violates a property.
 #[derive(Clone, Debug)]
@@ -30,7 +34,7 @@ pub struct Finding {
     pub run: u64,
     /// The trace before shrinking.
     pub found: Trace,
-    /// The shrunk trace.
+    /// The shrunk trace. If a limit has stopped the shrinking, it is the smallest so far, and `doubts` says so.
     pub shrunk: Option<Trace>,
     /// The reasons why the trace may not be minimal, or was not shrunk.
     pub doubts: Vec<String>,
@@ -86,6 +90,19 @@ fn store(folder: &Path, trace: &Trace) -> Result<PathBuf, Trouble> {
     }
 }
 
+/// Removes a partly shrunk trace that a smaller one replaces, unless the user has edited it, and its folder if empty.
+fn discard(file: &Path) {
+    if read_generated(file).is_some() {
+        // A file that stays does no harm.
+        let _ = fs::remove_file(file).and_then(|()| file.parent().map_or(Ok(()), fs::remove_dir));
+    }
+}
+
+/// What shrinking reduces, the most important first.
+fn size(trace: &Trace) -> (usize, u32, usize) {
+    (trace.clients, trace.faults.iter().map(|(_, count)| u32::from(*count)).sum(), trace.all_steps().len())
+}
+
 /// The command that does one run again.
 fn command(hunt: &Hunt<'_>, run: u64) -> String {
     format!("{} --from {run} --runs 1", hunt.command)
@@ -129,24 +146,47 @@ impl Finding {
         Ok(Some(Self { run: number, found, shrunk: None, doubts: Vec::new(), file }))
     }
 
-    /// Shrinks the finding, as far as the hunt wants it.
-    pub(super) fn shrink(&mut self, hunt: &Hunt<'_>) -> Result<(), Trouble> {
-        let Some(limits) = hunt.shrink.as_ref().filter(|_| self.shrunk.is_none()) else { return Ok(()) };
+    /// Whether this call of the hunt has yet to try shrinking it.
+    pub(super) fn awaits_shrinking(&self) -> bool {
+        self.shrunk.is_none() && self.doubts.is_empty()
+    }
+
+    /// Shrinks the finding, as far as the limits allow.
+    pub(super) fn shrink(&mut self, hunt: &Hunt<'_>, limits: &Limits) -> Result<(), Trouble> {
         // An earlier release may have found it, in other words.
         let current = replay_stored(std::slice::from_ref(hunt.scenario), &self.found);
-        let shrunk = current.and_then(|current| shrink(hunt.scenario, hunt.repair, &current.trace, limits));
-        if hunt.stop.load(Ordering::Relaxed) {
-            self.doubts = vec!["interrupted: it will be shrunk when the hunt resumes".into()];
-            return Ok(());
-        }
-        match shrunk {
+        match current.and_then(|current| shrink_or_stop(hunt.scenario, hunt.repair, &current.trace, limits)) {
             Err(why) => self.doubts = vec![why],
-            Ok(shrunk) => {
+            Ok((shrunk, true)) => {
+                let (trace, stored) = (&shrunk.finding.trace, self.partly_shrunk(hunt));
+                if size(trace) < size(stored.as_ref().map_or(&self.found, |(_, stored)| stored)) {
+                    store(&hunt.folder.join(PARTLY_SHRUNK), trace)?;
+                    stored.into_iter().for_each(|(file, _)| discard(&file));
+                }
+                self.postpone(hunt);
+            }
+            Ok((shrunk, false)) => {
                 self.file = store(&hunt.folder, &shrunk.finding.trace)?;
+                self.partly_shrunk(hunt).into_iter().for_each(|(file, _)| discard(&file));
                 (self.shrunk, self.doubts) = (Some(shrunk.finding.trace), shrunk.doubts);
             }
         }
         Ok(())
+    }
+
+    /// Leaves the rest of the shrinking to a resumed hunt, and stands for the smallest trace so far.
+    pub(super) fn postpone(&mut self, hunt: &Hunt<'_>) {
+        if let Some((file, trace)) = self.partly_shrunk(hunt) {
+            (self.file, self.shrunk) = (file, Some(trace));
+        }
+        let why = if hunt.stop.load(Ordering::Relaxed) { "interrupted" } else { "stopped at the time limit" };
+        self.doubts = vec![format!("{why}: it will be shrunk when the hunt resumes")];
+    }
+
+    /// The smallest trace that unfinished shrinking has left.
+    fn partly_shrunk(&self, hunt: &Hunt<'_>) -> Option<(PathBuf, Trace)> {
+        let stored = traces(&hunt.folder.join(PARTLY_SHRUNK)).into_iter();
+        stored.filter(|(_, trace)| trace.found_by == self.found.found_by).min_by_key(|(_, trace)| size(trace))
     }
 
     /// Writes the finding into the folder of another hunt.

@@ -3,7 +3,10 @@
 //! Runs are numbered, and each run's seed is derived from the hunt's seed and that number. Threads execute runs in
 //! blocks. A trace is written as soon as a run violates a property, and the progress is saved after each block. The
 //! final files therefore depend neither on the number of threads nor on interruptions.
+//!
+//! The time limit includes shrinking. Once half of it has passed, the runs pause whenever a finding is to be shrunk.
 
+mod deadline;
 mod findings;
 mod merge;
 mod migrate;
@@ -15,13 +18,14 @@ use std::ops::Range;
 use std::path::PathBuf;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use overtake_platform::Diagnostic;
 use overtake_sim::program::ProgramError;
 use overtake_sim::time::Rng;
 use overtake_sim::world::{Engine, Reductions};
 
+use self::deadline::Deadline;
 pub(crate) use self::progress::reveals_nondeterminism;
 use crate::property::Property;
 use crate::scenario::Scenario;
@@ -50,7 +54,7 @@ pub struct Hunt<'a> {
     pub from: u64,
     /// The number of runs. With `None`, the hunt continues until the time limit or an interruption.
     pub runs: Option<u64>,
-    /// The time limit.
+    /// The time limit, for runs and shrinking together.
     pub time: Option<Duration>,
     /// The number of threads.
     pub threads: usize,
@@ -97,7 +101,7 @@ struct Shared<'a> {
     sampling: &'a Sampling,
     /// The progress at the start.
     resumed: Progress,
-    start: Instant,
+    deadline: &'a Deadline,
     /// The next run that no thread has taken.
     next: Mutex<u64>,
     end: u64,
@@ -110,6 +114,9 @@ struct Done {
     waiting: BTreeMap<u64, (u64, Tally, Lengths)>,
     findings: BTreeMap<String, Finding>,
 }
+
+/// Is told of each finding before it is shrunk.
+type Observer<'a> = &'a dyn Fn(&Finding);
 
 /// Starts a hunt, or resumes the one in its directory.
 ///
@@ -126,13 +133,32 @@ pub fn hunt(hunt: &Hunt<'_>) -> Result<Hunted, Trouble> {
 /// # Errors
 /// As for [`hunt`].
 pub fn hunt_with(hunt: &Hunt<'_>, sampling: &Sampling) -> Result<(Hunted, Progress), Trouble> {
+    hunt_observed(hunt, sampling, &|_| {})
+}
+
+/// Like [`hunt_with`], for the command line, which names a finding before the time that shrinking may take.
+#[doc(hidden)]
+pub fn hunt_observed(
+    hunt: &Hunt<'_>,
+    sampling: &Sampling,
+    observer: Observer<'_>,
+) -> Result<(Hunted, Progress), Trouble> {
+    hunt_until(hunt, sampling, observer, &Deadline::of(hunt))
+}
+
+fn hunt_until(
+    hunt: &Hunt<'_>,
+    sampling: &Sampling,
+    observer: Observer<'_>,
+    deadline: &Deadline,
+) -> Result<(Hunted, Progress), Trouble> {
     if let (Strategy::Timed, Some(flag)) = (sampling.strategy, hunt.scenario.time_flags().first()) {
         let evidence = format!("a timed hunt draws its own times, and cannot keep the bound `{flag}`");
         let help = "remove the bound, or use `--search random`";
         return Err(Trouble::Mismatch(Diagnostic::new("invalid scenario", evidence, help).to_string()));
     }
     // A timed hunt draws its own times, and a stored hunt continues with the runs that it began with.
-    if hunt.scenario.has_clock() && (sampling.strategy == Strategy::Timed || Progress::is_clockless(hunt)?) {
+    if hunt.scenario.has_clock() && (sampling.strategy == Strategy::Timed || Progress::is_clockless(hunt, deadline)?) {
         let (scenario, repair) = (hunt.scenario.without_clock(), hunt.repair.map(Scenario::without_clock));
         let clockless = Hunt {
             scenario: &scenario,
@@ -144,27 +170,28 @@ pub fn hunt_with(hunt: &Hunt<'_>, sampling: &Sampling) -> Result<(Hunted, Progre
             shrink: hunt.shrink.clone(),
             ..*hunt
         };
-        return hunt_with(&clockless, sampling);
+        return hunt_until(&clockless, sampling, observer, deadline);
     }
-    let progress = Progress::resume(hunt, sampling.shard)?;
+    let progress = Progress::resume(hunt, sampling.shard, deadline)?;
     let resumed = progress.tally.runs;
     let findings = findings::read(&hunt.folder, &progress);
     let shared = Shared {
         hunt,
         sampling,
         resumed: progress.clone(),
-        start: Instant::now(),
+        deadline,
         next: Mutex::new(progress.to),
         end: hunt.runs.map_or(u64::MAX, |runs| hunt.from.saturating_add(runs)),
         done: Mutex::new(Done { progress, waiting: BTreeMap::new(), findings }),
     };
-    std::thread::scope(|scope| {
-        let threads: Vec<_> = (0..hunt.threads.max(1)).map(|_| scope.spawn(|| shared.work())).collect();
-        let mut joined = threads.into_iter().map(|thread| thread.join());
-        joined.try_for_each(|outcome| outcome.unwrap_or_else(|panic| std::panic::resume_unwind(panic)))
-    })?;
-    let Done { progress, mut findings, .. } = shared.done.into_inner().expect("done");
-    findings.values_mut().try_for_each(|finding| finding.shrink(hunt))?;
+    loop {
+        shared.run()?;
+        shared.shrink(observer)?;
+        if deadline.is_over() || shared.done.lock().expect("done").progress.to >= shared.end {
+            break;
+        }
+    }
+    let Done { progress, findings, .. } = shared.done.into_inner().expect("done");
     let tally = progress.tally.clone();
     let missed = |(id, p): (usize, &Property)| (p.is_sometimes() && tally.reached >> id & 1 == 0).then_some(p.name);
     let mut unreached: Vec<_> = hunt.scenario.all_properties().iter().enumerate().filter_map(missed).collect();
@@ -176,22 +203,55 @@ pub fn hunt_with(hunt: &Hunt<'_>, sampling: &Sampling) -> Result<(Hunted, Progre
 }
 
 impl Shared<'_> {
-    fn is_over(&self) -> bool {
-        self.hunt.stop.load(Ordering::Relaxed) || self.hunt.time.is_some_and(|time| self.start.elapsed() >= time)
+    /// Does runs on all threads, from the end of the counted ones, until they are done or must pause.
+    fn run(&self) -> Result<(), Trouble> {
+        let counted = {
+            let mut done = self.done.lock().expect("done");
+            done.waiting.clear();
+            done.progress.to
+        };
+        *self.next.lock().expect("next") = counted;
+        std::thread::scope(|scope| {
+            let threads: Vec<_> = (0..self.hunt.threads.max(1)).map(|_| scope.spawn(|| self.work())).collect();
+            let mut joined = threads.into_iter().map(|thread| thread.join());
+            joined.try_for_each(|outcome| outcome.unwrap_or_else(|panic| std::panic::resume_unwind(panic)))
+        })
+    }
+
+    /// Shrinks the new findings, each in its share of the remaining time.
+    fn shrink(&self, observer: Observer<'_>) -> Result<(), Trouble> {
+        let Some(limits) = &self.hunt.shrink else { return Ok(()) };
+        let findings = &mut self.done.lock().expect("done").findings;
+        let new: Vec<_> = findings.values_mut().filter(|finding| finding.awaits_shrinking()).collect();
+        let count = new.len();
+        for (at, finding) in new.into_iter().enumerate() {
+            if self.deadline.is_over() {
+                finding.postpone(self.hunt);
+                continue;
+            }
+            observer(finding);
+            finding.shrink(self.hunt, &self.deadline.share(limits, count - at))?;
+        }
+        Ok(())
+    }
+
+    fn must_pause(&self) -> bool {
+        let has_new = || self.done.lock().expect("done").findings.values().any(Finding::awaits_shrinking);
+        self.deadline.is_over() || self.hunt.shrink.is_some() && self.deadline.is_half_over() && has_new()
     }
 
     /// The next block that no thread has taken.
     fn take(&self) -> Option<Range<u64>> {
         let mut next = self.next.lock().expect("next");
         let from = *next;
-        if from >= self.end || self.is_over() {
+        if from >= self.end || self.must_pause() {
             return None;
         }
         *next = (from - from % BLOCK).saturating_add(BLOCK).min(self.end);
         Some(from..*next)
     }
 
-    /// Does blocks of runs. A block that is given up half-way is not counted, but what it has found is kept.
+    /// Does blocks of runs. Those behind an unfinished block are not counted, but what they have found is kept.
     fn work(&self) -> Result<(), Trouble> {
         let outcome = self.blocks();
         if outcome.is_err() {
@@ -207,7 +267,7 @@ impl Shared<'_> {
         let (mut number, mut tally, mut lengths) = (block.start, Tally::default(), Lengths::default());
         let (timing, conditions) = (Timing::default(), Conditions::hostile());
         loop {
-            let world = scenario.world().map_err(Trouble::Mismatch)?;
+            let world = self.deadline.world(scenario).map_err(Trouble::Mismatch)?;
             let mut engine = Engine::new(&world, Reductions::NONE);
             let mut monitor = Monitor::new(&mut engine, scenario.all_properties());
             loop {
@@ -217,8 +277,10 @@ impl Shared<'_> {
                     let Some(next) = self.take() else { return Ok(()) };
                     (number, block) = (next.start, next);
                 }
-                if self.is_over() {
-                    return Ok(());
+                // A run that the deadline has stopped is not counted.
+                if self.must_pause() || matches!(world.error(), Some(ProgramError::Stopped)) {
+                    tally.reached |= monitor.reached();
+                    return self.finish(block.start..number, tally, lengths);
                 }
                 if !self.resumed.lacks(number) {
                     number += 1;
@@ -230,6 +292,9 @@ impl Shared<'_> {
                     Strategy::Pct(depth) => pct(execution, depth, seed_of(seed, number)),
                     Strategy::Timed => in_conditions(execution, &timing, &conditions, seed_of(seed, number), &[]),
                 };
+                if matches!(world.error(), Some(ProgramError::Stopped)) {
+                    continue;
+                }
                 if matches!(world.error(), Some(ProgramError::LearntMore { .. })) {
                     // The same run again, in a world that knows it.
                     break;
@@ -268,7 +333,7 @@ impl Shared<'_> {
         }
     }
 
-    /// Writes down a block, and those behind it that have waited for it.
+    /// Writes down a block or its first part, and those behind it that have waited for it.
     fn finish(&self, block: Range<u64>, tally: Tally, lengths: Lengths) -> Result<(), Trouble> {
         let Done { progress, waiting, .. } = &mut *self.done.lock().expect("done");
         waiting.insert(block.start, (block.end, tally, lengths));

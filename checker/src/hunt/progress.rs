@@ -6,11 +6,11 @@ use std::io::ErrorKind;
 use std::path::Path;
 
 use overtake_sim::program::ProgramError;
-use overtake_sim::world::{Engine, Reductions};
+use overtake_sim::world::{Engine, Reductions, World};
 use serde_json::{Value, json};
 
 use super::sampling::{Shard, same_runs};
-use super::{Hunt, Trouble, migrate, seed_of};
+use super::{Deadline, Hunt, Trouble, migrate, seed_of};
 use crate::scenario::Scenario;
 use crate::simulation::{Execution, Monitor, random_walk};
 
@@ -141,15 +141,18 @@ impl Progress {
     }
 
     /// The progress in the hunt's folder, or none so far. A state of version 2 is migrated, and its file stays.
-    pub(super) fn resume(hunt: &Hunt<'_>, shard: Shard) -> Result<Self, Trouble> {
-        let behaviour = format!("{:016x}", behaviour(hunt.scenario).map_err(Trouble::Mismatch)?);
-        let new = Self::new(hunt.scenario.name(), &hunt.command, &behaviour, hunt.from, shard);
-        let Some(mut stored) = Self::read(&hunt.folder)? else { return Ok(new) };
+    pub(super) fn resume(hunt: &Hunt<'_>, shard: Shard, deadline: &Deadline) -> Result<Self, Trouble> {
+        let behaviour = behaviour(hunt.scenario, deadline).map_err(Trouble::Mismatch)?;
+        let stored = Self::read(&hunt.folder)?;
+        // Past the deadline no run is added, so the stored hunt need not be compared.
+        let hash = behaviour.as_deref().or(stored.as_ref().map(|stored| &*stored.behaviour)).unwrap_or_default();
+        let new = Self::new(hunt.scenario.name(), &hunt.command, hash, hunt.from, shard);
+        let Some(mut stored) = stored else { return Ok(new) };
         let other_runs = ((stored.from, stored.shard) != (new.from, new.shard)).then_some("with other options");
         if let Some(difference) = stored.difference(&new).or(other_runs) {
             return Err(stored.occupies(&hunt.folder, difference));
         }
-        if stored.behaviour_is_legacy {
+        if let Some(behaviour) = behaviour.filter(|_| stored.behaviour_is_legacy) {
             stored.rename(&migrate::renamed_properties(&stored, hunt.scenario));
             stored =
                 Self { scenario: new.scenario, command: new.command, behaviour, behaviour_is_legacy: false, ..stored };
@@ -159,10 +162,10 @@ impl Progress {
     }
 
     /// Whether the folder holds a hunt of this scenario from a release without the shared clock.
-    pub(super) fn is_clockless(hunt: &Hunt<'_>) -> Result<bool, Trouble> {
+    pub(super) fn is_clockless(hunt: &Hunt<'_>, deadline: &Deadline) -> Result<bool, Trouble> {
         let Some(stored) = Self::read(&hunt.folder)? else { return Ok(false) };
-        let clockless = behaviour(&hunt.scenario.without_clock()).map_err(Trouble::Mismatch)?;
-        Ok(stored.behaviour_is_legacy || stored.behaviour == format!("{clockless:016x}"))
+        let clockless = behaviour(&hunt.scenario.without_clock(), deadline).map_err(Trouble::Mismatch)?;
+        Ok(stored.behaviour_is_legacy || Some(stored.behaviour) == clockless)
     }
 
     /// Why a run of this hunt differs from the other's run of the same number, if it does.
@@ -308,34 +311,42 @@ pub(super) fn write_whole(path: &Path, text: &str) -> Result<(), Trouble> {
 /// Verifies a few random runs of production code. Returns `true` if a client must be run differently from now on, for
 /// example because it draws random numbers.
 pub(crate) fn reveals_nondeterminism(scenario: &Scenario) -> Result<bool, String> {
-    let world = scenario.world()?;
-    let mut engine = Engine::new(&world, Reductions::NONE);
+    Ok(learns_more(scenario, &scenario.world()?))
+}
+
+fn learns_more(scenario: &Scenario, world: &World) -> bool {
+    let mut engine = Engine::new(world, Reductions::NONE);
     let mut monitor = Monitor::new(&mut engine, scenario.all_properties());
     for number in 0..VERIFIED_WALKS {
         random_walk(Execution::new(&mut engine, &mut monitor), seed_of(u64::MAX, number));
     }
     world.automaton().run_again();
-    Ok(matches!(world.error(), Some(ProgramError::LearntMore { .. })))
+    matches!(world.error(), Some(ProgramError::LearntMore { .. }))
 }
 
-/// A hash of the properties, of the bounds, and of every step of some random walks. A change that shows on none of them is not noticed.
-fn behaviour(scenario: &Scenario) -> Result<u64, String> {
-    while scenario.has_clock() && reveals_nondeterminism(scenario)? {}
+/// A hash of the properties, of the bounds, and of every step of some random walks, or `None` past the deadline. A
+/// change that shows on none of the walks is not noticed.
+fn behaviour(scenario: &Scenario, deadline: &Deadline) -> Result<Option<String>, String> {
+    while scenario.has_clock() && learns_more(scenario, &deadline.world(scenario)?) {}
     let mut text = format!("{} {:?}\n", scenario.bounds(), scenario.all_properties());
-    let mut world = scenario.world()?;
+    let mut world = deadline.world(scenario)?;
     for number in 0..WALKS {
         if world.error().is_some() {
             // What went wrong is told by the hunt itself.
-            world = scenario.world()?;
+            world = deadline.world(scenario)?;
         }
         let mut engine = Engine::new(&world, Reductions::NONE);
         let mut monitor = Monitor::new(&mut engine, scenario.all_properties());
         // The seeds are those of no hunt.
         let run = random_walk(Execution::new(&mut engine, &mut monitor), seed_of(u64::MAX, number));
+        if deadline.is_over() {
+            return Ok(None);
+        }
         if world.error().is_none() {
             text += &format!("{} {:?}\n", run.describe(&world).join("\n"), run.violated);
         }
     }
     // FNV-1a (Fowler, Noll and Vo): the same in every version and on every machine.
-    Ok(text.bytes().fold(0xcbf2_9ce4_8422_2325, |hash, byte| (hash ^ u64::from(byte)).wrapping_mul(0x0100_0000_01b3)))
+    let step = |hash: u64, byte| (hash ^ u64::from(byte)).wrapping_mul(0x0100_0000_01b3);
+    Ok(Some(format!("{:016x}", text.bytes().fold(0xcbf2_9ce4_8422_2325, step))))
 }

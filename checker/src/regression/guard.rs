@@ -1,9 +1,11 @@
 //! The rule of a regression test, shared by scenarios, thread programs and the command line.
 
 use std::io::Write as _;
+use std::time::Instant;
 
 use overtake_sim::world::{Budget, Fault};
 
+use super::is_over;
 use crate::check::{Options, Verdict, check};
 use crate::finding::stored::{
     Replay, Replayed, Run, bounded_as, property, replay_in, scenario_of, translate, with_clients,
@@ -115,6 +117,8 @@ pub fn judge_scenario(scenarios: &[Scenario], replay: &Replay<Run>, options: &Op
 }
 
 fn search(declared: &Scenario, trace: &Trace, options: &Options) -> Result<Search, String> {
+    let start = Instant::now();
+    let remaining = || Options { limits: options.limits.since(start), ..options.clone() };
     let expects_violation = matches!(declared.expected(), Expected::Falsified(_));
     let declared = without_expected_violation(declared, trace)?;
     let has_bounds = trace.clients > 0 || !trace.faults.is_empty();
@@ -125,18 +129,18 @@ fn search(declared: &Scenario, trace: &Trace, options: &Options) -> Result<Searc
         scenario = scenario.with_budget(budget);
     }
     let allowed = scenario.budget();
-    while let Some(wider) = with_missing_fault(&scenario, trace) {
+    while let Some(wider) = with_missing_fault(&scenario, trace, || is_over(&options.limits, start)) {
         scenario = wider;
     }
     let note = if scenario.budget() == allowed { "" } else { "; the steps need more faults than `faults:` allows" };
     let budget = union(scenario.budget(), declared.budget());
-    let mut checked = check(&scenario, options)?;
+    let mut checked = check(&scenario, &remaining())?;
     // The bounds of a shrunk trace may be too small for anything but a vacuous result, such as a lock with one client.
     if matches!(checked.verdict, Verdict::Inconclusive(_)) && checked.seen.stopped.is_none() {
         let clients = scenario.size().max(declared.size());
         if (clients, budget) != (scenario.size(), scenario.budget()) {
             scenario = with_clients(declared.with_budget(budget), clients)?;
-            checked = check(&scenario, options)?;
+            checked = check(&scenario, &remaining())?;
         }
     }
     let within = checked.coverage.filter(|it| !it.is_exhaustive).map(|it| it.lines().to_vec()).unwrap_or_default();
@@ -170,7 +174,9 @@ fn progress(scenario: &Scenario, trace: &Trace) -> Option<Progress> {
 }
 
 /// The scenario with the one additional fault that takes a stale trace furthest, if any takes it further.
-fn with_missing_fault(scenario: &Scenario, trace: &Trace) -> Option<Scenario> {
+fn with_missing_fault(scenario: &Scenario, trace: &Trace, is_over: impl Fn() -> bool) -> Option<Scenario> {
+    // The search that follows has the same limits, so giving up here cannot lead to a pass.
+    let progress = |scenario: &Scenario, trace| if is_over() { None } else { progress(scenario, trace) };
     let mut furthest = progress(scenario, trace).filter(|reached| *reached < Progress::Complete)?;
     let (budget, mut best) = (scenario.budget(), None);
     for fault in Fault::ALL {

@@ -22,7 +22,7 @@ pub(in crate::cli) struct Hunting {
     /// Stop after this many runs of each scenario
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..))]
     pub runs: Option<u64>,
-    /// Stop after this time for each scenario [default: 60s, unless --runs is given]
+    /// Stop after this time for each scenario, shrinking included [default: 60s, unless --runs is given]
     #[arg(long, value_name = "TIME", value_parser = time)]
     pub time: Option<Duration>,
     /// Number of the first run, to split a hunt over several machines (see merge)

@@ -12,7 +12,7 @@ use overtake_checker::Scenario;
 use overtake_checker::check::guarded;
 use overtake_checker::finding::former::{self, Fate};
 use overtake_checker::finding::trace::{ascii_slug, slug};
-use overtake_checker::hunt::{Hunt, Hunted, Progress, Trouble, hunt_with};
+use overtake_checker::hunt::{Finding, Hunt, Hunted, Progress, Trouble, hunt_observed};
 use overtake_checker::search::Limits;
 use overtake_sim::world::{Budget, Fault};
 use serde_json::{Value, json};
@@ -54,7 +54,7 @@ pub(super) fn hunt(line: &CommandLine, names: &[String], bounds: &Bounds, huntin
         let (hunted, progress) = {
             let watcher = Watcher::new(1);
             watcher.started(0, scenario.name(), &hunt.watched);
-            guarded(|| Ok(hunt_with(&hunt, &hunting.sampling())))
+            guarded(|| Ok(hunt_observed(&hunt, &hunting.sampling(), &announce)))
                 .map_err(|why| Failure::bad_input(format!("{}: {why}", scenario.name())))?
                 .map_err(|trouble| failure(&trouble))?
         };
@@ -77,6 +77,11 @@ pub(super) fn hunt(line: &CommandLine, names: &[String], bounds: &Bounds, huntin
         say(json!({ "hunts": hunts, "not_run": wanted.len() - hunts.len(), "exit": exit as u8 }))?;
     }
     Ok(exit)
+}
+
+/// Names a finding at once, because shrinking it may take long.
+fn announce(finding: &Finding) {
+    notice(format!("shrinking {}", finding.file.display()));
 }
 
 fn bounded(scenario: &Scenario, bounds: &Bounds, hunting: &Hunting) -> Outcome<Scenario> {

@@ -28,6 +28,7 @@ pub(super) fn json(progress: &Progress, findings: &BTreeMap<String, Finding>, fo
                 "steps": shrunk.all_steps().len(),
                 "file": finding.file.display().to_string(),
             })),
+            "doubts": finding.doubts,
         })
     };
     let violating: u64 = tally.violated.values().map(|violated| violated.runs).sum();
@@ -67,10 +68,11 @@ pub(super) fn print(line: &CommandLine, progress: &Progress, findings: &BTreeMap
     let runs = grouped(tally.runs as usize);
     if !has_violations(tally, findings) {
         say(format!("{}: no violation in {runs} runs", styled(STRONG, name)))?;
-        field(
-            "this is",
-            format!("not a proof: up to 1 run in {} may still fail (95 % confidence)", one_in(tally.runs)),
-        )?;
+        let evidence = match tally.runs {
+            0 => "no evidence: the hunt stopped before its first run; give it more time".into(),
+            runs => format!("not a proof: up to 1 run in {} may still fail (95 % confidence)", one_in(runs)),
+        };
+        field("this is", evidence)?;
     }
     for (property, finding) in findings {
         let trace = finding.shrunk.as_ref().unwrap_or(&finding.found);
@@ -80,7 +82,10 @@ pub(super) fn print(line: &CommandLine, progress: &Progress, findings: &BTreeMap
             format!("{} of {runs} runs, first in ", grouped(violated.runs as usize))
         });
         field("found in", format!("{how_often}run {}", finding.run))?;
-        field("shrunk", format!("from {} to {}", size(&finding.found), size(trace)))?;
+        match finding.shrunk {
+            Some(_) => field("shrunk", format!("from {} to {}", size(&finding.found), size(trace)))?,
+            None => field("not shrunk", size(trace))?,
+        }
         finding.doubts.iter().try_for_each(|doubt| field("", doubt))?;
         field("replay", format!("{} replay {}", line.program, quoted(&finding.file.display().to_string())))?;
     }

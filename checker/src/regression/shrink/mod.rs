@@ -4,14 +4,16 @@
 //! Smaller bounds are searched exhaustively where possible, which proves the result minimal. If that search is cut off,
 //! steps are removed one at a time as long as the rest still violates the property.
 
+mod allowance;
 mod reason;
 mod steps;
 
 use overtake_sim::world::{Budget, Step, World};
 
+use self::allowance::Allowance;
 use crate::check::Finding;
 use crate::check::guarded;
-use crate::decide::{Decided, decide};
+use crate::decide::Decided;
 use crate::finding::stored::{Replayed, Run, property, replay_in, translate};
 use crate::finding::trace::{Trace, excerpt};
 use crate::property::Property;
@@ -55,6 +57,8 @@ impl Shrunk {
 /// the fixed program, if any. It must still hold with the reduced number of clients, because a program may rely on that
 /// number: a barrier for two always waits forever with one client.
 ///
+/// The time limit covers the whole call. At that limit or an interruption, the result is the smallest trace so far.
+///
 /// # Errors
 /// If the steps cannot be taken, if they do not violate the property, or if a program is not checkable.
 pub fn shrink(
@@ -63,6 +67,17 @@ pub fn shrink(
     trace: &Trace,
     limits: &Limits,
 ) -> Result<Shrunk, String> {
+    shrink_or_stop(scenario, repair, trace, limits).map(|(shrunk, _)| shrunk)
+}
+
+/// Like [`shrink`], and also returns whether the time limit or an interruption has cut it short.
+pub(crate) fn shrink_or_stop(
+    scenario: &Scenario,
+    repair: Option<&Scenario>,
+    trace: &Trace,
+    limits: &Limits,
+) -> Result<(Shrunk, bool), String> {
+    let allowance = &Allowance::new(limits);
     let replay = replay_in(scenario, &translate(scenario, trace))?;
     let property = property(scenario, &replay.trace.violates)?;
     let because = replay.reason().to_owned();
@@ -81,32 +96,32 @@ pub fn shrink(
     let mut found = Shrunk::new(scenario, world, crate::check::finding(scenario, &property, because, taken, cycle));
     let used = found.used();
     if used != scenario.budget() {
-        let tighter = steps::retake(&scenario.clone().with_budget(used), &found.steps(), &property)?;
+        let tighter = steps::retake(&scenario.clone().with_budget(used), &found.steps(), &property, allowance)?;
         found = tighter.unwrap_or(found);
     }
     let mut doubts = Vec::new();
-    fewer_clients(&mut found, repair, &property, limits, &mut doubts)?;
-    fewer_faults(&mut found, &property, limits, &mut doubts)?;
-    match counterexample(&found.scenario, &property, limits)? {
+    fewer_clients(&mut found, repair, &property, allowance, &mut doubts)?;
+    fewer_faults(&mut found, &property, allowance, &mut doubts)?;
+    match counterexample(&found.scenario, &property, allowance)? {
         Ok(Some(shorter)) if shorter.finding.taken.len() <= found.finding.taken.len() => found = shorter,
         Ok(_) => {}
         Err(cut) => {
-            found = steps::fewer(&found.scenario, &found.steps(), &property)?.unwrap_or(found);
+            found = steps::fewer(&found.scenario, &found.steps(), &property, allowance)?.unwrap_or(found);
             doubts.push(format!("a shorter trace was not ruled out ({cut})"));
         }
     }
     let Trace { source, fixed_by, holds_within, found_by, .. } = trace.clone();
     found.finding.trace = Trace { source, fixed_by, holds_within, found_by, ..found.finding.trace };
-    Ok(Shrunk { doubts, ..found })
+    Ok((Shrunk { doubts, ..found }, allowance.was_cut_short()))
 }
 
 /// The shortest counterexample to the property, if there is one; the inner error says why that is not known.
 fn counterexample(
     scenario: &Scenario,
     property: &Property,
-    limits: &Limits,
+    allowance: &Allowance<'_>,
 ) -> Result<Result<Option<Shrunk>, String>, String> {
-    Ok(match decide(&scenario.with_only(property), limits)? {
+    Ok(match allowance.decide(&scenario.with_only(property))? {
         Decided::Violated(world, mut found) => Ok(found.pop().map(|finding| Shrunk::new(scenario, *world, finding))),
         Decided::Cut(why) => Err(why),
         _ => Ok(None),
@@ -117,7 +132,7 @@ fn fewer_clients(
     found: &mut Shrunk,
     repair: Option<&Scenario>,
     property: &Property,
-    limits: &Limits,
+    allowance: &Allowance<'_>,
     doubts: &mut Vec<String>,
 ) -> Result<(), String> {
     let full = found.scenario.clone();
@@ -126,9 +141,9 @@ fn fewer_clients(
     let within = |size: usize| full.clone().with_clients(size - others);
     let mut open = Vec::new();
     for size in others.max(1)..full.size() {
-        match counterexample(&within(size), property, limits)? {
+        match counterexample(&within(size), property, allowance)? {
             Ok(None) => {}
-            Ok(Some(smaller)) if repair_holds(repair, size, full.budget(), property, limits)? => {
+            Ok(Some(smaller)) if repair_holds(repair, size, full.budget(), property, allowance)? => {
                 *found = smaller;
                 break;
             }
@@ -139,10 +154,11 @@ fn fewer_clients(
     // Where a search was cut off, the others may do without one of them.
     while !open.is_empty() && found.scenario.size() > others.max(1) {
         let size = found.scenario.size() - 1;
-        let without = |slot| steps::retake(&within(size), &steps::without_client(&found.steps(), slot), property);
+        let without =
+            |slot| steps::retake(&within(size), &steps::without_client(&found.steps(), slot), property, allowance);
         // A property that looks at a client which is not there any more panics, and judges nothing.
         match (0..=size).rev().find_map(|slot| guarded(|| without(slot)).unwrap_or(None)) {
-            Some(smaller) if repair_holds(repair, size, full.budget(), property, limits)? => *found = smaller,
+            Some(smaller) if repair_holds(repair, size, full.budget(), property, allowance)? => *found = smaller,
             _ => break,
         }
     }
@@ -157,31 +173,31 @@ fn repair_holds(
     size: usize,
     budget: Budget,
     property: &Property,
-    limits: &Limits,
+    allowance: &Allowance<'_>,
 ) -> Result<bool, String> {
     let Some(repair) = repair else { return Ok(true) };
     let others = repair.clone().with_clients(0).size();
     let Some(clients) = size.min(repair.size()).checked_sub(others) else { return Ok(false) };
     let repair = repair.clone().with_clients(clients).with_budget(budget);
     let same = repair.all_properties().iter().find(|p| p.name == property.name).map(|same| repair.with_only(same));
-    Ok(decide(&same.unwrap_or(repair), limits)?.holds())
+    Ok(allowance.decide(&same.unwrap_or(repair))?.holds())
 }
 
 fn fewer_faults(
     found: &mut Shrunk,
     property: &Property,
-    limits: &Limits,
+    allowance: &Allowance<'_>,
     doubts: &mut Vec<String>,
 ) -> Result<(), String> {
     loop {
         let (mut smaller, mut open) = (None, Vec::new());
         for (fault, n) in found.scenario.budget().iter().filter(|(_, n)| *n > 0) {
             let candidate = found.scenario.clone().with_budget(found.scenario.budget().with(fault, n - 1));
-            smaller = match counterexample(&candidate, property, limits)? {
+            smaller = match counterexample(&candidate, property, allowance)? {
                 Ok(smaller) => smaller,
                 Err(cut) => {
                     open.push(format!("{} {} were not ruled out ({cut})", n - 1, fault.name()));
-                    steps::retake(&candidate, &found.steps(), property)?
+                    steps::retake(&candidate, &found.steps(), property, allowance)?
                 }
             };
             if smaller.is_some() {
