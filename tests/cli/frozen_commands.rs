@@ -10,7 +10,7 @@ use serde_json::Value;
 
 use super::command_line_common::{Folder, overtake};
 
-const COMMITS: [&str; 2] = ["c26280ee", "95dcd2ce"];
+const COMMITS: [&str; 3] = ["c26280ee", "95dcd2ce", "9c957376"];
 
 /// Counts that are no longer kept; see docs/upgrading.md.
 const NOW_NULL: [&str; 2] = [".hunts.states", ".threads.redundant"];
@@ -26,12 +26,14 @@ fn every_flag_is_accepted() {
     let parse = |words: &str| folder.run(&words.split_whitespace().chain(["--help"]).collect::<Vec<_>>());
     assert_eq!([parse("hunt --no-such-flag").code, parse("hunt --runs many").code], [2, 2]);
     for commit in COMMITS {
-        for section in fixture(commit, "flags.txt").split("overtake").skip(1) {
-            let (command, flags) = section.split_once('\n').unwrap();
-            for flag in flags.lines() {
-                let parsed = parse(&format!("{command} {flag}"));
-                assert_eq!(parsed.code, 0, "{commit}:{command}{flag}: {}", parsed.err);
+        let (flags, mut command) = (fixture(commit, "flags.txt"), "");
+        for line in flags.lines() {
+            if let Some(next) = line.strip_prefix("overtake") {
+                command = next;
+                continue;
             }
+            let parsed = parse(&format!("{command} {line}"));
+            assert_eq!(parsed.code, 0, "{commit}:{command}{line}: {}", parsed.err);
         }
     }
 }
@@ -54,27 +56,31 @@ fn lost_fields(old: &Value, new: Option<&Value>, path: &str, lost: &mut Vec<Stri
     }
 }
 
+/// Repeats recorded calls, in their order. The output may have gained fields, and its texts may differ.
+pub(super) fn repeat_calls(folder: &Folder, commit: &str, calls: &str) {
+    for line in calls.lines() {
+        let call: Value = serde_json::from_str(line).unwrap();
+        let args: Vec<&str> = call["args"].as_array().unwrap().iter().filter_map(Value::as_str).collect();
+        let ran = folder.run(&args);
+        assert_eq!(ran.code, call["exit"], "{commit}: {args:?}: {ran:?}");
+        if !args.contains(&"--json") {
+            continue;
+        }
+        let (old, new, mut lost) = (&call["json"], ran.json(), Vec::new());
+        lost_fields(old, Some(&new), "", &mut lost);
+        assert!(lost.is_empty(), "{commit}: {args:?} lacks {lost:?}");
+        let tolerance = if new["exact"] == false { 0.2 } else { 1e-6 };
+        for pointer in ["/probability", "/incidents/expected", "/incidents_a_month"] {
+            let [old, new] = [old, &new].map(|json| json.pointer(pointer).and_then(Value::as_f64).unwrap_or(0.0));
+            assert!((old - new).abs() <= tolerance * old, "{commit}: {args:?}: {pointer} was {old}, is {new}");
+        }
+    }
+}
+
 #[test]
 fn calls_keep_their_exit_codes_fields_and_probabilities() {
     for commit in COMMITS {
-        let folder = Folder::new();
-        for line in fixture(commit, "calls.jsonl").lines() {
-            let call: Value = serde_json::from_str(line).unwrap();
-            let args: Vec<&str> = call["args"].as_array().unwrap().iter().filter_map(Value::as_str).collect();
-            let ran = folder.run(&args);
-            assert_eq!(ran.code, call["exit"], "{commit}: {args:?}: {ran:?}");
-            if !args.contains(&"--json") {
-                continue;
-            }
-            let (old, new, mut lost) = (&call["json"], ran.json(), Vec::new());
-            lost_fields(old, Some(&new), "", &mut lost);
-            assert!(lost.is_empty(), "{commit}: {args:?} lacks {lost:?}");
-            let tolerance = if new["exact"] == false { 0.2 } else { 1e-6 };
-            for pointer in ["/probability", "/incidents/expected", "/incidents_a_month"] {
-                let [old, new] = [old, &new].map(|json| json.pointer(pointer).and_then(Value::as_f64).unwrap_or(0.0));
-                assert!((old - new).abs() <= tolerance * old, "{commit}: {args:?}: {pointer} was {old}, is {new}");
-            }
-        }
+        repeat_calls(&Folder::new(), commit, &fixture(commit, "calls.jsonl"));
     }
 }
 

@@ -46,6 +46,24 @@ fn a_state_without_a_version_continues_and_merges() {
 }
 
 #[test]
+fn version_3_continues_and_merges() {
+    let folder = copy_of("9c957376");
+    for (name, flags, [first, second]) in
+        [(LOCK, "--runs 400", ["whole", "next"]), (GROUP, "--runs 60 --search pct --depth 2", ["shard-1", "shard-2"])]
+    {
+        let hunt = |out: &str| result(&folder, "hunt", name, &format!("{flags} --no-shrink --out {out}"));
+        let merged = result(&folder, "merge", first, &format!("{second} --out merged-{first}"));
+        assert_eq!(folder.run(&["replay", merged["findings"][0]["file"].as_str().unwrap()]).code, 0);
+        let (continued, fresh) = (hunt(&format!("merged-{first}")), hunt("fresh"));
+        for pointer in ["/runs", "/steps", "/longest", "/findings/0/run", "/findings/0/runs"] {
+            assert_eq!(continued.pointer(pointer).unwrap(), fresh.pointer(pointer).unwrap(), "{name}: {pointer}");
+        }
+    }
+    let continued = folder.run_on("hunt", LOCK, "--runs 350 --out whole");
+    assert!(continued.code == 1 && continued.out.contains("after 300 runs"), "{continued:?}");
+}
+
+#[test]
 fn version_2_is_migrated_with_its_counts_and_findings() {
     let folder = copy_of("c26280ee");
     folder.run_on("hunt", LOCK, "--runs 100 --seed 2 --out whole").is(5, "it has 100 runs of");
