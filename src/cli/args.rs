@@ -50,7 +50,7 @@ pub(super) struct Cli {
 
 #[derive(Debug, Subcommand)]
 pub(super) enum Command {
-    /// Check a program in any language: each client is a process that runs the command
+    /// Check a Python, Node, Java or other program that links glibc: each client is a process that runs the command
     Run(Box<Running>),
     /// List scenarios: name, bounds, expected verdict, description
     List {
