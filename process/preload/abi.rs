@@ -134,13 +134,10 @@ pub const SIGSYS: usize = 31;
 pub const PR_SET_NAME: usize = 15;
 pub const PR_SET_SYSCALL_USER_DISPATCH: usize = 59;
 pub const ARCH_SET_FS: usize = 0x1002;
-pub const ARCH_GET_FS: usize = 0x1003;
 
-pub const F_GETFD: usize = 1;
-pub const F_SETFD: usize = 2;
-pub const F_GETFL: usize = 3;
-pub const F_SETFL: usize = 4;
-pub const F_DUPFD_CLOEXEC: usize = 1030;
+pub const CLONE_PARENT: usize = 0x8000;
+
+pub const AT_FDCWD: usize = -100isize as usize;
 pub const O_ACCMODE: usize = 3;
 pub const O_WRONLY: usize = 1;
 pub const O_EXCL: usize = 0o200;

@@ -3,8 +3,8 @@
 use std::sync::atomic::Ordering::Relaxed;
 use std::sync::atomic::{AtomicBool, AtomicU32, AtomicU64};
 
+use crate::raw::UserPtr;
 use crate::raw::context::Call;
-use crate::raw::memory;
 use crate::{signals, threads};
 
 pub const REALTIME: i32 = 0;
@@ -110,7 +110,7 @@ pub fn reset_spins() {
 }
 
 /// Sleeps, and stores the time that is left if a signal interrupts that.
-pub fn sleep(call: &Call<'_>, deadline: u64, remaining: usize) -> isize {
+pub fn sleep(call: &Call<'_>, deadline: u64, remaining: UserPtr) -> isize {
     // The JVM backs off with short sleeps while it waits for other threads to reach a safepoint.
     if deadline <= now() + u64::from(IS_HOUSEKEEPING.load(Relaxed)) {
         threads::yield_now(call.signal_mask());
@@ -118,7 +118,7 @@ pub fn sleep(call: &Call<'_>, deadline: u64, remaining: usize) -> isize {
     }
     threads::wait(Some(deadline), call.signal_mask(), || None).unwrap_or_else(|ended| {
         if ended != threads::Ended::TimedOut {
-            memory::write(remaining, timespec(deadline.saturating_sub(now())));
+            remaining.write(timespec(deadline.saturating_sub(now())));
         }
         ended.or_timed_out(0)
     })

@@ -1,9 +1,9 @@
 //! The conversation with the checker.
 
+use crate::abi;
 use crate::abi::error::EINTR;
-use crate::abi::{self, nr};
-use crate::raw::sys::{self, input, output};
-use crate::raw::{Global, context};
+use crate::raw::sys::{self, Fcntl};
+use crate::raw::{Global, UserPtr, context};
 use crate::wire::{Frame, HEADER_LEN, NEVER, Tag};
 use crate::{children, clock, files, identity, network, signals, snapshot, threads};
 
@@ -15,12 +15,6 @@ pub const RESERVED: std::ops::Range<usize> = CHANNEL..1024;
 
 static HAS_CONNECTED: Global<bool> = Global::new(false);
 
-/// A control message that carries one descriptor.
-fn rights(descriptor: usize) -> [usize; 3] {
-    const SCM_RIGHTS: usize = 1;
-    [20, SCM_RIGHTS << 32 | abi::SOL_SOCKET, descriptor]
-}
-
 pub fn send(frame: &Frame) {
     send_with(frame, None);
 }
@@ -29,10 +23,7 @@ pub fn send_with(frame: &Frame, mut descriptor: Option<usize>) {
     let encoded = frame.encode();
     let mut rest = &encoded[..];
     while !rest.is_empty() {
-        let (buffer, control) = ([input(rest), rest.len()], descriptor.take().map(rights));
-        let (address, len) = control.as_ref().map_or((0, 0), |control| (input(control), size_of_val(control)));
-        let message = [0, 0, input(&buffer), 1, address, len, 0];
-        match usize::try_from(sys::call(nr::SENDMSG, [CHANNEL, input(&message), abi::MSG_NOSIGNAL])) {
+        match usize::try_from(sys::send_message(CHANNEL, rest, descriptor.take())) {
             Ok(sent) => rest = &rest[sent..],
             Err(_) => sys::exit(1),
         }
@@ -43,14 +34,13 @@ pub fn send_with(frame: &Frame, mut descriptor: Option<usize>) {
 fn fill(mut rest: &mut [u8]) -> Option<usize> {
     let mut descriptor = None;
     while !rest.is_empty() {
-        let (buffer, mut control) = ([output(rest), rest.len()], [0usize; 3]);
-        let mut message = [0, 0, input(&buffer), 1, output(&mut control), size_of_val(&control), 0];
-        match sys::call(nr::RECVMSG, [CHANNEL, output(&mut message), 0]) {
+        let (result, attached) = sys::receive_message(CHANNEL, rest);
+        match result {
             EINTR => continue,
             received @ 1.. => rest = &mut rest[received as usize..],
             _ => sys::exit(1),
         }
-        descriptor = descriptor.or((control[0] != 0).then_some(control[2] as u32 as usize));
+        descriptor = descriptor.or(attached);
     }
     descriptor
 }
@@ -71,19 +61,19 @@ pub fn refuse(tag: Tag, what: impl Into<Vec<u8>>) -> ! {
 
 /// Moves a descriptor to its reserved number.
 pub fn reserve(descriptor: usize, number: usize) {
-    if sys::call(nr::DUP3, [descriptor, number, 0]) < 0 {
+    if sys::dup3(descriptor, number, 0) < 0 {
         sys::exit(1);
     }
-    sys::call(nr::CLOSE, [descriptor]);
+    sys::close(descriptor);
 }
 
 /// Takes control of a process that was just executed.
-pub fn attach(environment: usize) {
+pub fn attach(environment: UserPtr) {
     let mask = signals::swap_mask(u64::MAX);
     // The checker passes the channel as standard input.
-    if sys::call(nr::FCNTL, [CHANNEL, abi::F_GETFD]) < 0 {
+    if sys::fcntl(CHANNEL, Fcntl::GetCloseOnExec, 0) < 0 {
         reserve(0, CHANNEL);
-        sys::call(nr::OPEN, [input(c"/dev/null"), 0]);
+        sys::open(abi::AT_FDCWD, c"/dev/null", 0, 0);
     }
     children::remember_preload(environment);
     context::install_handler();
@@ -111,13 +101,11 @@ pub fn greet() {
 
 /// Asks the kernel to send `SIGKILL` to the process group when the pipe has no writer.
 fn arm(lifeline: usize) {
-    const F_SETOWN: usize = 8;
-    const F_SETSIG: usize = 10;
     const O_ASYNC: usize = 0o2_0000;
     reserve(lifeline, LIFELINE);
-    sys::call(nr::FCNTL, [LIFELINE, F_SETOWN, -sys::call(nr::GETPGID, [0]) as usize]);
-    sys::call(nr::FCNTL, [LIFELINE, F_SETSIG, abi::SIGKILL]);
-    sys::call(nr::FCNTL, [LIFELINE, abi::F_SETFL, O_ASYNC]);
+    sys::fcntl(LIFELINE, Fcntl::SetOwner, -sys::getpgid() as usize);
+    sys::fcntl(LIFELINE, Fcntl::SetSignal, abi::SIGKILL);
+    sys::fcntl(LIFELINE, Fcntl::SetFlags, O_ASYNC);
 }
 
 /// Reports that every thread is blocked, and waits for the next turn.

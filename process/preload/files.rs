@@ -1,11 +1,13 @@
 //! Opening, reading, writing and closing descriptors.
 
+use std::ffi::CString;
+
 use crate::abi::error::{EACCES, EAGAIN, EBADF, EINTR};
 use crate::abi::{self, nr};
 use crate::control::{self, RESERVED};
 use crate::raw::context::Call;
-use crate::raw::sys::{self, input, output};
-use crate::raw::{Global, memory};
+use crate::raw::sys::{self, Fcntl, Lock};
+use crate::raw::{Global, UserPtr};
 use crate::threads::{self, Ended};
 use crate::wire::{Frame, Tag};
 use crate::{clock, identity, network};
@@ -16,14 +18,14 @@ const SHARED_STATE: [&[u8]; 2] = [b"hsperfdata_", b"/var/lib/libuuid/"];
 /// The device and inodes of the files that stand for standard output and error.
 static CAPTURED: Global<(u64, [u64; 2])> = Global::new((0, [0; 2]));
 
-/// The files and directories that the client has created for itself, with a terminating zero.
-static TEMPORARY: Global<Vec<Vec<u8>>> = Global::new(Vec::new());
+/// The files and directories that the client has created for itself.
+static TEMPORARY: Global<Vec<CString>> = Global::new(Vec::new());
 /// The descriptors through which the client holds an exclusive lock.
 static LOCKED: Global<Vec<usize>> = Global::new(Vec::new());
 
 pub fn has_temporary_files() -> bool {
     TEMPORARY.with(|paths| {
-        paths.retain(|path| sys::call(nr::ACCESS, [input(&path[..]), 0]) == 0);
+        paths.retain(|path| sys::access(path, 0) == 0);
         !paths.is_empty()
     })
 }
@@ -57,7 +59,7 @@ pub enum Kind {
 /// The kind and the inode of a descriptor.
 pub fn identify(descriptor: usize) -> (Kind, u64) {
     let mut stat = [0u64; 18];
-    sys::call(nr::FSTAT, [descriptor, output(&mut stat)]);
+    sys::fstat(descriptor, &mut stat);
     let [device, inode, _, mode, _, special, ..] = stat;
     let (captured_device, inodes) = CAPTURED.with(|it| *it);
     let kind = match mode & 0o17_0000 {
@@ -73,44 +75,46 @@ pub fn identify(descriptor: usize) -> (Kind, u64) {
 
 /// `open`, `openat` and `mkdir`, whose path is the argument at this index.
 pub fn open(call: &Call<'_>, at: usize) -> isize {
-    let mut arguments = call.arguments();
-    let path = memory::read_text(arguments[at]);
+    let (arguments, path) = (call.arguments(), call.pointer(at).read_text());
     if SHARED_STATE.iter().any(|name| path.windows(name.len()).any(|part| part == *name)) {
         return EACCES;
     }
     let own = || format!("/proc/{}/", identity::process_id());
     let rest = path.starts_with(b"/proc/").then(|| path.strip_prefix(own().as_bytes())).flatten();
-    let real = rest.map(|rest| [b"/proc/self/", rest, b"\0"].concat());
-    arguments[at] = real.as_deref().map_or(arguments[at], input);
-    let result = sys::call(call.number(), arguments);
+    let result = match rest.filter(|_| call.number() != nr::MKDIR) {
+        Some(rest) => sys::open(abi::AT_FDCWD, &sys::text([b"/proc/self/", rest].concat()), arguments[at + 1], 0),
+        None => call.forward(),
+    };
     let contains = |part: &[u8]| path.windows(part.len()).any(|it| it == part);
     let is_new = result >= 0 && (call.number() == nr::MKDIR || arguments[at + 1] & abi::O_EXCL != 0);
     // A cache is meant to stay.
     if is_new && (contains(b"/tmp") || contains(b"/temp")) && !contains(b"cache") {
-        TEMPORARY.with(|paths| paths.push([&path[..], b"\0"].concat()));
+        TEMPORARY.with(|paths| paths.push(sys::text(&path[..])));
     }
     result
 }
 
 /// The address and length of each buffer of a read or write.
-fn buffers(call: &Call<'_>) -> Vec<[usize; 2]> {
-    let [_, address, len, ..] = call.arguments();
-    let list = |address: usize, len: usize| (0..len).map(|at| memory::read(address + 16 * at)).collect();
+fn buffers(call: &Call<'_>) -> Vec<(UserPtr, usize)> {
+    let (address, len) = (call.pointer(1), call.arguments()[2]);
+    let list = |first: UserPtr, len: usize| {
+        (0..len).map(|index| first.at(16 * index)).map(|entry| (entry.follow(), entry.at(8).read())).collect()
+    };
     match call.number() {
         nr::READV | nr::WRITEV => list(address, len),
-        nr::SENDMSG | nr::RECVMSG => list(memory::read(address + 16), memory::read(address + 24)),
-        _ => vec![[address, len]],
+        nr::SENDMSG | nr::RECVMSG => list(address.at(16).follow(), address.at(24).read()),
+        _ => vec![(address, len)],
     }
 }
 
 fn gather(call: &Call<'_>) -> Vec<u8> {
-    buffers(call).into_iter().flat_map(|[address, len]| memory::read_bytes(address, len)).collect()
+    buffers(call).into_iter().flat_map(|(address, len)| address.read_bytes(len)).collect()
 }
 
 /// Repeats an operation without blocking, and waits between attempts if the client's call would have blocked.
 fn blocking(call: &Call<'_>, timeout_option: usize, mut operation: impl FnMut() -> isize) -> isize {
     let [descriptor, _, third, fourth, ..] = call.arguments();
-    let flags = sys::call(nr::FCNTL, [descriptor, abi::F_GETFL]) as usize;
+    let flags = sys::fcntl(descriptor, Fcntl::GetFlags, 0) as usize;
     let message_flags = match call.number() {
         nr::RECVFROM | nr::SENDTO => fourth,
         nr::RECVMSG | nr::SENDMSG => third,
@@ -119,13 +123,13 @@ fn blocking(call: &Call<'_>, timeout_option: usize, mut operation: impl FnMut() 
     if flags & abi::O_NONBLOCK != 0 || message_flags & abi::MSG_DONTWAIT != 0 {
         return operation();
     }
-    let (mut timeout, mut len) = ([0i64; 2], 16u32);
-    sys::call(nr::GETSOCKOPT, [descriptor, abi::SOL_SOCKET, timeout_option, output(&mut timeout), output(&mut len)]);
+    let mut timeout = [0; 2];
+    sys::get_timeout(descriptor, timeout_option, &mut timeout);
     let deadline = (timeout != [0; 2]).then(|| clock::after_timeval(timeout));
     let mut attempt = || {
-        sys::call(nr::FCNTL, [descriptor, abi::F_SETFL, flags | abi::O_NONBLOCK]);
+        sys::fcntl(descriptor, Fcntl::SetFlags, flags | abi::O_NONBLOCK);
         let result = operation();
-        sys::call(nr::FCNTL, [descriptor, abi::F_SETFL, flags]);
+        sys::fcntl(descriptor, Fcntl::SetFlags, flags);
         Some(result).filter(|result| *result != EAGAIN)
     };
     loop {
@@ -143,7 +147,7 @@ const SO_SNDTIMEO: usize = 21;
 
 pub fn read(call: &Call<'_>) -> isize {
     match identify(call.arguments()[0]).0 {
-        Kind::Random => buffers(call).into_iter().map(|[address, len]| identity::fill_random(address, len)).sum(),
+        Kind::Random => buffers(call).into_iter().map(|(address, len)| identity::fill_random(address, len)).sum(),
         Kind::File | Kind::Captured { .. } => call.forward(),
         _ => blocking(call, SO_RCVTIMEO, || call.forward()),
     }
@@ -165,7 +169,7 @@ pub fn write(call: &Call<'_>) -> isize {
         }
         kind => {
             let mut written = blocking(call, SO_SNDTIMEO, || call.forward());
-            let len = buffers(call).iter().map(|[_, len]| *len as isize).sum();
+            let len = buffers(call).iter().map(|(_, len)| *len as isize).sum();
             // A blocking write returns only when all bytes are written.
             let bytes = if (1..len).contains(&written) { gather(call) } else { Vec::new() };
             loop {
@@ -174,7 +178,7 @@ pub fn write(call: &Call<'_>) -> isize {
                 }
                 let Some(rest) = bytes.get(written as usize..).filter(|rest| !rest.is_empty()) else { return written };
                 threads::note_progress();
-                match blocking(call, SO_SNDTIMEO, || sys::call(nr::WRITE, [descriptor, input(rest), rest.len()])) {
+                match blocking(call, SO_SNDTIMEO, || sys::write(descriptor, rest)) {
                     more @ 1.. => written += more,
                     _ => return written,
                 }
@@ -193,25 +197,32 @@ pub fn close_range(call: &Call<'_>) -> isize {
     let [first, last, flags, ..] = call.arguments().map(|argument| argument as u32 as usize);
     let parts = [(first, last.min(RESERVED.start - 1)), (first.max(RESERVED.end), last)];
     let parts = parts.into_iter().filter(|(first, last)| first <= last);
-    parts.map(|(first, last)| sys::call(nr::CLOSE_RANGE, [first, last, flags])).min().unwrap_or(0)
+    parts.map(|(first, last)| sys::close_range(first, last, flags)).min().unwrap_or(0)
 }
 
-/// Takes a file lock without waiting. Another run of the client may hold it, so a conflict says nothing.
-pub fn lock(number: usize, arguments: [usize; 3]) -> isize {
-    match sys::call(number, arguments) {
+/// `flock`.
+pub fn lock(descriptor: usize, operation: usize) -> isize {
+    const LOCK_EX: usize = 2;
+    const LOCK_NB: usize = 4;
+    note_lock(descriptor, sys::flock(descriptor, operation | LOCK_NB), || operation & LOCK_EX != 0)
+}
+
+/// A lock through `fcntl`.
+pub fn lock_range(call: &Call<'_>, lock: Lock) -> isize {
+    const F_WRLCK: u16 = 1;
+    let (descriptor, range) = (call.arguments()[0], call.pointer(2));
+    note_lock(descriptor, sys::lock_range(descriptor, lock, range), || range.read::<u16>() == F_WRLCK)
+}
+
+/// A file lock is taken without waiting. Another run of the client may hold it, so a conflict says nothing.
+fn note_lock(descriptor: usize, result: isize, is_exclusive: impl FnOnce() -> bool) -> isize {
+    match result {
         EAGAIN | EACCES => control::refuse(Tag::Unsupported, "a file lock that another process holds"),
-        0 => {
-            const LOCK_EX: usize = 2;
-            const F_WRLCK: u16 = 1;
-            let [descriptor, operation, range] = arguments;
-            let is_exclusive =
-                if number == nr::FLOCK { operation & LOCK_EX != 0 } else { memory::read::<u16>(range) == F_WRLCK };
-            LOCKED.with(|locked| {
-                locked.retain(|held| *held != descriptor);
-                locked.extend(is_exclusive.then_some(descriptor));
-            });
-            0
-        }
-        error => error,
+        0 => LOCKED.with(|locked| {
+            locked.retain(|held| *held != descriptor);
+            locked.extend(is_exclusive().then_some(descriptor));
+        }),
+        _ => {}
     }
+    result
 }

@@ -2,7 +2,7 @@
 
 use crate::abi::error::{EAGAIN, ENOSYS, ETIMEDOUT};
 use crate::raw::context::Call;
-use crate::raw::{Global, memory};
+use crate::raw::{Global, UserPtr};
 use crate::{clock, threads};
 
 const WAIT: usize = 0;
@@ -16,7 +16,7 @@ const REALTIME: usize = 256;
 
 struct Waiter {
     thread: u32,
-    address: usize,
+    address: UserPtr,
     bits: u32,
 }
 
@@ -24,9 +24,9 @@ struct Waiter {
 static WAITERS: Global<Vec<Waiter>> = Global::new(Vec::new());
 
 pub fn handle(call: &Call<'_>) -> isize {
-    let [address, operation, value, timeout, _, bits] = call.arguments();
+    let ([_, operation, value, _, _, bits], address, timeout) = (call.arguments(), call.pointer(0), call.pointer(3));
     let clock = if operation & REALTIME != 0 { clock::REALTIME } else { clock::MONOTONIC };
-    let time = || memory::read_optional(timeout);
+    let time = || timeout.read_optional();
     match operation & (PRIVATE - 1) {
         WAIT => wait(call, u32::MAX, time().map(clock::after)),
         WAIT_BITSET => wait(call, bits as u32, time().map(|time| clock::at(clock, time))),
@@ -40,8 +40,8 @@ pub fn handle(call: &Call<'_>) -> isize {
 }
 
 fn wait(call: &Call<'_>, bits: u32, deadline: Option<u64>) -> isize {
-    let [address, operation, value, ..] = call.arguments();
-    let has_changed = || memory::read::<u32>(address) != value as u32;
+    let ([_, operation, value, ..], address) = (call.arguments(), call.pointer(0));
+    let has_changed = || address.read::<u32>() != value as u32;
     if has_changed() {
         return EAGAIN;
     }
@@ -55,7 +55,7 @@ fn wait(call: &Call<'_>, bits: u32, deadline: Option<u64>) -> isize {
     result.unwrap_or_else(|ended| ended.or_timed_out(ETIMEDOUT))
 }
 
-pub fn wake(address: usize, most: usize, bits: u32) -> isize {
+pub fn wake(address: UserPtr, most: usize, bits: u32) -> isize {
     let mut woken = 0;
     WAITERS.with(|all| {
         all.retain(|waiter| {

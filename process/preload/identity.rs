@@ -1,6 +1,6 @@
 //! What distinguishes one process from another: its random bytes and its id. Both follow from the checker's seed.
 
-use crate::raw::{Global, memory};
+use crate::raw::{Global, UserPtr};
 
 /// Above every real process id.
 const FIRST_PROCESS_ID: u32 = 5_000_000;
@@ -31,9 +31,9 @@ pub fn process_id() -> u32 {
 }
 
 /// Fills the client's buffer with random bytes.
-pub fn fill_random(address: usize, len: usize) -> isize {
+pub fn fill_random(address: UserPtr, len: usize) -> isize {
     for at in (0..len).step_by(8) {
-        memory::write_bytes(address + at, &next().to_le_bytes()[..(len - at).min(8)]);
+        address.at(at).write_bytes(&next().to_le_bytes()[..(len - at).min(8)]);
     }
     len as isize
 }

@@ -8,8 +8,8 @@ use crate::abi::error::{EAFNOSUPPORT, EAGAIN, EISCONN, ENETUNREACH, ENOENT, ENOT
 use crate::abi::{self, nr};
 use crate::control::{self, LIFELINE};
 use crate::raw::context::Call;
-use crate::raw::sys::{self, input, output};
-use crate::raw::{Global, memory};
+use crate::raw::sys::{self, Fcntl};
+use crate::raw::{Global, UserPtr};
 use crate::wire::{Frame, Tag};
 use crate::{files, snapshot};
 
@@ -57,8 +57,8 @@ pub fn socket(call: &Call<'_>) -> isize {
         Ok(ends) => ends,
         Err(error) => return error,
     };
-    let far_end = sys::call(nr::FCNTL, [far, abi::F_DUPFD_CLOEXEC, LIFELINE + 1]) as usize;
-    sys::call(nr::CLOSE, [far]);
+    let far_end = sys::fcntl(far, Fcntl::Duplicate, LIFELINE + 1) as usize;
+    sys::close(far);
     if !control::RESERVED.contains(&far_end) {
         control::refuse(Tag::Unsupported, "more than 256 sockets at once");
     }
@@ -88,8 +88,8 @@ fn reach_other(address: &[u8]) -> isize {
 }
 
 pub fn connect(call: &Call<'_>) -> isize {
-    let [descriptor, address, len, ..] = call.arguments();
-    let bytes = memory::read_bytes(address, len as u32 as usize);
+    let ([descriptor, _, len, ..], address) = (call.arguments(), call.pointer(1));
+    let bytes = address.read_bytes(len as u32 as usize);
     let Some(to) = ip_address(&bytes) else { return reach_other(&bytes) };
     let is_local = to.ip().is_loopback() || to.ip().is_unspecified();
     match with_socket(descriptor, |socket| (socket.is_stream, socket.connection.is_some())) {
@@ -108,11 +108,11 @@ pub fn connect(call: &Call<'_>) -> isize {
 
 /// `sendto` and `sendmsg`.
 pub fn send(call: &Call<'_>) -> isize {
-    let (address, len) = match call.arguments() {
-        [_, message, ..] if call.number() == nr::SENDMSG => (memory::read(message), memory::read::<u32>(message + 8)),
-        [.., address, len] => (address, len as u32),
+    let (address, len) = match call.number() {
+        nr::SENDMSG => (call.pointer(1).follow(), call.pointer(1).at(8).read::<u32>()),
+        _ => (call.pointer(4), call.arguments()[5] as u32),
     };
-    let bytes = memory::read_bytes(address, if address == 0 { 0 } else { len as usize });
+    let bytes = address.read_bytes(if address.is_null() { 0 } else { len as usize });
     match ip_address(&bytes) {
         Some(to) => control::refuse(Tag::Unreachable, format!("{to} (UDP)")),
         None if bytes.is_empty() || usize::from(bytes[0]) == abi::AF_NETLINK => files::write(call),
@@ -120,10 +120,10 @@ pub fn send(call: &Call<'_>) -> isize {
     }
 }
 
-pub fn resolve(name: usize) -> isize {
+pub fn resolve(name: UserPtr) -> isize {
     let mut system = [0u8; 6 * 65];
-    sys::call(nr::UNAME, [output(&mut system)]);
-    let (name, own) = (memory::read_text(name), system[65..].split(|byte| *byte == 0).next());
+    sys::uname(&mut system);
+    let (name, own) = (name.read_text(), system[65..].split(|byte| *byte == 0).next());
     let text = String::from_utf8_lossy(&name);
     if name.is_empty() || text.parse::<IpAddr>().is_ok() {
         return 0;
@@ -141,7 +141,7 @@ pub fn bind(call: &Call<'_>) -> isize {
 
 /// `getsockname` and `getpeername`.
 pub fn name(call: &Call<'_>) -> isize {
-    let [descriptor, address, len, ..] = call.arguments();
+    let (descriptor, address, len) = (call.arguments()[0], call.pointer(1), call.pointer(2));
     let Some((family, connection)) = with_socket(descriptor, |socket| (socket.family, socket.connection.clone()))
     else {
         return call.forward();
@@ -158,8 +158,8 @@ pub fn name(call: &Call<'_>) -> isize {
             }
         }
     };
-    memory::write_bytes(address, &bytes[..bytes.len().min(memory::read::<u32>(len) as usize)]);
-    memory::write(len, bytes.len() as u32);
+    address.write_bytes(&bytes[..bytes.len().min(len.read::<u32>() as usize)]);
+    len.write(bytes.len() as u32);
     0
 }
 
@@ -167,15 +167,15 @@ pub fn name(call: &Call<'_>) -> isize {
 pub fn option(call: &Call<'_>) -> isize {
     const SO_REUSEPORT: usize = 15;
     const SO_DOMAIN: usize = 39;
-    let [descriptor, level, name, value, len, _] = call.arguments();
+    let ([descriptor, level, name, ..], value, len) = (call.arguments(), call.pointer(3), call.pointer(4));
     let is_emulated = level != abi::SOL_SOCKET || matches!(name, SO_REUSEPORT | SO_DOMAIN);
     let Some(family) = with_socket(descriptor, |socket| socket.family).filter(|_| is_emulated) else {
         return call.forward();
     };
     if call.number() == nr::GETSOCKOPT {
-        memory::write_bytes(value, &vec![0; memory::read::<u32>(len) as usize]);
+        value.write_bytes(&vec![0; len.read::<u32>() as usize]);
         if (level, name) == (abi::SOL_SOCKET, SO_DOMAIN) {
-            memory::write(value, family as u32);
+            value.write(family as u32);
         }
     }
     0
@@ -198,11 +198,11 @@ pub fn flush() -> bool {
     let flush = |socket: &mut Socket| {
         let (backlog, mut sent) = (&mut socket.backlog, 0);
         if !backlog.is_empty() {
-            sent = sys::call(nr::SENDTO, [socket.far_end, input(&backlog[..]), backlog.len(), FLAGS]).max(0);
+            sent = sys::send(socket.far_end, backlog, FLAGS).max(0);
             backlog.drain(..sent as usize);
         }
         let closes = backlog.is_empty() && std::mem::take(&mut socket.is_closing);
-        closes && sys::call(nr::SHUTDOWN, [socket.far_end, SHUT_WR]) == 0 || sent > 0
+        closes && sys::shutdown(socket.far_end, SHUT_WR) == 0 || sent > 0
     };
     SOCKETS.with(|all| all.iter_mut().map(flush).fold(false, |any, one| any | one))
 }
@@ -212,7 +212,7 @@ pub fn drain() -> bool {
     const CHUNK: usize = 16 << 10;
     let (mut buffer, mut has_drained) = (vec![0u8; CHUNK], false);
     let mut is_open = |socket: &Socket| loop {
-        let received = sys::call(nr::RECVFROM, [socket.far_end, output(&mut buffer[..]), CHUNK, abi::MSG_DONTWAIT]);
+        let received = sys::recv(socket.far_end, &mut buffer, abi::MSG_DONTWAIT);
         let frame = match (received, &socket.connection) {
             (EAGAIN, _) => return true,
             (1.., Some((number, _))) => Some(Frame::new(Tag::Data, [*number]).with_bytes(&buffer[..received as usize])),
@@ -222,7 +222,7 @@ pub fn drain() -> bool {
         frame.iter().for_each(control::send);
         has_drained = true;
         if received <= 0 {
-            sys::call(nr::CLOSE, [socket.far_end]);
+            sys::close(socket.far_end);
             snapshot::note_lone_socket(socket.inode);
             return false;
         }
@@ -233,7 +233,7 @@ pub fn drain() -> bool {
 
 /// In a forked child, leaves the existing connections to the parent.
 pub fn disown() {
-    SOCKETS.with(std::mem::take).iter().for_each(|socket| _ = sys::call(nr::CLOSE, [socket.far_end]));
+    SOCKETS.with(std::mem::take).iter().for_each(|socket| _ = sys::close(socket.far_end));
 }
 
 /// The inodes of both ends of each socket.

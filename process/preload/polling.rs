@@ -2,14 +2,13 @@
 
 use crate::abi::nr;
 use crate::raw::context::Call;
-use crate::raw::memory;
-use crate::raw::sys::{self, input, output};
+use crate::raw::{UserPtr, sys};
 use crate::{clock, threads};
 
 /// The events among those wanted that a descriptor has now.
 pub fn ready(descriptor: usize, events: u16) -> u16 {
     let mut entry = [descriptor as u16, (descriptor >> 16) as u16, events, 0];
-    sys::call(nr::POLL, [output(&mut entry), 1, 0]);
+    sys::poll_one(&mut entry);
     entry[3]
 }
 
@@ -17,13 +16,13 @@ fn after_millis(timeout: usize) -> Option<u64> {
     u64::try_from(timeout as i32).ok().map(|millis| clock::now() + millis)
 }
 
-fn after_timespec(timeout: usize) -> Option<u64> {
-    memory::read_optional(timeout).map(clock::after)
+fn after_timespec(timeout: UserPtr) -> Option<u64> {
+    timeout.read_optional().map(clock::after)
 }
 
 /// `mask` points to the signals that are blocked during the wait, or is null.
-fn wait(call: &Call<'_>, deadline: Option<u64>, mask: usize, mut count: impl FnMut() -> isize) -> isize {
-    let mask = memory::read_optional(mask).unwrap_or(call.signal_mask());
+fn wait(call: &Call<'_>, deadline: Option<u64>, mask: UserPtr, mut count: impl FnMut() -> isize) -> isize {
+    let mask = mask.read_optional().unwrap_or(call.signal_mask());
     // An event loop that never blocks must not starve the threads that it waits for.
     if threads::has_polled_often() {
         threads::yield_now(mask);
@@ -32,35 +31,35 @@ fn wait(call: &Call<'_>, deadline: Option<u64>, mask: usize, mut count: impl FnM
 }
 
 pub fn poll(call: &Call<'_>) -> isize {
-    let [entries, len, timeout, mask, ..] = call.arguments();
+    let [_, len, timeout, ..] = call.arguments();
     let (deadline, mask) = match call.number() {
-        nr::POLL => (after_millis(timeout), 0),
-        _ => (after_timespec(timeout), mask),
+        nr::POLL => (after_millis(timeout), UserPtr::NULL),
+        _ => (after_timespec(call.pointer(2)), call.pointer(3)),
     };
-    wait(call, deadline, mask, || sys::call(nr::POLL, [entries, len, 0]))
+    wait(call, deadline, mask, || sys::poll_now(call.pointer(0), len))
 }
 
 pub fn epoll(call: &Call<'_>) -> isize {
-    let [epoll, events, len, timeout, mask, _] = call.arguments();
+    let [epoll, _, len, timeout, ..] = call.arguments();
     let (deadline, mask) = match call.number() {
-        nr::EPOLL_WAIT => (after_millis(timeout), 0),
-        nr::EPOLL_PWAIT => (after_millis(timeout), mask),
-        _ => (after_timespec(timeout), mask),
+        nr::EPOLL_WAIT => (after_millis(timeout), UserPtr::NULL),
+        nr::EPOLL_PWAIT => (after_millis(timeout), call.pointer(4)),
+        _ => (after_timespec(call.pointer(3)), call.pointer(4)),
     };
-    wait(call, deadline, mask, || sys::call(nr::EPOLL_WAIT, [epoll, events, len, 0]))
+    wait(call, deadline, mask, || sys::epoll_now(epoll, call.pointer(1), len))
 }
 
 pub fn select(call: &Call<'_>) -> isize {
-    let [count, read, write, except, timeout, mask] = call.arguments();
+    let (count, sets, timeout) = (call.arguments()[0], [1, 2, 3].map(|index| call.pointer(index)), call.pointer(4));
     let (deadline, mask) = match call.number() {
-        nr::SELECT => (memory::read_optional(timeout).map(clock::after_timeval), 0),
-        _ => (after_timespec(timeout), memory::read_optional(mask).unwrap_or(0)),
+        nr::SELECT => (timeout.read_optional().map(clock::after_timeval), UserPtr::NULL),
+        _ => (after_timespec(timeout), call.pointer(5).follow()),
     };
     let len = (count as i32).max(0) as usize;
-    let sets = [read, write, except].into_iter().filter(|set| *set != 0);
-    let wanted: Vec<_> = sets.map(|set| (set, memory::read_bytes(set, 8 * len.div_ceil(64)))).collect();
+    let given = sets.into_iter().filter(|set| !set.is_null());
+    let wanted: Vec<_> = given.map(|set| (set, set.read_bytes(8 * len.div_ceil(64)))).collect();
     wait(call, deadline, mask, || {
-        wanted.iter().for_each(|(set, bits)| memory::write_bytes(*set, bits));
-        sys::call(nr::PSELECT6, [count, read, write, except, input(&[0i64; 2]), 0])
+        wanted.iter().for_each(|(set, bits)| set.write_bytes(bits));
+        sys::select_now(count, sets)
     })
 }

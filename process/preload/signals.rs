@@ -2,15 +2,12 @@
 //!
 //! The client can neither block nor handle `SIGSYS`.
 
+use crate::abi;
 use crate::abi::error::{EAGAIN, EINVAL, ESRCH};
-use crate::abi::{self, nr};
 use crate::raw::context::Call;
-use crate::raw::sys::{self, input, output};
-use crate::raw::{Global, memory};
+use crate::raw::sys::{self, Action};
+use crate::raw::{Global, UserPtr};
 use crate::{clock, identity, threads};
-
-/// Handler, flags, restorer and mask.
-type Action = [u64; 4];
 
 /// The deadline and the interval of `SIGALRM`.
 static ALARM: Global<Option<(u64, u64)>> = Global::new(None);
@@ -25,40 +22,36 @@ fn each(set: u64) -> impl Iterator<Item = usize> {
 
 /// Sets the kernel's mask, and returns the previous one.
 pub fn swap_mask(mask: u64) -> u64 {
-    const SIG_SETMASK: usize = 2;
     let mut previous = 0u64;
-    sys::call(nr::RT_SIGPROCMASK, [SIG_SETMASK, input(&mask), output(&mut previous), 8]);
+    sys::set_signal_mask(mask, &mut previous);
     previous
 }
 
 pub fn sigprocmask(call: &mut Call<'_>) -> isize {
-    let ([how, set, previous, ..], before) = (call.arguments(), call.signal_mask());
-    let mask = match (memory::read_optional::<u64>(set), how) {
+    let (how, set, previous, before) = (call.arguments()[0], call.pointer(1), call.pointer(2), call.signal_mask());
+    let mask = match (set.read_optional::<u64>(), how) {
         (None, _) => before,
         (Some(set), 0) => before | set,
         (Some(set), 1) => before & !set,
         (Some(set), 2) => set,
         _ => return EINVAL,
     };
-    memory::write(previous, before);
+    previous.write(before);
     call.set_signal_mask(mask & !bit(abi::SIGSYS));
     0
 }
 
 pub fn sigaction(call: &Call<'_>) -> isize {
-    let [signal, action, previous, size, ..] = call.arguments();
-    if signal == abi::SIGSYS {
-        memory::write(previous, Action::default());
+    if call.arguments()[0] == abi::SIGSYS {
+        call.pointer(2).write(Action::default());
         return 0;
     }
-    let mut action: Option<Action> = memory::read_optional(action);
-    action.iter_mut().for_each(|action| action[3] &= !bit(abi::SIGSYS));
-    sys::call(nr::RT_SIGACTION, [signal, action.as_ref().map_or(0, input), previous, size])
+    call.forward_action(bit(abi::SIGSYS))
 }
 
 pub fn pending() -> u64 {
     let mut pending = 0u64;
-    sys::call(nr::RT_SIGPENDING, [output(&mut pending), 8]);
+    sys::pending_signals(&mut pending);
     pending
 }
 
@@ -72,7 +65,7 @@ pub fn deliver(mask: u64) -> Option<bool> {
     }
     let actions = each(pending & !mask).map(|signal| {
         let mut action = Action::default();
-        sys::call(nr::RT_SIGACTION, [signal, 0, output(&mut action), 8]);
+        sys::signal_action(signal, &mut action);
         action
     });
     let handled = actions.filter(|[handler, ..]| *handler > SIG_IGN);
@@ -94,17 +87,17 @@ fn raise(signal: usize) -> isize {
 
 pub fn raise_all(set: u64) {
     if set != 0 {
-        each(set).for_each(|signal| _ = sys::call(nr::TKILL, [sys::call(nr::GETTID, []) as usize, signal]));
+        each(set).for_each(|signal| _ = sys::tkill(sys::gettid() as usize, signal));
     }
 }
 
 /// The real process group holds all copies of this client, so a signal for a group goes to its leader alone.
 pub fn kill(call: &Call<'_>) -> isize {
     let [target, signal, ..] = call.arguments();
-    let (target, group) = ((target as i32).unsigned_abs(), sys::call(nr::GETPGID, [0]) as u32);
+    let (target, group) = ((target as i32).unsigned_abs(), sys::getpgid() as u32);
     let is_own = [0, identity::process_id()].contains(&target)
         || (call.arguments()[0] as i32) < 0 && [1, group].contains(&target);
-    if is_own { raise(signal) } else { sys::call(nr::KILL, [target as usize, signal]) }
+    if is_own { raise(signal) } else { sys::kill(target as usize, signal) }
 }
 
 pub fn kill_thread(id: usize, signal: usize) -> isize {
@@ -123,10 +116,9 @@ pub fn suspend(mask: u64) -> isize {
 }
 
 pub fn timed_wait(call: &Call<'_>) -> isize {
-    let [set, info, timeout, size, ..] = call.arguments();
-    let attempt =
-        || Some(sys::call(nr::RT_SIGTIMEDWAIT, [set, info, input(&[0i64; 2]), size])).filter(|it| *it != EAGAIN);
-    let deadline = memory::read_optional(timeout).map(clock::after);
+    let ([set, info, timeout], size) = ([0, 1, 2].map(|index| call.pointer(index)), call.arguments()[3]);
+    let attempt = || Some(sys::take_signal(set, info, size)).filter(|it| *it != EAGAIN);
+    let deadline = timeout.read_optional().map(clock::after);
     threads::wait(deadline, call.signal_mask(), attempt).unwrap_or_else(|ended| ended.or_timed_out(EAGAIN))
 }
 
@@ -141,11 +133,11 @@ pub fn set_alarm(delay: u64, interval: u64) -> (u64, u64) {
     previous.map_or((0, 0), |(deadline, interval)| (deadline - clock::now(), interval))
 }
 
-pub fn setitimer(value: usize, previous: usize) -> isize {
-    let times: [[i64; 2]; 2] = memory::read_optional(value).unwrap_or_default();
+pub fn setitimer(value: UserPtr, previous: UserPtr) -> isize {
+    let times: [[i64; 2]; 2] = value.read_optional().unwrap_or_default();
     let [interval, delay] = times.map(|time| clock::after_timeval(time) - clock::now());
     let (delay, interval) = set_alarm(delay, interval);
-    memory::write(previous, [interval, delay].map(|millis| [millis / 1000, millis % 1000 * 1000]));
+    previous.write([interval, delay].map(|millis| [millis / 1000, millis % 1000 * 1000]));
     0
 }
 

@@ -3,11 +3,11 @@
 //! `fork` copies memory, and with it all threads. The kernel objects behind descriptors would be shared, so the copy
 //! replaces each with a new one in the same state.
 
-use crate::abi::{self, nr};
+use crate::abi;
 use crate::control::{self, CHANNEL, LIFELINE};
 use crate::raw::Global;
 use crate::raw::context::Call;
-use crate::raw::sys::{self, input, output};
+use crate::raw::sys::{self, Fcntl};
 use crate::wire::{Frame, Tag};
 use crate::{children, files, network, polling, signals};
 
@@ -22,9 +22,13 @@ fn checked(result: isize) -> Option<usize> {
     usize::try_from(result).ok()
 }
 
+fn open(path: impl Into<Vec<u8>>, flags: usize) -> Option<usize> {
+    checked(sys::open(abi::AT_FDCWD, &sys::text(path), flags, 0))
+}
+
 pub fn socket_pair(kind: usize) -> Result<[usize; 2], isize> {
     let mut ends = [0u32; 2];
-    match sys::call(nr::SOCKETPAIR, [abi::AF_UNIX, kind, 0, output(&mut ends)]) {
+    match sys::socketpair(kind, &mut ends) {
         0 => Ok(ends.map(|end| end as usize)),
         error => Err(error),
     }
@@ -32,9 +36,9 @@ pub fn socket_pair(kind: usize) -> Result<[usize; 2], isize> {
 
 /// The client's `socketpair`. The kernel does not tell later which ends belong together.
 pub fn note_socket_pair(call: &Call<'_>) -> isize {
-    let ([_, kind, _, ends, ..], result) = (call.arguments(), call.forward());
+    let ([_, kind, ..], result) = (call.arguments(), call.forward());
     if result == 0 && kind & 0xF == abi::SOCK_STREAM {
-        let inodes = crate::raw::memory::read::<[u32; 2]>(ends).map(|end| files::identify(end as usize).1);
+        let inodes = call.pointer(3).read::<[u32; 2]>().map(|end| files::identify(end as usize).1);
         PAIRS.with(|pairs| pairs.push(inodes));
     }
     result
@@ -56,15 +60,14 @@ pub fn note_mapping(call: &Call<'_>) -> isize {
 
 /// Creates a copy that talks over the given channel. It becomes a child of the checker.
 pub fn copy(channel: usize) {
-    const CLONE_PARENT: usize = 0x8000;
     // A copy would have neither the children nor the signals, and would share the memory and the files.
     let can_copy = !(children::has_children()
         || signals::pending() != 0
         || HAS_SHARED_MEMORY.with(|it| *it)
         || files::has_temporary_files());
-    let copy = if can_copy { sys::call(nr::CLONE, [CLONE_PARENT | abi::SIGCHLD]) } else { -1 };
+    let copy = if can_copy { sys::fork_sibling() } else { -1 };
     if copy != 0 {
-        sys::call(nr::CLOSE, [channel]);
+        sys::close(channel);
         return control::send(&Frame::new(Tag::Copied, [copy.max(0) as u64]));
     }
     control::reserve(channel, CHANNEL);
@@ -85,10 +88,10 @@ impl Descriptor {
     }
 
     fn info(&self) -> Option<String> {
-        let file = checked(sys::call(nr::OPEN, [input(format!("/proc/self/fdinfo/{}\0", self.number).as_bytes()), 0]))?;
+        let file = open(format!("/proc/self/fdinfo/{}", self.number), 0)?;
         let mut text = vec![0u8; MAX_UNREAD];
-        let len = checked(sys::call(nr::READ, [file, output(&mut text[..]), MAX_UNREAD]));
-        sys::call(nr::CLOSE, [file]);
+        let len = checked(sys::read(file, &mut text));
+        sys::close(file);
         Some(String::from_utf8_lossy(&text[..len?]).into())
     }
 
@@ -97,25 +100,25 @@ impl Descriptor {
         if (&self.target, self.flags) != (&other.target, other.flags) {
             return false;
         }
-        sys::call(nr::FCNTL, [self.number, abi::F_SETFL, self.flags ^ abi::O_APPEND]);
-        let has_followed = sys::call(nr::FCNTL, [other.number, abi::F_GETFL]) as usize != other.flags;
-        sys::call(nr::FCNTL, [self.number, abi::F_SETFL, self.flags]);
+        sys::fcntl(self.number, Fcntl::SetFlags, self.flags ^ abi::O_APPEND);
+        let has_followed = sys::fcntl(other.number, Fcntl::GetFlags, 0) as usize != other.flags;
+        sys::fcntl(self.number, Fcntl::SetFlags, self.flags);
         has_followed
     }
 
     /// Makes the number refer to another open file, with the same flags.
     fn point_to(&self, new: usize) -> Option<()> {
-        let closes_on_exec = sys::call(nr::FCNTL, [self.number, abi::F_GETFD]) == 1;
-        checked(sys::call(nr::DUP3, [new, self.number, if closes_on_exec { abi::O_CLOEXEC } else { 0 }]))?;
-        sys::call(nr::FCNTL, [self.number, abi::F_SETFL, self.flags]);
+        let closes_on_exec = sys::fcntl(self.number, Fcntl::GetCloseOnExec, 0) == 1;
+        checked(sys::dup3(new, self.number, if closes_on_exec { abi::O_CLOEXEC } else { 0 }))?;
+        sys::fcntl(self.number, Fcntl::SetFlags, self.flags);
         Some(())
     }
 }
 
 fn descriptors() -> Option<Vec<Descriptor>> {
-    let folder = checked(sys::call(nr::OPEN, [input(c"/proc/self/fd"), 0]))?;
+    let folder = open("/proc/self/fd", 0)?;
     let (mut numbers, mut buffer) = (Vec::new(), vec![0u8; 4096]);
-    while let len @ 1.. = sys::call(nr::GETDENTS64, [folder, output(&mut buffer[..]), buffer.len()]) {
+    while let len @ 1.. = sys::getdents(folder, &mut buffer) {
         let mut entries = &buffer[..len as usize];
         while let Some(header) = entries.first_chunk::<19>() {
             let name = entries[19..].split(|byte| *byte == 0).next()?;
@@ -123,11 +126,10 @@ fn descriptors() -> Option<Vec<Descriptor>> {
             entries = &entries[usize::from(u16::from_ne_bytes([header[16], header[17]]))..];
         }
     }
-    sys::call(nr::CLOSE, [folder]);
+    sys::close(folder);
     let describe = |number: usize| {
-        let link = format!("/proc/self/fd/{number}\0");
-        let len = checked(sys::call(nr::READLINK, [input(link.as_bytes()), output(&mut buffer[..]), buffer.len()]))?;
-        let flags = checked(sys::call(nr::FCNTL, [number, abi::F_GETFL]))?;
+        let len = checked(sys::readlink(&sys::text(format!("/proc/self/fd/{number}")), &mut buffer))?;
+        let flags = checked(sys::fcntl(number, Fcntl::GetFlags, 0))?;
         Some(Descriptor { number, target: String::from_utf8_lossy(&buffer[..len]).into(), flags })
     };
     numbers.into_iter().filter(|number| ![folder, CHANNEL, LIFELINE].contains(number)).map(describe).collect()
@@ -141,7 +143,7 @@ fn take(all: &mut Vec<Descriptor>, test: impl Fn(&Descriptor) -> bool) -> Vec<De
 /// Points the descriptors to a new open file, and closes its own descriptor.
 fn redirect(descriptors: &[Descriptor], new: usize) -> Option<()> {
     descriptors.iter().try_for_each(|descriptor| descriptor.point_to(new))?;
-    sys::call(nr::CLOSE, [new]);
+    sys::close(new);
     Some(())
 }
 
@@ -188,18 +190,17 @@ fn replace_sockets(all: &mut Vec<Descriptor>, inodes: [u64; 2]) -> Option<[u64; 
     let new = socket_pair(abi::SOCK_STREAM | abi::O_NONBLOCK).ok()?;
     let mut unread = vec![0u8; MAX_UNREAD];
     for (side, end) in old.iter().enumerate().filter_map(|(side, ends)| Some((side, ends.first()?.number))) {
-        let peek = [end, output(&mut unread[..]), MAX_UNREAD, abi::MSG_PEEK | abi::MSG_DONTWAIT];
-        if let len @ 1.. = sys::call(nr::RECVFROM, peek) {
-            let written = sys::call(nr::WRITE, [new[1 - side], input(&unread[..]), len as usize]);
+        if let len @ 1.. = sys::recv(end, &mut unread, abi::MSG_PEEK | abi::MSG_DONTWAIT) {
+            let written = sys::write(new[1 - side], &unread[..len as usize]);
             (written == len && (len as usize) < MAX_UNREAD).then_some(())?;
         }
         if polling::ready(end, abi::POLLRDHUP) & abi::POLLRDHUP != 0 {
-            sys::call(nr::SHUTDOWN, [new[side], SHUT_RD]);
+            sys::shutdown(new[side], SHUT_RD);
         }
         for option in TIMEOUTS {
-            let (mut timeout, mut len) = ([0i64; 2], 16u32);
-            sys::call(nr::GETSOCKOPT, [end, abi::SOL_SOCKET, option, output(&mut timeout), output(&mut len)]);
-            sys::call(nr::SETSOCKOPT, [new[side], abi::SOL_SOCKET, option, input(&timeout), 16]);
+            let mut timeout = [0; 2];
+            sys::get_timeout(end, option, &mut timeout);
+            sys::set_timeout(new[side], option, &timeout);
         }
     }
     let inodes = new.map(|end| files::identify(end).1);
@@ -212,9 +213,9 @@ fn replace_pipe(mut readers: Vec<Descriptor>) -> Option<()> {
     const SPLICE_F_NONBLOCK: usize = 2;
     let writers = take(&mut readers, |end| end.flags & abi::O_ACCMODE == abi::O_WRONLY);
     let mut new = [0u32; 2];
-    checked(sys::call(nr::PIPE2, [output(&mut new), 0]))?;
+    checked(sys::pipe(&mut new))?;
     if let Some(reader) = readers.first() {
-        sys::call(nr::TEE, [reader.number, new[1] as usize, MAX_UNREAD, SPLICE_F_NONBLOCK]);
+        sys::tee(reader.number, new[1] as usize, MAX_UNREAD, SPLICE_F_NONBLOCK);
     }
     redirect(&readers, new[0] as usize)?;
     redirect(&writers, new[1] as usize)
@@ -228,26 +229,25 @@ fn field(text: &str, label: &str, radix: u32) -> Option<u64> {
 fn copy_eventfd(old: &Descriptor) -> Option<usize> {
     let info = old.info()?;
     let is_semaphore = field(&info, "eventfd-semaphore:", 10).unwrap_or(0);
-    let new = checked(sys::call(nr::EVENTFD2, [0, is_semaphore as usize]))?;
-    checked(sys::call(nr::WRITE, [new, input(&field(&info, "eventfd-count:", 16)?), 8]))?;
+    let new = checked(sys::eventfd(is_semaphore as usize))?;
+    checked(sys::write(new, &field(&info, "eventfd-count:", 16)?.to_ne_bytes()))?;
     Some(new)
 }
 
 fn copy_epoll(old: &Descriptor) -> Option<usize> {
-    const ADD: usize = 1;
     const MAX_EVENTS: usize = 256;
-    let new = checked(sys::call(nr::EPOLL_CREATE1, [0]))?;
+    let new = checked(sys::epoll_create())?;
     let entry = |line: &str| Some((field(line, "tfd:", 10)?, field(line, "events:", 16)?, field(line, "data:", 16)?));
     // The kernel lists them by address, and reports ready ones in the order of their addition.
     let mut entries: Vec<_> = old.info()?.lines().filter_map(entry).collect();
     entries.sort_unstable();
     for (descriptor, events, data) in entries {
         let event = [events as u32, data as u32, (data >> 32) as u32];
-        checked(sys::call(nr::EPOLL_CTL, [new, ADD, descriptor as usize, input(&event)]))?;
+        checked(sys::epoll_add(new, descriptor as usize, &event))?;
     }
     // Adding an edge-triggered descriptor reports an edge that the original has already consumed.
     if polling::ready(old.number, abi::POLLIN) == 0 {
-        sys::call(nr::EPOLL_WAIT, [new, output(&mut vec![0u32; 3 * MAX_EVENTS][..]), MAX_EVENTS, 0]);
+        sys::epoll_take(new, &mut vec![[0; 3]; MAX_EVENTS]);
     }
     Some(new)
 }
@@ -255,7 +255,7 @@ fn copy_epoll(old: &Descriptor) -> Option<usize> {
 /// Opens a file again at the same offset.
 fn reopen(old: &Descriptor) -> Option<usize> {
     const SEEK_CUR: usize = 1;
-    let new = checked(sys::call(nr::OPEN, [input(format!("/proc/self/fd/{}\0", old.number).as_bytes()), old.flags]))?;
-    sys::call(nr::LSEEK, [new, sys::call(nr::LSEEK, [old.number, 0, SEEK_CUR]).max(0) as usize, 0]);
+    let new = open(format!("/proc/self/fd/{}", old.number), old.flags)?;
+    sys::lseek(new, sys::lseek(old.number, 0, SEEK_CUR).max(0) as usize, 0);
     Some(new)
 }

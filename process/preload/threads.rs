@@ -4,10 +4,8 @@
 //! which is after each system call of another thread and at the start of each turn. Threads take turns round-robin.
 
 use crate::abi::error::EINTR;
-use crate::abi::{self, nr};
-use crate::raw::context::{self, Call};
-use crate::raw::sys::{self, output};
-use crate::raw::{Global, memory};
+use crate::raw::context::{Call, Suspended};
+use crate::raw::{Global, UserPtr, sys};
 use crate::{clock, control, futex, identity, network, signals};
 
 /// Above every real thread id, so that an id in a copy of the process never meets a real one.
@@ -30,10 +28,10 @@ const HOUSEKEEPING: [&[u8]; 10] = [
 #[derive(Default)]
 struct Thread {
     id: u32,
-    stack: usize,
-    thread_pointer: usize,
+    /// `None` for the running thread.
+    suspended: Option<Suspended>,
     /// The futex that `pthread_join` waits on.
-    exit_futex: usize,
+    exit_futex: UserPtr,
     /// The epoch in which the thread last found that it cannot go on.
     blocked_in: u64,
     deadline: Option<u64>,
@@ -92,11 +90,9 @@ impl Scheduler {
 
 /// Registers the only thread of a process that was just executed or forked.
 pub fn keep_only_this_one() {
-    let mut thread_pointer = 0;
-    sys::call(nr::ARCH_PRCTL, [abi::ARCH_GET_FS, output(&mut thread_pointer)]);
     // The C library has already stored the real id.
-    let id = sys::call(nr::GETTID, []) as u32;
-    SCHEDULER.with(|it| (it.threads, it.current) = (vec![Thread { id, thread_pointer, ..Thread::default() }], id));
+    let id = sys::gettid() as u32;
+    SCHEDULER.with(|it| (it.threads, it.current) = (vec![Thread { id, ..Thread::default() }], id));
 }
 
 pub fn begin_turn(is_newest_first: bool) {
@@ -152,15 +148,15 @@ pub fn post(id: u32, signal: usize) {
 pub fn spawn(call: &Call<'_>) -> isize {
     const PARENT_SETTID: usize = 0x10_0000;
     const CHILD_CLEARTID: usize = 0x20_0000;
-    let [flags, stack, parent_id, child_id, thread_pointer, _] = call.arguments();
+    let (flags, parent_id, child_id) = (call.arguments()[0], call.pointer(2), call.pointer(3));
     SCHEDULER.with(|it| {
         let id = FIRST_ID + it.created;
         it.created += 1;
         if flags & PARENT_SETTID != 0 {
-            memory::write(parent_id, id);
+            parent_id.write(id);
         }
-        let exit_futex = if flags & CHILD_CLEARTID != 0 { child_id } else { 0 };
-        it.threads.push(Thread { id, stack: call.duplicate(stack), thread_pointer, exit_futex, ..Thread::default() });
+        let exit_futex = if flags & CHILD_CLEARTID != 0 { child_id } else { UserPtr::NULL };
+        it.threads.push(Thread { id, suspended: Some(call.new_thread()), exit_futex, ..Thread::default() });
         id as isize
     })
 }
@@ -174,7 +170,7 @@ pub fn exit(code: usize) -> ! {
     if is_last {
         sys::exit(code);
     }
-    memory::write(exit_futex, 0u32);
+    exit_futex.write(0u32);
     futex::wake(exit_futex, usize::MAX, u32::MAX);
     loop {
         schedule();
@@ -239,8 +235,8 @@ pub fn wait<T>(deadline: Option<u64>, mask: u64, mut attempt: impl FnMut() -> Op
 /// Runs other threads, and waits for the checker if there are none, until it is this thread's turn again.
 fn schedule() {
     let mut after = Some(current());
-    let (id, stack, thread_pointer) = loop {
-        if let Some(next) = SCHEDULER.with(|it| it.next(after).map(|next| (next.id, next.stack, next.thread_pointer))) {
+    let id = loop {
+        if let Some(next) = SCHEDULER.with(|it| it.next(after).map(|next| next.id)) {
             break next;
         }
         if network::drain() | network::flush() {
@@ -253,13 +249,13 @@ fn schedule() {
         after = None;
     };
     if id != current() {
-        let mut unused = 0;
-        let save = SCHEDULER.with(|it| {
+        let (previous, next) = SCHEDULER.with(|it| {
             let previous = std::mem::replace(&mut it.current, id);
             clock::set_housekeeping(it.running().is_housekeeping);
-            output(it.thread(previous).map_or(&mut unused, |thread| &mut thread.stack))
+            (previous, it.running().suspended.take().expect("only one thread runs"))
         });
-        context::switch(save, stack, thread_pointer);
+        // A thread that has exited is not kept.
+        next.resume(|own| SCHEDULER.with(|it| _ = it.thread(previous).map(|thread| thread.suspended = Some(own))));
     }
     signals::raise_all(SCHEDULER.with(|it| std::mem::take(&mut it.running().signals)));
 }

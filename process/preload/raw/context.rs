@@ -1,8 +1,9 @@
 //! The signal frame of a system call, and switching between the stacks of threads.
 
-use std::arch::global_asm;
+use std::arch::{asm, global_asm};
 
-use super::{memory, sys};
+use super::sys::Action;
+use super::{UserPtr, gate};
 use crate::abi::{self, nr};
 
 /// The kernel's `ucontext`, as words.
@@ -31,9 +32,40 @@ impl Call<'_> {
         ARGUMENTS.map(|register| self.0[REGISTERS + register])
     }
 
+    /// The argument at this index, which the call defines as an address.
+    pub fn pointer(&self, index: usize) -> UserPtr {
+        UserPtr(self.arguments()[index])
+    }
+
     /// Passes the call to the kernel.
     pub fn forward(&self) -> isize {
-        sys::call(self.number(), self.arguments())
+        // SAFETY: the client has made this call, and does not know the library's memory.
+        unsafe { gate::call(self.number(), self.arguments()) }
+    }
+
+    /// Passes `rt_sigaction` to the kernel. The handler will not block these signals.
+    pub fn forward_action(&self, unblocked: u64) -> isize {
+        assert_eq!(self.number(), nr::RT_SIGACTION);
+        let [signal, _, previous, size, ..] = self.arguments();
+        let mut action: Option<Action> = self.pointer(1).read_optional();
+        action.iter_mut().for_each(|action| action[3] &= !unblocked);
+        // SAFETY: these are the client's arguments, with a copy of its action.
+        unsafe { gate::call(nr::RT_SIGACTION, [signal, action.as_ref().map_or(0, gate::input), previous, size]) }
+    }
+
+    /// Passes `fork`, `vfork` or `clone` to the kernel. The child never shares memory, so its parent keeps running.
+    pub fn forward_fork(&mut self) -> isize {
+        const VM_AND_VFORK: usize = 0x4100;
+        let [flags, stack, parent_id, child_id, thread_pointer, _] = match self.number() {
+            nr::CLONE => self.arguments(),
+            _ => [abi::SIGCHLD, 0, 0, 0, 0, 0],
+        };
+        // SAFETY: the addresses are the client's, and the child goes on with a copy of this stack.
+        let child = unsafe { gate::call(nr::CLONE, [flags & !VM_AND_VFORK, 0, parent_id, child_id, thread_pointer]) };
+        if child == 0 && stack != 0 {
+            self.0[RSP] = stack;
+        }
+        child
     }
 
     pub fn signal_mask(&self) -> u64 {
@@ -44,32 +76,31 @@ impl Call<'_> {
         self.0[SIGNAL_MASK] = mask as usize;
     }
 
-    pub fn set_stack(&mut self, stack: usize) {
-        self.0[RSP] = stack;
-    }
-
     /// Keeps the alternate signal stack that is set now, which the return from the handler would undo.
     pub fn keep_alternate_stack(&mut self) {
-        sys::call(nr::SIGALTSTACK, [0, sys::output(&mut self.0[ALTERNATE_STACK..REGISTERS])]);
+        // SAFETY: the kernel writes these three words.
+        unsafe { gate::call(nr::SIGALTSTACK, [0, gate::output(&mut self.0[ALTERNATE_STACK..REGISTERS])]) };
     }
 
     /// Lets the thread return from a signal handler of its own once this one has returned.
     pub fn resume_at_sigreturn(&mut self) {
-        self.0[RIP] = sys::sigreturn();
+        self.0[RIP] = gate::sigreturn();
     }
 
-    /// Prepares a new thread that returns 0 from this call on the given stack. Returns the address to [`switch`] to.
-    pub fn duplicate(&self, stack: usize) -> usize {
+    /// Prepares the thread that this `clone` asks for. It returns 0 from the call, on its own stack.
+    pub fn new_thread(&self) -> Suspended {
         const RED_ZONE: usize = 128;
+        assert_eq!(self.number(), nr::CLONE);
+        let [_, stack, _, _, thread_pointer, _] = self.arguments();
         let mut frame = *self.0;
         (frame[RAX], frame[RSP], frame[FLOATING_POINT]) = (0, stack, 0);
         frame[ALTERNATE_STACK..REGISTERS].copy_from_slice(&[0, SS_DISABLE, 0]);
         let address = (stack - RED_ZONE - size_of::<Words>()) & !15;
-        memory::write(address, frame);
-        // What `overtake_switch` pops: six registers and a return address.
-        let saved = [0, 0, 0, 0, 0, 0, sys::sigreturn()];
-        memory::write(address - size_of_val(&saved), saved);
-        address - size_of_val(&saved)
+        UserPtr(address).write(frame);
+        // The saved stack pointer, and then what `overtake_switch` pops: six registers and a return address.
+        let slot = address - 8 * 8;
+        UserPtr(slot).write([slot + 8, 0, 0, 0, 0, 0, 0, gate::sigreturn()]);
+        Suspended { slot, thread_pointer }
     }
 }
 
@@ -82,8 +113,9 @@ extern "C" fn on_sigsys(_: i32, _: usize, context: *mut Words) {
 /// Installs the handler, which runs with all signals blocked.
 pub fn install_handler() {
     const SIGINFO_AND_RESTORER: usize = 0x0400_0004;
-    let action = [on_sigsys as *const () as usize, SIGINFO_AND_RESTORER, sys::sigreturn(), usize::MAX];
-    sys::call(nr::RT_SIGACTION, [abi::SIGSYS, sys::input(&action), 0, 8]);
+    let action = [on_sigsys as *const () as usize, SIGINFO_AND_RESTORER, gate::sigreturn(), usize::MAX];
+    // SAFETY: the handler has the signature that these flags call for, and the library is never unloaded.
+    unsafe { gate::call(nr::RT_SIGACTION, [abi::SIGSYS, gate::input(&action), 0, 8]) };
 }
 
 global_asm!(
@@ -101,10 +133,34 @@ unsafe extern "C" {
     fn overtake_switch(save: usize, stack: usize);
 }
 
-/// Suspends the running thread, whose stack pointer is stored at `save`, and resumes another.
-pub fn switch(save: usize, stack: usize, thread_pointer: usize) {
-    sys::call(nr::ARCH_PRCTL, [abi::ARCH_SET_FS, thread_pointer]);
-    // SAFETY: `stack` was stored by this routine or prepared by `duplicate`, and its thread has not run since. The
-    // routine preserves the callee-saved registers, and all other state of a thread is in its signal frame.
-    unsafe { overtake_switch(save, stack) }
+/// The right to resume a thread once.
+pub struct Suspended {
+    /// The address, on the thread's own stack, of its stack pointer. That is 0 until the thread has stopped.
+    slot: usize,
+    thread_pointer: usize,
+}
+
+impl Suspended {
+    /// Runs this thread instead of the running one, which is first handed to `keep`.
+    pub fn resume(self, keep: impl FnOnce(Self)) {
+        let (mut saved, thread_pointer) = (0usize, thread_pointer());
+        let slot = gate::output(&mut saved);
+        keep(Self { slot, thread_pointer });
+        let stack: usize = UserPtr(self.slot).read();
+        assert_ne!(stack, 0);
+        // SAFETY: the stack was left by this routine or prepared by `new_thread`, and has not been used since, because
+        // `self` is consumed. The routine preserves the callee-saved registers, and all other state of a thread is in
+        // its signal frame. The library itself has no thread-locals.
+        unsafe {
+            gate::call(nr::ARCH_PRCTL, [abi::ARCH_SET_FS, self.thread_pointer]);
+            overtake_switch(slot, stack);
+        }
+    }
+}
+
+fn thread_pointer() -> usize {
+    let address;
+    // SAFETY: in the ABI for thread-local storage, the first word of a thread's control block is its address.
+    unsafe { asm!("mov {}, fs:0", out(reg) address, options(nostack, readonly, preserves_flags)) };
+    address
 }

@@ -3,7 +3,7 @@
 use std::alloc::{GlobalAlloc, Layout};
 use std::ptr::with_exposed_provenance_mut;
 
-use super::{Global, memory, sys};
+use super::{Global, gate};
 use crate::abi::nr;
 
 const PAGE: usize = 4096;
@@ -22,8 +22,11 @@ fn class(layout: Layout) -> usize {
     layout.size().max(layout.align()).max(16).next_power_of_two().ilog2() as usize
 }
 
-fn release(free: &mut usize, block: usize) {
-    memory::write(block, *free);
+/// # Safety
+/// The block is mapped, unused, and of the size of this list.
+unsafe fn release(free: &mut usize, block: usize) {
+    // SAFETY: every block has room for a word, and is aligned to one.
+    unsafe { with_exposed_provenance_mut::<usize>(block).write(*free) };
     *free = block;
 }
 
@@ -38,17 +41,21 @@ unsafe impl GlobalAlloc for Heap {
             let free = &mut lists[class(layout)];
             if *free == 0 {
                 let len = CHUNK.max(size);
-                let start = sys::call(nr::MMAP, [0, len, READ_WRITE, PRIVATE_ANONYMOUS, usize::MAX, 0]);
+                // SAFETY: the kernel chooses an unused range.
+                let start = unsafe { gate::call(nr::MMAP, [0, len, READ_WRITE, PRIVATE_ANONYMOUS, usize::MAX, 0]) };
                 let start = usize::try_from(start).ok()?;
-                (start..start + len).step_by(size).for_each(|block| release(free, block));
+                // SAFETY: the mapping is new, and its length is a multiple of the size.
+                (start..start + len).step_by(size).for_each(|block| unsafe { release(free, block) });
             }
-            let next = memory::read(*free);
+            // SAFETY: `release` has stored a word in this block.
+            let next = unsafe { with_exposed_provenance_mut::<usize>(*free).read() };
             Some(std::mem::replace(free, next))
         });
         with_exposed_provenance_mut(block.unwrap_or(0))
     }
 
     unsafe fn dealloc(&self, block: *mut u8, layout: Layout) {
-        FREE.with(|lists| release(&mut lists[class(layout)], block.expose_provenance()));
+        // SAFETY: the caller gives up a block that `alloc` returned for this layout.
+        FREE.with(|lists| unsafe { release(&mut lists[class(layout)], block.expose_provenance()) });
     }
 }

@@ -4,58 +4,93 @@ use std::ffi::CStr;
 use std::ptr::{with_exposed_provenance, with_exposed_provenance_mut};
 
 /// A type for which every bit pattern is valid.
-pub trait Plain: Copy {}
+///
+/// # Safety
+/// The type has no padding and no invalid values.
+pub unsafe trait Plain: Copy {}
 
-impl Plain for u8 {}
-impl Plain for u16 {}
-impl Plain for u32 {}
-impl Plain for u64 {}
-impl Plain for i64 {}
-impl Plain for usize {}
-impl<T: Plain, const N: usize> Plain for [T; N] {}
-
-pub fn read<T: Plain>(address: usize) -> T {
-    // SAFETY: the address is readable (see the parent module), and any bytes are a valid `T`.
-    unsafe { with_exposed_provenance::<T>(address).read_unaligned() }
+macro_rules! plain {
+    ($($integer:ty),*) => {$(
+        // SAFETY: it is an integer.
+        unsafe impl Plain for $integer {}
+    )*};
 }
 
-/// Reads through a pointer that may be null.
-pub fn read_optional<T: Plain>(address: usize) -> Option<T> {
-    (address != 0).then(|| read(address))
-}
+plain!(u8, u16, u32, u64, i64, usize);
 
-/// Writes through a pointer, unless it is null.
-pub fn write<T: Plain>(address: usize, value: T) {
-    if address != 0 {
-        // SAFETY: the address is writable (see the parent module), and no reference of the library points to it.
-        unsafe { with_exposed_provenance_mut::<T>(address).write_unaligned(value) }
+// SAFETY: an array adds no padding.
+unsafe impl<T: Plain, const N: usize> Plain for [T; N] {}
+
+/// An address that the client has passed to a system call or to a function of the C library, or null.
+///
+/// The client thereby promises that it is valid for what the call does with it. It cannot know the library's own
+/// memory, so nothing of that is aliased. A bad address ends the client with `SIGSEGV` where the kernel would have
+/// returned `EFAULT`.
+#[derive(Clone, Copy, Default, PartialEq, Eq)]
+#[repr(transparent)]
+pub struct UserPtr(pub(super) usize);
+
+impl UserPtr {
+    pub const NULL: Self = Self(0);
+
+    pub fn is_null(self) -> bool {
+        self == Self::NULL
     }
-}
 
-pub fn read_bytes(address: usize, len: usize) -> Vec<u8> {
-    if len == 0 {
-        return Vec::new();
+    /// The field or element at this offset in bytes.
+    pub fn at(self, offset: usize) -> Self {
+        Self(self.0 + offset)
     }
-    // SAFETY: the range is readable, and no other thread runs during the copy.
-    unsafe { std::slice::from_raw_parts(with_exposed_provenance(address), len) }.to_vec()
-}
 
-pub fn write_bytes(address: usize, bytes: &[u8]) {
-    // SAFETY: the range is writable and belongs to the client, so it does not overlap `bytes`.
-    unsafe { with_exposed_provenance_mut::<u8>(address).copy_from_nonoverlapping(bytes.as_ptr(), bytes.len()) }
-}
-
-/// Reads a C string. A null pointer is an empty one.
-pub fn read_text(address: usize) -> Vec<u8> {
-    if address == 0 {
-        return Vec::new();
+    pub fn read<T: Plain>(self) -> T {
+        // SAFETY: the client promises that the address is readable, and any bytes are a valid `T`.
+        unsafe { with_exposed_provenance::<T>(self.0).read_unaligned() }
     }
-    // SAFETY: the string is readable and terminated.
-    unsafe { CStr::from_ptr(with_exposed_provenance(address)) }.to_bytes().to_vec()
-}
 
-/// Reads an array of pointers up to the null pointer that ends it.
-pub fn read_pointers(address: usize) -> Vec<usize> {
-    let pointers = (0..).map(|at| if address == 0 { 0 } else { read::<usize>(address + 8 * at) });
-    pointers.take_while(|pointer| *pointer != 0).collect()
+    /// Reads a value, unless the pointer is null.
+    pub fn read_optional<T: Plain>(self) -> Option<T> {
+        (!self.is_null()).then(|| self.read())
+    }
+
+    /// Reads a pointer that is part of the client's arguments. Behind a null pointer is a null pointer.
+    pub fn follow(self) -> Self {
+        Self(self.read_optional().unwrap_or(0))
+    }
+
+    /// Writes a value, unless the pointer is null.
+    pub fn write<T: Plain>(self, value: T) {
+        if !self.is_null() {
+            // SAFETY: the client promises that the address is writable, and no reference of the library points to it.
+            unsafe { with_exposed_provenance_mut::<T>(self.0).write_unaligned(value) }
+        }
+    }
+
+    pub fn read_bytes(self, len: usize) -> Vec<u8> {
+        if len == 0 {
+            return Vec::new();
+        }
+        // SAFETY: the client promises that the range is readable, and no other thread runs during the copy.
+        unsafe { std::slice::from_raw_parts(with_exposed_provenance(self.0), len) }.to_vec()
+    }
+
+    pub fn write_bytes(self, bytes: &[u8]) {
+        let start = with_exposed_provenance_mut::<u8>(self.0);
+        // SAFETY: the range is writable and belongs to the client, so it does not overlap `bytes`.
+        unsafe { start.copy_from_nonoverlapping(bytes.as_ptr(), bytes.len()) }
+    }
+
+    /// Reads a C string. A null pointer is an empty one.
+    pub fn read_text(self) -> Vec<u8> {
+        if self.is_null() {
+            return Vec::new();
+        }
+        // SAFETY: the client promises that the string is readable and terminated.
+        unsafe { CStr::from_ptr(with_exposed_provenance(self.0)) }.to_bytes().to_vec()
+    }
+
+    /// Reads an array of C strings up to the null pointer that ends it.
+    pub fn read_texts(self) -> Vec<Vec<u8>> {
+        let texts = (0..).map(|index| self.at(8 * index).follow());
+        texts.take_while(|text| !text.is_null()).map(Self::read_text).collect()
+    }
 }

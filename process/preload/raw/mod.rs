@@ -1,17 +1,20 @@
 //! All unsafe code of the library.
 //!
-//! The other modules pass the client's addresses to [`sys::call`] and [`memory`] as plain integers, as a kernel would
-//! receive them. They pass only addresses that the client gave to a system call for that purpose, or their own buffers.
-//! A bad address ends the client with `SIGSEGV` where the kernel would have returned `EFAULT`.
+//! The other modules reach the client's memory only through a [`UserPtr`], which they cannot create, and the kernel
+//! only through the typed functions of [`sys`] and [`Call`](context::Call). They are trusted in one respect, as a
+//! kernel's handlers are: to use an argument of a system call as that call's manual page describes it.
 #![allow(unsafe_code, reason = "system calls, signal frames and stacks")]
 
 pub mod context;
 mod exports;
+mod gate;
 mod heap;
-pub mod memory;
+mod memory;
 pub mod sys;
 
 use std::cell::RefCell;
+
+pub use self::memory::{Plain, UserPtr};
 
 /// State that only the signal handler uses. A borrow must not span a switch to another thread.
 pub struct Global<T>(RefCell<T>);

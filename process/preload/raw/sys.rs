@@ -1,81 +1,147 @@
-//! The only instructions from which a system call reaches the kernel.
+//! The system calls that the library makes on its own. A result is negative for an error.
 
-use std::arch::{asm, global_asm};
+use std::ffi::{CStr, CString};
 
+use super::UserPtr;
+pub use super::gate::intercept;
+use super::gate::{call, input, output};
 use crate::abi::{self, nr};
 
-global_asm!(
-    ".globl overtake_syscall, overtake_sigreturn, overtake_gate_end",
-    ".hidden overtake_syscall, overtake_sigreturn, overtake_gate_end",
-    "overtake_syscall:",
-    "mov rax, rdi",
-    "mov rdi, [rsi]",
-    "mov rdx, [rsi + 16]",
-    "mov r10, [rsi + 24]",
-    "mov r8, [rsi + 32]",
-    "mov r9, [rsi + 40]",
-    "mov rsi, [rsi + 8]",
-    "syscall",
-    "ret",
-    // Unwinders recognise a signal frame by these two instructions.
-    "overtake_sigreturn:",
-    "mov rax, 15",
-    "syscall",
-    "ud2",
-    "overtake_gate_end:",
-);
-
-unsafe extern "C" {
-    fn overtake_syscall(number: usize, arguments: *const [usize; 6]) -> isize;
-    fn overtake_sigreturn();
-    fn overtake_gate_end();
+/// Defines a function for each row.
+macro_rules! calls {
+    ($($(#[$doc:meta])* fn $name:ident($($parameter:ident: $type:ty),*) = $number:ident($($word:expr),*);)*) => {$(
+        $(#[$doc])*
+        pub fn $name($($parameter: $type),*) -> isize {
+            // SAFETY: where the kernel takes an address, each row passes null, a `UserPtr`, or a reference to integers
+            // with the size that the call expects or is told. No call keeps an address or changes a mapping. A wrong
+            // descriptor only gives an error, because the library owns none through a Rust type.
+            unsafe { call(nr::$number, [$($word),*]) }
+        }
+    )*};
 }
 
-/// Makes a system call. The result is negative for an error.
-pub fn call<const N: usize>(number: usize, arguments: [usize; N]) -> isize {
-    let mut all = [0; 6];
-    all[..N].copy_from_slice(&arguments);
-    // SAFETY: the routine follows the C calling convention. For addresses, see the parent module.
-    unsafe { overtake_syscall(number, &raw const all) }
+/// The commands of `fcntl` that take an integer.
+#[derive(Clone, Copy)]
+pub enum Fcntl {
+    GetCloseOnExec = 1,
+    SetCloseOnExec = 2,
+    GetFlags = 3,
+    SetFlags = 4,
+    SetOwner = 8,
+    SetSignal = 10,
+    Duplicate = 1030,
 }
 
-/// Makes a system call as the client does, so that the handler receives it.
-pub fn trap(number: usize, [first, second]: [usize; 2]) -> isize {
-    let result;
-    // SAFETY: the instruction changes only these registers. For addresses, see the parent module.
-    unsafe {
-        asm!(
-            "syscall",
-            inlateout("rax") number => result, in("rdi") first, in("rsi") second,
-            out("rcx") _, out("r11") _, options(nostack)
-        );
-    }
-    result
+/// The commands of `fcntl` that take a lock without waiting.
+#[derive(Clone, Copy)]
+pub enum Lock {
+    OfProcess = 6,
+    OfOpenFile = 37,
 }
 
-/// The address of code that returns from a signal handler.
-pub fn sigreturn() -> usize {
-    overtake_sigreturn as *const () as usize
+/// Handler, flags, restorer and mask.
+pub type Action = [u64; 4];
+
+const NO_TIME: &[i64; 2] = &[0; 2];
+const SIG_SETMASK: usize = 2;
+const EPOLL_CTL_ADD: usize = 1;
+
+calls! {
+    fn open(directory: usize, path: &CStr, flags: usize, mode: usize) = OPENAT(directory, input(path), flags, mode);
+    fn access(path: &CStr, mode: usize) = ACCESS(input(path), mode);
+    fn fstat(descriptor: usize, stat: &mut [u64; 18]) = FSTAT(descriptor, output(stat));
+    fn readlink(path: &CStr, buffer: &mut [u8]) = READLINK(input(path), output(buffer), buffer.len());
+    fn getdents(directory: usize, buffer: &mut [u8]) = GETDENTS64(directory, output(buffer), buffer.len());
+    fn read(descriptor: usize, buffer: &mut [u8]) = READ(descriptor, output(buffer), buffer.len());
+    fn write(descriptor: usize, bytes: &[u8]) = WRITE(descriptor, input(bytes), bytes.len());
+    fn lseek(descriptor: usize, offset: usize, origin: usize) = LSEEK(descriptor, offset, origin);
+    fn close(descriptor: usize) = CLOSE(descriptor);
+    fn close_range(first: usize, last: usize, flags: usize) = CLOSE_RANGE(first, last, flags);
+    fn dup3(descriptor: usize, number: usize, flags: usize) = DUP3(descriptor, number, flags);
+    fn fcntl(descriptor: usize, command: Fcntl, value: usize) = FCNTL(descriptor, command as usize, value);
+    fn lock_range(descriptor: usize, lock: Lock, range: UserPtr) = FCNTL(descriptor, lock as usize, range.0);
+    fn flock(descriptor: usize, operation: usize) = FLOCK(descriptor, operation);
+    fn pipe(ends: &mut [u32; 2]) = PIPE2(output(ends), 0);
+    fn tee(from: usize, to: usize, len: usize, flags: usize) = TEE(from, to, len, flags);
+    fn eventfd(flags: usize) = EVENTFD2(0, flags);
+
+    fn socketpair(kind: usize, ends: &mut [u32; 2]) = SOCKETPAIR(abi::AF_UNIX, kind, 0, output(ends));
+    fn send(socket: usize, bytes: &[u8], flags: usize) = SENDTO(socket, input(bytes), bytes.len(), flags);
+    fn recv(socket: usize, buffer: &mut [u8], flags: usize) = RECVFROM(socket, output(buffer), buffer.len(), flags);
+    fn shutdown(socket: usize, half: usize) = SHUTDOWN(socket, half);
+    fn get_timeout(socket: usize, option: usize, timeout: &mut [i64; 2]) =
+        GETSOCKOPT(socket, abi::SOL_SOCKET, option, output(timeout), output(&mut 16u32));
+    fn set_timeout(socket: usize, option: usize, timeout: &[i64; 2]) =
+        SETSOCKOPT(socket, abi::SOL_SOCKET, option, input(timeout), 16);
+
+    fn poll_one(entry: &mut [u16; 4]) = POLL(output(entry), 1, 0);
+    fn poll_now(entries: UserPtr, len: usize) = POLL(entries.0, len, 0);
+    fn select_now(count: usize, sets: [UserPtr; 3]) =
+        PSELECT6(count, sets[0].0, sets[1].0, sets[2].0, output(&mut [0i64; 2]), 0);
+    fn epoll_create() = EPOLL_CREATE1(0);
+    fn epoll_add(epoll: usize, descriptor: usize, event: &[u32; 3]) =
+        EPOLL_CTL(epoll, EPOLL_CTL_ADD, descriptor, input(event));
+    fn epoll_now(epoll: usize, events: UserPtr, len: usize) = EPOLL_WAIT(epoll, events.0, len, 0);
+    fn epoll_take(epoll: usize, events: &mut [[u32; 3]]) = EPOLL_WAIT(epoll, output(events), events.len(), 0);
+
+    fn set_signal_mask(mask: u64, previous: &mut u64) = RT_SIGPROCMASK(SIG_SETMASK, input(&mask), output(previous), 8);
+    fn pending_signals(set: &mut u64) = RT_SIGPENDING(output(set), 8);
+    fn signal_action(signal: usize, action: &mut Action) = RT_SIGACTION(signal, 0, output(action), 8);
+    fn take_signal(set: UserPtr, info: UserPtr, size: usize) = RT_SIGTIMEDWAIT(set.0, info.0, input(NO_TIME), size);
+    fn kill(process: usize, signal: usize) = KILL(process, signal);
+    fn tkill(thread: usize, signal: usize) = TKILL(thread, signal);
+
+    fn wait4(process: usize, status: UserPtr, options: usize, usage: UserPtr) =
+        WAIT4(process, status.0, options, usage.0);
+    fn waitid(kind: usize, id: usize, info: UserPtr, options: usize, usage: UserPtr) =
+        WAITID(kind, id, info.0, options, usage.0);
+    fn wait_for_any(options: usize) = WAITID(0, 0, output(&mut [0u64; 16]), options, 0);
+    /// Forks. The new process is a child of this one's parent.
+    fn fork_sibling() = CLONE(abi::CLONE_PARENT | abi::SIGCHLD);
+
+    fn uname(system: &mut [u8; 6 * 65]) = UNAME(output(system));
+    fn gettid() = GETTID();
+    fn getpgid() = GETPGID(0);
+    fn getpriority() = GETPRIORITY(0, 0);
+    fn sched_getparam(parameters: UserPtr) = SCHED_GETPARAM(0, parameters.0);
+    fn sched_getscheduler() = SCHED_GETSCHEDULER(0);
 }
 
-/// Sends every other system call to the handler. `fork` and `exec` undo this.
-pub fn intercept() -> bool {
-    let (start, end) = (overtake_syscall as *const () as usize, overtake_gate_end as *const () as usize);
-    call(nr::PRCTL, [abi::PR_SET_SYSCALL_USER_DISPATCH, 1, start, end - start, 0]) == 0
+/// The bytes as a C string, up to the first zero.
+pub fn text(bytes: impl Into<Vec<u8>>) -> CString {
+    let mut bytes = bytes.into();
+    bytes.truncate(bytes.iter().take_while(|byte| **byte != 0).count());
+    CString::new(bytes).expect("no zero is left")
 }
 
 pub fn exit(code: usize) -> ! {
     loop {
-        call(nr::EXIT_GROUP, [code]);
+        // SAFETY: the call takes no address.
+        unsafe { call(nr::EXIT_GROUP, [code]) };
     }
 }
 
-/// The address of a value for the kernel to read.
-pub fn input<T: ?Sized>(value: &T) -> usize {
-    std::ptr::from_ref(value).cast::<u8>().expose_provenance()
+pub fn execve(path: UserPtr, arguments: UserPtr, variables: &[CString]) -> isize {
+    let variables: Vec<_> = variables.iter().map(|variable| input(&**variable)).chain([0]).collect();
+    // SAFETY: the list ends with null, and its strings outlive the call.
+    unsafe { call(nr::EXECVE, [path.0, arguments.0, input(&variables[..])]) }
 }
 
-/// The address of integers for the kernel to write.
-pub fn output<T: ?Sized>(value: &mut T) -> usize {
-    std::ptr::from_mut(value).cast::<u8>().expose_provenance()
+/// Sends bytes, and a descriptor with them.
+pub fn send_message(socket: usize, bytes: &[u8], descriptor: Option<usize>) -> isize {
+    const SCM_RIGHTS: usize = 1;
+    let (buffer, control) =
+        ([input(bytes), bytes.len()], descriptor.map(|it| [20, SCM_RIGHTS << 32 | abi::SOL_SOCKET, it]));
+    let (address, len) = control.as_ref().map_or((0, 0), |control| (input(control), size_of_val(control)));
+    // SAFETY: the header names one buffer and at most one control message, which outlive the call.
+    unsafe { call(nr::SENDMSG, [socket, input(&[0, 0, input(&buffer), 1, address, len, 0]), abi::MSG_NOSIGNAL]) }
+}
+
+/// Receives bytes, and the descriptor that came with them.
+pub fn receive_message(socket: usize, bytes: &mut [u8]) -> (isize, Option<usize>) {
+    let (buffer, mut control) = ([output(bytes), bytes.len()], [0usize; 3]);
+    let mut message = [0, 0, input(&buffer), 1, output(&mut control), size_of_val(&control), 0];
+    // SAFETY: the header names one buffer and the space for one control message, with their lengths.
+    let result = unsafe { call(nr::RECVMSG, [socket, output(&mut message), 0]) };
+    (result, (control[0] != 0).then_some(control[2] as u32 as usize))
 }
