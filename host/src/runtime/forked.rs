@@ -120,8 +120,8 @@ pub fn run(code: Code, servers: RealServers, system: System) -> ! {
     let pin_select = move || tokio_select::pin(if (system.is_reordered)() { Branch::Last } else { Branch::First });
     // Polling for I/O after each task is the moment to pick the next one.
     let runtime = Builder::new_current_thread().enable_all().event_interval(1).on_thread_unpark(pin_select).build();
-    let (runtime, tasks) = (runtime.expect("tokio's runtime starts"), LocalSet::new());
-    let _reordering = Reordering::begin(&runtime, Pick::Newest).map(|it| it.only_while(system.is_reordered));
+    let (mut runtime, tasks) = (runtime.expect("tokio's runtime starts"), LocalSet::new());
+    let reordering = Reordering { pick: Pick::Newest, applies: system.is_reordered };
     let mut client = std::pin::pin!(async {
         pin_select();
         code(servers.remote_host(Relay(system))).await
@@ -138,7 +138,7 @@ pub fn run(code: Code, servers: RealServers, system: System) -> ! {
         tokio_tasks::reorder();
         poll
     });
-    if let Err(error) = tasks.block_on(&runtime, main) {
+    if let Err(error) = tokio_tasks::block_on(&mut runtime, Some(reordering), tasks.run_until(main)) {
         system.direct(&["error", &error]);
     }
     (system.exit)()

@@ -93,11 +93,11 @@ impl Tasks {
     /// Runs the client's tasks until all are blocked.
     fn run(&mut self, order: Order) -> Result<Quiescent, End> {
         let Self { runtime, main, logs, .. } = self;
-        let runtime = runtime.as_ref().expect("it runs");
+        let runtime = runtime.as_mut().expect("it runs");
         let (mut is_pinned, mut polls, mut overtakes) = (false, 0, 0);
         io::take_nonblocking_polls();
         let logs = tracing_core::dispatcher::set_default(logs);
-        let reordering = order.task.and_then(|pick| Reordering::begin(runtime, pick));
+        let reordering = order.task.map(|pick| Reordering { pick, applies: || true });
         let tasks = poll_fn(|cx| {
             if !std::mem::replace(&mut is_pinned, true) {
                 tokio_select::pin(order.branch);
@@ -116,8 +116,8 @@ impl Tasks {
             poll.map(Err)
         });
         // A library may panic because of what it was refused.
-        let end = catch_unwind(AssertUnwindSafe(|| runtime.block_on(tasks)));
-        drop((reordering, logs));
+        let end = catch_unwind(AssertUnwindSafe(|| tokio_tasks::block_on(runtime, reordering, tasks)));
+        drop(logs);
         // The runtime polls for I/O once for the expired timers, and once more after each task.
         let woke_spuriously = polls == 1 && io::take_nonblocking_polls() == 1;
         if let Some(refusal) = Refusal::take_recorded() {

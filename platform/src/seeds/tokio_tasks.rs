@@ -6,7 +6,6 @@
 
 use std::cell::Cell;
 use std::collections::VecDeque;
-use std::marker::PhantomData;
 use std::ptr::NonNull;
 use std::sync::{Arc, Mutex, OnceLock};
 
@@ -62,32 +61,34 @@ pub fn can_reorder() -> bool {
     LAYOUT.get_or_init(find).is_some()
 }
 
-/// While it exists, [`reorder`] acts on a runtime's queue.
-#[derive(Debug)]
-pub struct Reordering<'a>(PhantomData<(&'a Runtime, *const ())>);
+/// When and how the ready tasks are reordered.
+#[derive(Clone, Copy, Debug)]
+pub struct Reordering {
+    /// The task that goes first.
+    pub pick: Pick,
+    /// Whether the queue is reordered at this moment.
+    pub applies: fn() -> bool,
+}
 
-impl<'a> Reordering<'a> {
-    /// Starts to reorder the tasks of a current-thread runtime that only this thread drives, and that is not running.
-    pub fn begin(runtime: &'a Runtime, pick: Pick) -> Option<Self> {
+/// Runs a future to its end. Meanwhile, [`reorder`] acts on the runtime's queue, if that is a current-thread one.
+///
+/// The runtime is borrowed exclusively, so it can be neither dropped nor driven by another thread.
+pub fn block_on<F: Future>(runtime: &mut Runtime, reordering: Option<Reordering>, future: F) -> F::Output {
+    struct Restore(Option<Active>);
+    impl Drop for Restore {
+        fn drop(&mut self) {
+            ACTIVE.set(self.0);
+        }
+    }
+    let active = reordering.and_then(|Reordering { pick, applies }| {
         let layout = (*LAYOUT.get()?)?;
         let is_current_thread = runtime.handle().runtime_flavor() == tokio::runtime::RuntimeFlavor::CurrentThread;
         let core = Some(words_of(runtime)[layout.core]).filter(|core| is_current_thread && *core != 0)?;
         let queue = (core as *mut u64).wrapping_add(layout.queue).cast();
-        ACTIVE.set(Some(Active { queue, pick, applies: || true, last: (0, None) }));
-        Some(Self(PhantomData))
-    }
-
-    /// Reorders only while the condition holds.
-    pub fn only_while(self, applies: fn() -> bool) -> Self {
-        ACTIVE.set(ACTIVE.get().map(|active| Active { applies, ..active }));
-        self
-    }
-}
-
-impl Drop for Reordering<'_> {
-    fn drop(&mut self) {
-        ACTIVE.set(None);
-    }
+        Some(Active { queue, pick, applies, last: (0, None) })
+    });
+    let _restore = Restore(ACTIVE.replace(active));
+    runtime.block_on(future)
 }
 
 /// Moves the picked task to the front of the queue, and returns the number of ready tasks.
@@ -95,9 +96,9 @@ impl Drop for Reordering<'_> {
 /// The runtime may call this from a task, from a callback, or while it waits for I/O.
 pub fn reorder() -> usize {
     let Some(mut active) = ACTIVE.get().filter(|active| (active.applies)()) else { return 0 };
-    // SAFETY: the core is boxed and lives as long as the runtime, which the `Reordering` borrows. Only this thread
-    // drives it, and tokio holds a reference to the queue only while it pushes or pops. The elements are plain
-    // pointers, and are only permuted.
+    // SAFETY: the core is boxed and lives as long as the runtime, which `block_on` or `find` holds exclusively for as
+    // long as `ACTIVE` is set. tokio holds a reference to the queue only while it pushes or pops. The elements are
+    // plain pointers, and are only permuted. No API promises the queue's type; `find` tests it on a runtime of its own.
     let queue = unsafe { &mut *active.queue };
     if queue.len() > 1 && active.last != (queue.len(), queue.front().copied()) {
         match active.pick {
@@ -181,10 +182,10 @@ mod tests {
     fn the_picked_task_runs_first() {
         assert!(can_reorder());
         for (pick, expected) in [(None, [0, 1, 2]), (Some(Pick::Newest), [2, 0, 1]), (Some(Pick::Second), [1, 0, 2])] {
-            let runtime = Builder::new_current_thread().build().unwrap();
-            let _reordering = pick.map(|pick| Reordering::begin(&runtime, pick).unwrap());
+            let mut runtime = Builder::new_current_thread().build().unwrap();
+            let reordering = pick.map(|pick| Reordering { pick, applies: || true });
             let order = Arc::new(Mutex::new(Vec::new()));
-            runtime.block_on(async {
+            block_on(&mut runtime, reordering, async {
                 let tasks = [0, 1, 2].map(|task| {
                     let order = order.clone();
                     tokio::spawn(async move { order.lock().unwrap().push(task) })
@@ -197,5 +198,20 @@ mod tests {
             });
             assert_eq!(*order.lock().unwrap(), expected);
         }
+    }
+
+    #[test]
+    fn the_queue_is_out_of_reach_after_a_panic() {
+        assert!(can_reorder());
+        let mut runtime = Builder::new_current_thread().build().unwrap();
+        let panics = async {
+            drop(tokio::spawn(async {}));
+            assert_eq!(reorder(), 1);
+            std::panic::resume_unwind(Box::new(7u8))
+        };
+        let reordering = Some(Reordering { pick: Pick::Newest, applies: || true });
+        let run = std::panic::AssertUnwindSafe(|| block_on(&mut runtime, reordering, panics));
+        assert!(std::panic::catch_unwind(run).is_err_and(|payload| payload.is::<u8>()));
+        assert_eq!(reorder(), 0);
     }
 }
