@@ -101,14 +101,38 @@ fn read((at, len): (u64, usize)) -> Option<Vec<u8>> {
     use std::os::unix::fs::FileExt as _;
     use std::sync::LazyLock;
 
-    internal_static! {
-        static MEMORY: LazyLock<Option<File>> = LazyLock::new(|| File::open("/proc/self/mem").ok());
+    fn open() -> Option<File> {
+        File::open("/proc/self/mem").ok()
     }
+    internal_static! {
+        static MEMORY: LazyLock<Option<File>> = LazyLock::new(open);
+    }
+    // The descriptor that a child inherits shows the memory of its parent.
+    let own = crate::fork::is_child().then(open);
     let mut bytes = vec![0; len];
-    MEMORY.as_ref()?.read_exact_at(&mut bytes, at).ok().map(|()| bytes)
+    own.as_ref().unwrap_or_else(|| &MEMORY).as_ref()?.read_exact_at(&mut bytes, at).ok().map(|()| bytes)
 }
 
 #[cfg(not(glibc))]
 fn read(_: (u64, usize)) -> Option<Vec<u8>> {
     None
+}
+
+#[cfg(all(test, glibc, elf))]
+mod tests {
+    use std::sync::atomic::{AtomicU64, Ordering};
+
+    use super::*;
+
+    #[test]
+    fn a_forked_child_reads_its_own_memory() {
+        let value = AtomicU64::new(1);
+        let place = (value.as_ptr() as u64, 8);
+        assert_eq!(words(place), [1]);
+        let changed = || {
+            value.store(2, Ordering::SeqCst);
+            read(place).unwrap()
+        };
+        assert_eq!(crate::fork::in_child(|| (), changed).unwrap(), 2u64.to_ne_bytes());
+    }
 }
