@@ -75,9 +75,14 @@ fn serve(mut writer: PipeWriter, work: &dyn Fn() -> Vec<u8>) -> std::io::Result<
     writer.write_all(&result)
 }
 
+/// Whether this is the child of [`in_child`], as opposed to the parent or the process of a client.
+pub(crate) fn is_disposable() -> bool {
+    HAS_DEADLINE.load(Ordering::Relaxed)
+}
+
 /// Gives the child of [`in_child`] the CPU time for another run. `SIGPROF` ends it after that.
 pub(crate) fn extend_deadline() {
-    if !HAS_DEADLINE.load(Ordering::Relaxed) {
+    if !is_disposable() {
         return;
     }
     let time = |seconds: u8| libc::timeval { tv_sec: seconds.into(), tv_usec: 0 };

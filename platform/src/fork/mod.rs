@@ -12,9 +12,9 @@ use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Mutex, PoisonError, RwLock};
 
 #[cfg(elf)]
-pub(crate) use child::extend_deadline;
-#[cfg(elf)]
 pub use child::{become_child, in_child};
+#[cfg(elf)]
+pub(crate) use child::{extend_deadline, is_disposable};
 #[cfg(not(elf))]
 pub use portable::{become_child, in_child};
 

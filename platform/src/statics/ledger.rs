@@ -4,13 +4,15 @@
 //! repeated in a forked child, where nothing else runs, and the statics that it writes there are *claimed*. A process
 //! with the claimed statics [reset] is one in which no client has run, but which keeps what the test itself has set.
 //!
-//! Only the statics themselves are restored, and not the memory that they point to.
+//! Only the statics themselves are restored, and not the memory that they point to. A client's own process therefore
+//! keeps a static as it is if that pointed into the heap before a client changed it, which leaves a [gap](has_gaps).
+#![allow(unsafe_code, reason = "statics are restored")]
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-use super::snapshot::{append_words, bytes_in, read, write_in_child};
+use super::snapshot::{append_words, bytes_in, may_own_memory, read, write_in_child};
 use super::symbols::CLIENT_STATICS;
 use crate::fork::{self, Unsettled};
 
@@ -103,14 +105,24 @@ impl Ledger {
         suspects
     }
 
-    fn restore(&self, is_wanted: impl Fn(Index, &Entry) -> bool) {
+    /// # Safety
+    /// As for [`write_in_child`], with each wanted entry.
+    unsafe fn restore(&self, is_wanted: impl Fn(Index, &Entry) -> bool) {
         for (index, entry) in self.entries.iter().filter(|(index, entry)| is_wanted(**index, entry)) {
-            write_in_child(&CLIENT_STATICS.of_applications[*index], &entry.original);
+            // SAFETY: the caller's contract is passed on.
+            unsafe { write_in_child(&CLIENT_STATICS.of_applications[*index], &entry.original) };
         }
     }
 }
 
-/// Whether a hosted client in this process may have written a static that is not claimed.
+impl Entry {
+    fn may_dangle(&self, index: Index) -> bool {
+        may_own_memory(&CLIENT_STATICS.of_applications[index], &self.original)
+    }
+}
+
+/// Whether a hosted client in this process may have written a static that is not claimed, or that a client's process
+/// has inherited with those writes.
 pub fn has_gaps() -> bool {
     HAS_GAPS.load(Ordering::Relaxed)
 }
@@ -164,7 +176,9 @@ impl Suspects {
     /// `repeat` returns whether the client has behaved as before. If not, it depends on statics, and gets all of these.
     pub fn settle(mut self, repeat: impl Fn() -> bool) {
         let verdicts = || {
-            ledger().restore(|index, entry| entry.is_claimed && is_state(index) || self.indices.contains(&index));
+            let is_wanted = |index, entry: &Entry| entry.is_claimed && is_state(index) || self.indices.contains(&index);
+            // SAFETY: this is the child of `in_child`.
+            unsafe { ledger().restore(is_wanted) };
             let (has_repeated, ledger) = (repeat(), ledger());
             let is_written = |index: &Index| !has_repeated || contents(*index) != ledger.entries[index].original;
             self.indices.iter().map(|index| is_written(index).into()).collect()
@@ -197,6 +211,15 @@ pub fn lock_for_fork() -> impl Sized {
     (section, ledger)
 }
 
+/// Like [`lock_for_fork`], for a child that calls [`reset_all`].
+pub fn lock_for_client() -> impl Sized {
+    let (section, mut ledger) = (fork::settled(), ledger());
+    ledger.adopt_changes_of_tests();
+    let is_kept = |(index, entry): (&Index, &Entry)| entry.left != entry.original && entry.may_dangle(*index);
+    HAS_GAPS.fetch_or(ledger.entries.iter().any(is_kept), Ordering::Relaxed);
+    (section, ledger)
+}
+
 /// Undoes what clients have written, in a forked child in which no client runs. Libraries also get the same seeds in
 /// each child.
 ///
@@ -206,15 +229,22 @@ pub fn reset_all() {
     /// Above every thread id that the parent has given out.
     const FIRST_COUNT: u64 = 1 << 30;
     for counter in &CLIENT_STATICS.seed_counters {
-        write_in_child(counter, &FIRST_COUNT.to_le_bytes()[..counter.len()]);
+        // SAFETY: a counter owns no memory.
+        unsafe { write_in_child(counter, &FIRST_COUNT.to_le_bytes()[..counter.len()]) };
     }
-    ledger().restore(|_, entry| entry.is_claimed);
+    // SAFETY: these copies own no memory.
+    unsafe { ledger().restore(|index, entry| entry.is_claimed && !entry.may_dangle(index)) };
 }
 
 /// Like [`reset_all`], before a replay of a hosted client. Generators of ids keep their state.
+///
+/// # Panics
+/// Outside the child of [`fork::in_child`].
 pub fn reset() {
+    assert!(fork::is_disposable());
     fork::extend_deadline();
-    ledger().restore(|index, entry| entry.is_claimed && is_state(index));
+    // SAFETY: this is the child of `in_child`.
+    unsafe { ledger().restore(|index, entry| entry.is_claimed && is_state(index)) };
 }
 
 /// Whether a claimed static has changed since [`reset`].

@@ -6,7 +6,7 @@ use std::ops::Range;
 use super::symbols::CLIENT_STATICS;
 use crate::fork::{self, ChildFailed};
 use crate::sandbox::Sandbox;
-use crate::{memory, panics};
+use crate::{elf, memory, panics};
 
 /// The contents of the clients' statics at one moment.
 #[derive(Debug)]
@@ -33,7 +33,9 @@ impl Statics {
         }
         let restore = || {
             fork::extend_deadline();
-            CLIENT_STATICS.all.iter().zip(&self.0).for_each(|(range, bytes)| write_in_child(range, bytes));
+            // SAFETY: this closure exists only in the child of `in_child`, which is discarded.
+            let write = |(range, bytes): (_, &Vec<u8>)| unsafe { write_in_child(range, bytes) };
+            CLIENT_STATICS.all.iter().zip(&self.0).for_each(write);
         };
         let lock = || (sandbox.lock_for_fork(), fork::exclusive());
         let finding = fork::in_child(lock, || check(&restore).unwrap_or_default().into_bytes())?;
@@ -61,10 +63,23 @@ pub(super) fn read(range: &Range<usize>) -> Vec<u8> {
     bytes_in(range, &words)
 }
 
+/// Whether a copy of a static may point into the heap, which lies above the executable.
+pub(super) fn may_own_memory(range: &Range<usize>, bytes: &[u8]) -> bool {
+    const END_OF_USER_SPACE: usize = usize::MAX >> 16;
+    let end_of_executable = elf::segments(|header| header.p_type == libc::PT_LOAD).iter().map(|it| it.end).max();
+    let aligned = bytes.get(range.start.next_multiple_of(size_of::<usize>()) - range.start..).unwrap_or_default();
+    let mut words = aligned.as_chunks().0.iter().copied().map(usize::from_ne_bytes);
+    words.any(|word| (end_of_executable.unwrap_or(0)..END_OF_USER_SPACE).contains(&word))
+}
+
 /// Overwrites a static with an earlier copy, in a forked child that has no other thread.
-pub(super) fn write_in_child(range: &Range<usize>, bytes: &[u8]) {
+///
+/// # Safety
+/// The memory that the copy [may own](may_own_memory) can have been freed since. Either it owns none, or the caller
+/// accepts undefined behaviour in this process: it is a child of [`fork::in_child`], whose client is kept from files
+/// and connections, and whose crash or hang the parent reports.
+pub(super) unsafe fn write_in_child(range: &Range<usize>, bytes: &[u8]) {
     assert!(fork::is_child() && range.len() == bytes.len());
-    // SAFETY: the range is writable and as long as the copy, and no other thread uses it. If a test has put a pointer
-    // into the static and a client has freed that memory since, the child misbehaves, but its parent does not.
+    // SAFETY: the range is writable and as long as the copy, and no other thread uses it.
     unsafe { (range.start as *mut u8).copy_from_nonoverlapping(bytes.as_ptr(), bytes.len()) };
 }
