@@ -5,6 +5,7 @@ use std::sync::atomic::{AtomicBool, AtomicUsize};
 use std::time::{Duration, Instant};
 
 use overtake_sim::program::End;
+use overtake_sim::runner::Allowance;
 
 /// Resource limits. Unlike a scenario's bounds, they are not part of what is proved.
 #[derive(Clone, Debug)]
@@ -51,6 +52,13 @@ impl Limits {
     /// The deadline after which no client is run.
     pub(crate) fn end(&self) -> End {
         End { at: self.time.map(|time| Instant::now() + time), stop: self.stop.clone() }
+    }
+
+    /// Applies the deadline, the stop flag and the memory to the clients of each world that `code` builds on this
+    /// thread, from their start on.
+    #[doc(hidden)]
+    pub fn around<T>(&self, code: impl FnOnce() -> T) -> T {
+        Allowance::new(self.end(), self.memory).around(code)
     }
 }
 

@@ -142,9 +142,10 @@ impl Automaton {
         self.table.fail(error);
     }
 
-    /// Sets the deadline. After it, a step that needs a run fails with [`ProgramError::Stopped`].
+    /// Sets the deadline. After it, a step that needs a run fails with [`ProgramError::Stopped`], and so does one
+    /// whose process is still running.
     pub fn ends(&self, end: End) {
-        let _ = self.table.end.set(end);
+        self.table.allowance.set_end(end);
     }
 
     /// Replays the explored edges to detect nondeterminism and state shared outside the world.

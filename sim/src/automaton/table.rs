@@ -20,7 +20,6 @@ use rustc_hash::{FxBuildHasher, FxHashMap};
 use smallvec::SmallVec;
 
 use self::coalesced_wakeups::Coalesced;
-pub use self::deadline::End;
 pub(crate) use self::tree::Launch;
 use self::tree::{Place, Tree};
 use crate::automaton::bind::{Bind, Item, Merged};
@@ -28,10 +27,11 @@ use crate::automaton::canonical::{Landing, landing, restore, same_marks};
 use crate::client::observation::Obs;
 use crate::client::operations::Disguise;
 use crate::names::{FIRST_SEQ, FIRST_ZXID, Id, PER_CLIENT, VisitIds, slot_of, who};
+pub use crate::runner::allowance::End;
 use crate::runner::history::Naming;
 use crate::runner::history::{History, place_numbers};
 use crate::runner::state::NodeKey;
-use crate::runner::{Profile, RunReport, RunRequest, RunSpec};
+use crate::runner::{Allowance, Profile, RunReport, RunRequest, RunSpec};
 use crate::runner::{Program, ProgramError};
 use crate::stores::HashTable;
 
@@ -164,7 +164,7 @@ pub(super) struct Table {
     /// The initial node of each program, slot and incarnation.
     starts: Mutex<FxHashMap<(u16, usize, u8), Start>>,
     error: OnceLock<ProgramError>,
-    pub end: OnceLock<End>,
+    pub allowance: Allowance,
     bytes: AtomicUsize,
     /// Work done so far.
     pub stats: AutomatonStats,
@@ -196,7 +196,7 @@ impl Table {
             edges: RwLock::default(),
             starts: Mutex::default(),
             error: OnceLock::new(),
-            end: OnceLock::new(),
+            allowance: Allowance::current(),
             bytes: AtomicUsize::new(0),
             stats: AutomatonStats::default(),
         }
@@ -471,7 +471,15 @@ impl Table {
 
     fn request<'a>(&'a self, spec: RunSpec, history: &'a History) -> RunRequest<'a> {
         let (program, hash_table) = (&self.programs[usize::from(spec.program)], self.dht.as_ref());
-        RunRequest { program, spec, history, hash_table, sandbox: &self.sandbox, when_quiescent: &|| () }
+        RunRequest {
+            program,
+            spec,
+            history,
+            hash_table,
+            sandbox: &self.sandbox,
+            allowance: &self.allowance,
+            when_quiescent: &|| (),
+        }
     }
 
     fn intern(&self, key: NodeKey, history: History) -> NodeId {

@@ -11,6 +11,7 @@
 //!
 //! This module is not part of the stable API.
 
+pub(crate) mod allowance;
 mod clockless;
 mod closure;
 pub(crate) mod error;
@@ -30,6 +31,7 @@ mod snapshot;
 pub(crate) mod state;
 mod wakers;
 
+pub use allowance::Allowance;
 pub(crate) use error::ProgramError;
 pub use external::{ProcessSetup, Purpose};
 pub use process::{Input, Process, Reordering};

@@ -13,7 +13,7 @@ use overtake_platform::{Refusal, environment, watchdog};
 use super::executor::Execution;
 use super::history::History;
 use super::hosted::{HostedRunner, entropy};
-use super::{Input, Process, Program, ProgramError, RunReport, RunRequest, RunSpec};
+use super::{Allowance, Input, Process, Program, ProgramError, RunReport, RunRequest, RunSpec};
 use crate::stores::HashTable;
 
 type Batch = (Vec<Input>, usize);
@@ -25,6 +25,7 @@ struct Origin {
     program: Program,
     spec: RunSpec,
     hash_table: Option<Arc<HashTable>>,
+    allowance: Allowance,
     /// The thread is the driver of a process. It shares a cache on purpose, and can kill a client that never yields.
     is_process: bool,
 }
@@ -37,6 +38,7 @@ impl Origin {
             history: &History::default(),
             hash_table: self.hash_table.as_ref(),
             sandbox: &Sandbox::UNUSED,
+            allowance: &self.allowance,
             when_quiescent: &|| (),
         })
     }
@@ -57,7 +59,8 @@ pub(super) struct Parked {
 impl Parked {
     pub fn spawn(runner: &HostedRunner, request: &RunRequest<'_>, is_process: bool) -> Result<Self, ProgramError> {
         let (program, spec, hash_table) = (request.program.clone(), request.spec, request.hash_table.cloned());
-        let origin = Origin { runner: runner.clone(), program, spec, hash_table, is_process };
+        let allowance = request.allowance.clone();
+        let origin = Origin { runner: runner.clone(), program, spec, hash_table, allowance, is_process };
         Self::start(Arc::new(origin)).map_err(|refusal| request.refuse(&refusal))
     }
 
@@ -68,7 +71,9 @@ impl Parked {
             let (origin, progress) = (origin.clone(), progress.clone());
             move || {
                 environment::set_wall_offset(origin.spec.wall_offset.unwrap_or_default());
-                origin.with_request(|request| serve(&origin.runner, request, &batches, &results, &progress));
+                let run =
+                    || origin.with_request(|request| serve(&origin.runner, request, &batches, &results, &progress));
+                origin.allowance.clone().around(run);
             }
         };
         let thread = sandbox::spawn_hosted(origin.spec.perturbation, origin.with_request(entropy), live)?;

@@ -41,7 +41,8 @@ impl<E: fmt::Display> ProgramResult for Result<(), E> {
 /// The closure as a process. All copies of the program share it, and with it the cache of its runs.
 #[derive(Default)]
 struct Forked {
-    runner: OnceLock<Arc<dyn Runner>>,
+    /// One for a closure that has moved by itself, and one for a closure that asks for processes.
+    runners: [OnceLock<Arc<dyn Runner>>; 2],
     /// Whether a run has shown that the closure needs a process.
     is_needed: AtomicBool,
 }
@@ -93,6 +94,12 @@ impl Program {
         Self { fork: self.closure.is_some().then_some(fork), is_in_processes: is_at_once, ..self }
     }
 
+    /// Whether the user has asked for processes, and thereby allows the closure to change files and start programs.
+    #[doc(hidden)]
+    pub fn asks_for_processes(&self) -> bool {
+        self.is_in_processes
+    }
+
     /// Whether it is production code in this executable, on a thread or in a forked process.
     #[doc(hidden)]
     pub fn is_production_closure(&self) -> bool {
@@ -108,7 +115,10 @@ impl Program {
 
     pub(crate) fn runner(&self) -> &dyn Runner {
         match self.fork.filter(|_| self.is_in_processes || self.forked.is_needed.load(Ordering::Relaxed)) {
-            Some(fork) => &**self.forked.runner.get_or_init(|| sandbox::outside(|| fork(self).runner)),
+            Some(fork) => {
+                let runner = &self.forked.runners[usize::from(self.is_in_processes)];
+                &**runner.get_or_init(|| sandbox::outside(|| fork(self).runner))
+            }
             None => &*self.runner,
         }
     }

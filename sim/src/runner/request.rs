@@ -8,7 +8,7 @@ use overtake_platform::refusal::Cause;
 use overtake_platform::sandbox::Sandbox;
 
 use super::history::{History, Naming};
-use super::{Program, ProgramError};
+use super::{Allowance, Program, ProgramError};
 use crate::client::observation::Obs;
 use crate::client::operations::Disguise;
 use crate::stores::HashTable;
@@ -49,6 +49,8 @@ pub struct RunRequest<'a> {
     pub(crate) hash_table: Option<&'a Arc<HashTable>>,
     /// Where a client in this process runs. Heap snapshots are comparable within one sandbox.
     pub(crate) sandbox: &'a Sandbox,
+    /// The limits for a client that is a process.
+    pub(crate) allowance: &'a Allowance,
     /// Called at the end of the history, while a client in this process is still alive.
     pub(crate) when_quiescent: &'a (dyn Fn() + Sync),
 }
@@ -61,6 +63,9 @@ impl RunRequest<'_> {
 
     /// The error that ends the check because of this client, or that restarts it with the client in processes.
     pub fn refuse(&self, refusal: &Refusal) -> ProgramError {
+        if *refusal == Allowance::refusal() {
+            return ProgramError::Stopped;
+        }
         let may_move = refusal.cause == Cause::NeedsProcess && self.spec.wall_offset.is_some();
         let moved = may_move.then(|| self.program.move_to_processes()).flatten();
         moved.unwrap_or_else(|| ProgramError::refused(self.program.name(), refusal))
