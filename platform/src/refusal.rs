@@ -62,6 +62,26 @@ impl Refusal {
         Self::new(Cause::Unsupported, "unsupported operation", evidence, help)
     }
 
+    /// The client was about to change this file.
+    pub fn changes_file(path: &str) -> Self {
+        Self::new(
+            Cause::Unsupported,
+            "client changes a file",
+            format!("the client tried to change {path}, and the file system is not simulated"),
+            "keep that data in memory or on a simulated server",
+        )
+    }
+
+    /// The client was about to start a process.
+    pub fn starts_process() -> Self {
+        Self::new(
+            Cause::Unsupported,
+            "client starts a process",
+            "a child process would run outside the simulation; it was not started",
+            "replace the command with `host.work(\"…\").await` in the checked code",
+        )
+    }
+
     /// The scenario's settings contradict each other.
     pub fn invalid_scenario(evidence: impl Into<String>, help: impl Into<String>) -> Self {
         Self::new(Cause::InvalidScenario, "invalid scenario", evidence, help)

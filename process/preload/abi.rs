@@ -25,6 +25,7 @@ pub mod nr {
     pub const ALARM: usize = 37;
     pub const SETITIMER: usize = 38;
     pub const GETPID: usize = 39;
+    pub const SENDFILE: usize = 40;
     pub const SOCKET: usize = 41;
     pub const CONNECT: usize = 42;
     pub const ACCEPT: usize = 43;
@@ -50,9 +51,14 @@ pub mod nr {
     pub const UNAME: usize = 63;
     pub const FCNTL: usize = 72;
     pub const FLOCK: usize = 73;
+    pub const GETCWD: usize = 79;
     pub const MKDIR: usize = 83;
     pub const READLINK: usize = 89;
     pub const GETTIMEOFDAY: usize = 96;
+    pub const GETUID: usize = 102;
+    pub const GETGID: usize = 104;
+    pub const GETEUID: usize = 107;
+    pub const GETEGID: usize = 108;
     pub const SETPGID: usize = 109;
     pub const GETPPID: usize = 110;
     pub const SETSID: usize = 112;
@@ -75,7 +81,6 @@ pub mod nr {
     pub const FUTEX: usize = 202;
     pub const SCHED_SETAFFINITY: usize = 203;
     pub const SCHED_GETAFFINITY: usize = 204;
-    pub const IO_SETUP: usize = 206;
     pub const GETDENTS64: usize = 217;
     pub const TIMER_CREATE: usize = 222;
     pub const CLOCK_GETTIME: usize = 228;
@@ -86,6 +91,7 @@ pub mod nr {
     pub const TGKILL: usize = 234;
     pub const WAITID: usize = 247;
     pub const OPENAT: usize = 257;
+    pub const NEWFSTATAT: usize = 262;
     pub const PSELECT6: usize = 270;
     pub const PPOLL: usize = 271;
     pub const SET_ROBUST_LIST: usize = 273;
@@ -97,16 +103,10 @@ pub mod nr {
     pub const EPOLL_CREATE1: usize = 291;
     pub const DUP3: usize = 292;
     pub const PIPE2: usize = 293;
-    pub const RECVMMSG: usize = 299;
-    pub const SENDMMSG: usize = 307;
     pub const GETRANDOM: usize = 318;
-    pub const EXECVEAT: usize = 322;
     pub const RSEQ: usize = 334;
-    pub const IO_URING_SETUP: usize = 425;
-    pub const CLONE3: usize = 435;
     pub const CLOSE_RANGE: usize = 436;
     pub const EPOLL_PWAIT2: usize = 441;
-    pub const FUTEX_WAITV: usize = 449;
 }
 
 /// The results of failed system calls.
@@ -117,6 +117,7 @@ pub mod error {
     pub const EBADF: isize = -9;
     pub const EAGAIN: isize = -11;
     pub const EACCES: isize = -13;
+    pub const EEXIST: isize = -17;
     pub const EINVAL: isize = -22;
     pub const ENOSYS: isize = -38;
     pub const EAFNOSUPPORT: isize = -97;
@@ -140,7 +141,9 @@ pub const CLONE_PARENT: usize = 0x8000;
 pub const AT_FDCWD: usize = -100isize as usize;
 pub const O_ACCMODE: usize = 3;
 pub const O_WRONLY: usize = 1;
+pub const O_CREAT: usize = 0o100;
 pub const O_EXCL: usize = 0o200;
+pub const O_TRUNC: usize = 0o1000;
 pub const O_APPEND: usize = 0o2000;
 pub const O_NONBLOCK: usize = 0o4000;
 pub const O_CLOEXEC: usize = 0o200_0000;

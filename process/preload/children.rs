@@ -23,8 +23,15 @@ pub fn remember_preload(environment: UserPtr) {
     LIBRARY.with(|library| library.extend(paths.iter().take_while(|byte| **byte != b':')));
 }
 
+fn refuse_if_confined() {
+    if control::is_confined() {
+        control::refuse(Tag::StartsProcess, []);
+    }
+}
+
 /// `fork`, `vfork`, and `clone` of a process.
 pub fn fork(call: &mut Call<'_>) -> isize {
+    refuse_if_confined();
     let [own_end, checkers_end] = match snapshot::socket_pair(abi::SOCK_STREAM) {
         Ok(ends) => ends,
         Err(error) => return error,
@@ -49,6 +56,7 @@ pub fn fork(call: &mut Call<'_>) -> isize {
 /// Executes a program under this library, whatever environment the client passes.
 pub fn exec(call: &Call<'_>) -> isize {
     const X_OK: usize = 1;
+    refuse_if_confined();
     let [path, arguments, environment] = [0, 1, 2].map(|index| call.pointer(index));
     let access = sys::access(&sys::text(path.read_text()), X_OK);
     if access < 0 {
@@ -56,8 +64,10 @@ pub fn exec(call: &Call<'_>) -> isize {
     }
     const R_OK: usize = 4;
     let library = LIBRARY.with(|library| library.clone());
-    // The loader would only warn, and run the program uncontrolled.
-    if sys::access(&sys::text(&library[..]), R_OK) < 0 {
+    // The loader would run the program uncontrolled: it only warns of a library that it cannot open, and ignores
+    // `LD_PRELOAD` if the real and effective ids differ.
+    let has_two_ids = (sys::getuid(), sys::getgid()) != (sys::geteuid(), sys::getegid());
+    if has_two_ids || sys::access(&sys::text(&library[..]), R_OK) < 0 {
         control::refuse(Tag::Unsupported, "a program that runs as another user");
     }
     network::drain();

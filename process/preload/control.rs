@@ -4,7 +4,7 @@ use crate::abi;
 use crate::abi::error::EINTR;
 use crate::raw::sys::{self, Fcntl};
 use crate::raw::{Global, UserPtr, context};
-use crate::wire::{Frame, HEADER_LEN, NEVER, Tag};
+use crate::wire::{self, Frame, HEADER_LEN, NEVER, Tag};
 use crate::{children, clock, files, identity, network, signals, snapshot, threads};
 
 /// The descriptor of the channel to the checker. It and all higher ones in [`RESERVED`] belong to the library.
@@ -14,6 +14,12 @@ pub const LIFELINE: usize = 767;
 pub const RESERVED: std::ops::Range<usize> = CHANNEL..1024;
 
 static HAS_CONNECTED: Global<bool> = Global::new(false);
+static IS_CONFINED: Global<bool> = Global::new(false);
+
+/// Whether the client must neither change files nor start processes.
+pub fn is_confined() -> bool {
+    IS_CONFINED.with(|it| *it)
+}
 
 pub fn send(frame: &Frame) {
     send_with(frame, None);
@@ -87,7 +93,7 @@ pub fn greet() {
         refuse(Tag::Unsupported, "a kernel without syscall user dispatch (Linux 5.11 or later has it)");
     }
     send(&Frame::new(Tag::Hello, []));
-    let (Frame { words: [seed, wall, has_connected, device, stdout, stderr], .. }, lifeline) = receive();
+    let (Frame { words: [seed, wall, flags, device, stdout, stderr], .. }, lifeline) = receive();
     if let Some(lifeline) = lifeline {
         arm(lifeline);
     }
@@ -95,7 +101,8 @@ pub fn greet() {
     clock::start(wall, seed);
     files::capture(device, [stdout, stderr]);
     threads::keep_only_this_one();
-    HAS_CONNECTED.with(|it| *it = has_connected != 0);
+    HAS_CONNECTED.with(|it| *it = flags & wire::HAS_CONNECTED != 0);
+    IS_CONFINED.with(|it| *it = flags & wire::IS_CONFINED != 0);
     wait_for_turn();
 }
 

@@ -6,7 +6,7 @@ use crate::raw::context::Call;
 use crate::raw::sys::{self, Lock};
 use crate::raw::{Global, Plain, UserPtr};
 use crate::wire::{IS_NEWEST_FIRST, Tag};
-use crate::{children, clock, control, files, futex, identity, network, polling, signals, snapshot, threads};
+use crate::{children, clock, control, files, futex, identity, network, polling, signals, snapshot, syscalls, threads};
 
 const CLONE_THREAD: usize = 0x1_0000;
 const TIMER_ABSTIME: usize = 1;
@@ -36,6 +36,8 @@ pub fn handle(call: &mut Call<'_>) -> isize {
         nr::WRITE | nr::WRITEV => files::write(call),
         nr::OPEN | nr::MKDIR => files::open(call, 0),
         nr::OPENAT => files::open(call, 1),
+        // It could block on anything but files. Callers then fall back to `write`.
+        nr::SENDFILE if files::identify(first).0 != files::Kind::File => EINVAL,
         nr::CLOSE => files::close(call, first),
         nr::DUP2 | nr::DUP3 => files::close(call, second),
         nr::CLOSE_RANGE => files::close_range(call),
@@ -136,10 +138,7 @@ pub fn handle(call: &mut Call<'_>) -> isize {
         nr::MADVISE if third == MADV_DONTFORK => 0,
         nr::MADVISE if third == MADV_WIPEONFORK => EINVAL,
 
-        // Libraries fall back to the calls above.
-        nr::CLONE3 | nr::EXECVEAT | nr::FUTEX_WAITV | nr::IO_SETUP | nr::IO_URING_SETUP => ENOSYS,
-        nr::SENDMMSG | nr::RECVMMSG => ENOSYS,
-        _ => call.forward(),
+        _ => syscalls::forward(call),
     }
 }
 

@@ -10,7 +10,7 @@ use crate::raw::sys::{self, Fcntl, Lock};
 use crate::raw::{Global, UserPtr};
 use crate::threads::{self, Ended};
 use crate::wire::{Frame, Tag};
-use crate::{clock, identity, network};
+use crate::{clock, identity, network, paths};
 
 /// Files in which a runtime shares state with other processes. It works without them.
 const SHARED_STATE: [&[u8]; 2] = [b"hsperfdata_", b"/var/lib/libuuid/"];
@@ -81,10 +81,16 @@ pub fn open(call: &Call<'_>, at: usize) -> isize {
     }
     let own = || format!("/proc/{}/", identity::process_id());
     let rest = path.starts_with(b"/proc/").then(|| path.strip_prefix(own().as_bytes())).flatten();
-    let result = match rest.filter(|_| call.number() != nr::MKDIR) {
+    let make = || match rest.filter(|_| call.number() != nr::MKDIR) {
         Some(rest) => sys::open(abi::AT_FDCWD, &sys::text([b"/proc/self/", rest].concat()), arguments[at + 1], 0),
         None => call.forward(),
     };
+    let name = match call.number() {
+        nr::MKDIR => "mkdir",
+        nr::OPEN => "open",
+        _ => "openat",
+    };
+    let result = paths::watch(name, call, make);
     let contains = |part: &[u8]| path.windows(part.len()).any(|it| it == part);
     let is_new = result >= 0 && (call.number() == nr::MKDIR || arguments[at + 1] & abi::O_EXCL != 0);
     // A cache is meant to stay.

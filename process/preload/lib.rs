@@ -19,10 +19,12 @@ mod files;
 mod futex;
 mod identity;
 mod network;
+mod paths;
 mod polling;
 mod raw;
 mod signals;
 mod snapshot;
+mod syscalls;
 mod threads;
 #[path = "../src/wire.rs"]
 mod wire;

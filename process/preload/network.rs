@@ -11,7 +11,7 @@ use crate::raw::context::Call;
 use crate::raw::sys::{self, Fcntl};
 use crate::raw::{Global, UserPtr};
 use crate::wire::{Frame, Tag};
-use crate::{files, snapshot};
+use crate::{files, snapshot, syscalls};
 
 /// A system call of the library's own: whether a host name means this machine.
 pub const RESOLVE: usize = 0x4F56;
@@ -136,7 +136,7 @@ pub fn resolve(name: UserPtr) -> isize {
 
 /// `bind` and `listen` succeed without effect.
 pub fn bind(call: &Call<'_>) -> isize {
-    with_socket(call.arguments()[0], |_| 0).unwrap_or_else(|| call.forward())
+    with_socket(call.arguments()[0], |_| 0).unwrap_or_else(|| syscalls::forward(call))
 }
 
 /// `getsockname` and `getpeername`.

@@ -9,13 +9,13 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 use std::time::{Duration, Instant};
 
 use overtake_platform::Refusal;
-use overtake_platform::refusal::Cause;
-use overtake_sim::runner::{ProcessSetup, Purpose};
+use overtake_sim::runner::{Allowance, ProcessSetup, Purpose};
 
-use crate::Command;
-use crate::instance::{Instance, Launch, reap_dying, refusals};
+use crate::contention::{Contention, Run};
+use crate::instance::{Instance, Launch, Limits, reap_dying, refusals};
 use crate::parking::{self, Share};
 use crate::turn::{Reaction, Rest, Turn};
+use crate::{Command, Role};
 
 /// A snapshot is kept where the turns since the last one took this many times as long as a copy.
 const SNAPSHOT_FACTOR: u32 = 6;
@@ -71,11 +71,12 @@ struct Tree {
 pub struct Cache {
     pub command: Command,
     tree: Mutex<Tree>,
+    contention: Contention,
 }
 
 impl Cache {
     pub fn new(command: Command) -> Arc<Self> {
-        let cache = Arc::new(Self { command, tree: Mutex::default() });
+        let cache = Arc::new(Self { command, tree: Mutex::default(), contention: Contention::default() });
         let mut caches = CACHES.lock().unwrap_or_else(PoisonError::into_inner);
         caches.retain(|cache| cache.strong_count() > 0);
         caches.push(Arc::downgrade(&cache));
@@ -102,6 +103,7 @@ impl Drop for Cache {
     fn drop(&mut self) {
         self.tree().parked.clear();
         reap_dying();
+        self.contention.clean_up();
     }
 }
 
@@ -111,9 +113,11 @@ pub struct Cursor {
     launch: Launch,
     lane: Lane,
     node: NodeId,
+    allowance: Allowance,
 }
 
 impl Cursor {
+    /// Must be called on the thread of the driver.
     pub fn new(cache: Arc<Cache>, launch: Launch, setup: ProcessSetup) -> Self {
         let mut tree = cache.tree();
         let is_repetition = setup.purpose == Purpose::Repetition;
@@ -127,7 +131,7 @@ impl Cursor {
             tree.nodes.push(Node { edge: None, children: HashMap::new() });
         }
         drop(tree);
-        Self { cache, launch, lane, node }
+        Self { cache, launch, lane, node, allowance: Allowance::current() }
     }
 
     /// Gives the client its next turn.
@@ -137,8 +141,46 @@ impl Cursor {
         let key = (if is_root { (Purpose::Search, 0) } else { self.lane }, turn);
         let known = tree.nodes[self.node].children.get(&key).copied();
         drop(tree);
-        self.node = known.map_or_else(|| self.grow(key, is_root), Ok)?;
+        self.node =
+            known.map_or_else(|| self.grow(key, is_root), Ok).inspect_err(|_| self.cache.contention.clean_up())?;
         Ok(self.cache.tree().edge(self.node).reaction.clone())
+    }
+
+    /// The bytes that the client may occupy. A command is told them, and a closure gets half of its check's.
+    fn memory(&self) -> usize {
+        let Command { closure, memory, .. } = &self.cache.command;
+        self.allowance.memory().filter(|_| closure.is_some()).map_or(*memory, |all| all / 2)
+    }
+
+    fn limits(&self) -> Limits {
+        Limits::new(self.allowance.clone(), self.memory())
+    }
+
+    fn start(&self, launch: &Launch) -> Result<Instance, Refusal> {
+        Ok(Instance::start(&self.cache.command, launch)?.within(self.limits()))
+    }
+
+    /// Fails if a new turn shows that the clients coordinate through files. Other roles run alone.
+    fn review(&self, instance: &Instance, turn: &Turn, reaction: &Arc<Reaction>) -> Result<(), Refusal> {
+        if self.cache.command.role != Role::Client {
+            return Ok(());
+        }
+        let history = || {
+            let tree = self.cache.tree();
+            let edge = |node: NodeId| tree.nodes[node].edge.as_ref();
+            let earlier = std::iter::successors(edge(self.node), |later| edge(later.parent));
+            let mut history = vec![(turn.clone(), reaction.clone())];
+            history.extend(earlier.map(|edge| (edge.turn.clone(), edge.reaction.clone())));
+            history.reverse();
+            history
+        };
+        self.cache.contention.review(&Run {
+            launch: &self.launch,
+            paths: instance.paths(),
+            has_exited: matches!(reaction.rest, Rest::Exited(_)),
+            history: &history,
+            start: &|launch| self.start(launch),
+        })
     }
 
     /// The tree is not locked during a turn, so that other cursors can run their processes meanwhile.
@@ -150,6 +192,7 @@ impl Cursor {
         {
             return Err(refusals::never_connected(result, &reaction.log));
         }
+        self.review(&instance, &key.1, &reaction)?;
         let bytes = (!matches!(reaction.rest, Rest::Exited(_))).then(|| instance.memory());
         let mut tree = self.cache.tree();
         if let Some(known) = tree.nodes[self.node].children.get(&key).copied() {
@@ -159,7 +202,7 @@ impl Cursor {
         tree.nodes.push(Node { edge: Some(edge), children: HashMap::new() });
         tree.nodes[self.node].children.insert(key, child);
         if let Some(bytes) = bytes {
-            tree.park(child, (instance, bytes), cost, false, self.cache.command.memory)?;
+            tree.park(child, (instance, bytes), cost, false, self.memory())?;
         }
         Ok(child)
     }
@@ -174,8 +217,10 @@ impl Cursor {
             }
         };
         drop(tree);
-        let start = || Instance::start(&self.cache.command, &self.launch).map(|new| (new, Duration::ZERO));
-        let (mut instance, mut cost) = found.map_or_else(start, Ok)?;
+        let (mut instance, mut cost) = match found {
+            Some((parked, cost)) => (parked.within(self.limits()), cost),
+            None => (self.start(&self.launch)?, Duration::ZERO),
+        };
         loop {
             let mut tree = self.cache.tree();
             if cost > SNAPSHOT_FACTOR * tree.copy_cost.unwrap_or_default()
@@ -183,7 +228,7 @@ impl Cursor {
             {
                 let mut original = std::mem::replace(&mut instance, copy);
                 let bytes = original.memory();
-                tree.park(at, (original, bytes), std::mem::take(&mut cost), true, self.cache.command.memory)?;
+                tree.park(at, (original, bytes), std::mem::take(&mut cost), true, self.memory())?;
             }
             drop(tree);
             let Some((next, turn)) = path.pop() else { return Ok((instance, cost)) };
@@ -233,8 +278,7 @@ impl Tree {
         memory: usize,
     ) -> Result<(), Refusal> {
         if bytes > memory {
-            let evidence = format!("a client occupies {} MiB, and {} MiB are left for it", bytes >> 20, memory >> 20);
-            return Err(Refusal::limit(evidence, "raise `--memory`"));
+            return Err(refusals::out_of_memory(bytes, memory));
         }
         let new = Parked { instance, is_snapshot, cost, _share: Share::new(bytes), worth: self.inflation + cost };
         self.last_parked = Some(Instant::now());
@@ -265,11 +309,6 @@ impl Tree {
         lines.reverse();
         lines.push(format!("{}; the first run {}", last.turn, last.reaction));
         lines.push(format!("the second run {second}"));
-        Refusal::new(
-            Cause::Unsupported,
-            "process is not deterministic",
-            lines.join("\n"),
-            "keep state only on the servers: a file that one run changes must not affect another",
-        )
+        refusals::not_deterministic(lines.join("\n"))
     }
 }

@@ -7,6 +7,8 @@
 #[cfg(supported)]
 mod cache;
 #[cfg(supported)]
+mod contention;
+#[cfg(supported)]
 mod driver;
 #[cfg(supported)]
 mod instance;
@@ -46,7 +48,7 @@ pub struct Command {
     pub directory: PathBuf,
     /// Variables that are added to the checker's own environment.
     pub environment: Vec<(String, String)>,
-    /// The bytes of memory that the parked processes of all commands may occupy while this one runs.
+    /// The bytes of memory that one client may occupy, and so may the parked processes of all commands together.
     pub memory: usize,
     /// What it is for.
     pub role: Role,
@@ -55,7 +57,12 @@ pub struct Command {
 }
 
 #[derive(Clone)]
-struct Closure(#[cfg_attr(not(supported), expect(dead_code))] Arc<dyn Fn(Context) -> Ends + Send + Sync>);
+#[cfg_attr(not(supported), expect(dead_code))]
+struct Closure {
+    code: Arc<dyn Fn(Context) -> Ends + Send + Sync>,
+    /// It has moved into a process by itself, so it may do no more to the machine than on a thread.
+    is_confined: bool,
+}
 
 impl std::fmt::Debug for Closure {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
@@ -69,7 +76,8 @@ pub fn forked(program: &Program) -> Program {
     // The child relies on what this finds out about tokio. A failure leaves `select!` random, which replays expose.
     let _ = overtake_platform::self_test::for_hosted();
     overtake_platform::self_test::reorders_tasks();
-    Command { closure: Some(Closure(Arc::new(code))), ..Command::new([program.name()]) }.into_program()
+    let closure = Closure { code: Arc::new(code), is_confined: !program.asks_for_processes() };
+    Command { closure: Some(closure), ..Command::new([program.name()]) }.into_program()
 }
 
 /// The part that a command has in its scenario.

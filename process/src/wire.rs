@@ -10,13 +10,38 @@ pub const NEVER: u64 = u64::MAX;
 /// The number of a system call that only the library has. It returns whether the newest thread runs first.
 pub const IS_NEWEST_FIRST: usize = 0x4F57;
 
+/// A flag of `Welcome`: the client has connected before.
+pub const HAS_CONNECTED: u64 = 1;
+/// A flag of `Welcome`: the client must neither change files nor start processes.
+pub const IS_CONFINED: u64 = 2;
+
+/// What a system call has done with a path, or found out about it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Access {
+    /// A call such as `stat` has found it.
+    Found,
+    /// A call that needs it has not found it.
+    Missed,
+    /// It existed, and was opened or changed.
+    Used,
+    /// It was created by a call that would also have succeeded if it had existed.
+    Created,
+    /// It was created by a call that fails if it exists, such as `mkdir` or `open` with `O_EXCL`.
+    Claimed,
+    /// Such a call has failed.
+    NotClaimed,
+    Removed,
+    /// A removal has not found it.
+    NotRemoved,
+}
+
 /// The kind of a frame. Its words are listed in order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Tag {
     /// From a process that was just executed or forked.
     Hello,
-    /// The reply: seed, wall clock at the client's start in milliseconds, whether the client has connected before, and
-    /// the device and inodes of standard output and error. The first process also gets the lifeline's descriptor.
+    /// The reply: seed, wall clock at the client's start in milliseconds, flags, and the device and inodes of
+    /// standard output and error. The first process also gets the lifeline's descriptor.
     Welcome,
     /// To a process: milliseconds since the client's start, and whether the newest thread runs first.
     Resume,
@@ -43,10 +68,16 @@ pub enum Tag {
     Unreachable,
     /// From a process, with the name of something that is not simulated.
     Unsupported,
+    /// From a process: an [`Access`], with the absolute path.
+    Path,
+    /// From a confined process, with the path that it was about to change.
+    ChangesFile,
+    /// From a confined process that was about to fork or to execute a program.
+    StartsProcess,
 }
 
 impl Tag {
-    const ALL: [Self; 14] = [
+    const ALL: [Self; 17] = [
         Self::Hello,
         Self::Welcome,
         Self::Resume,
@@ -61,6 +92,9 @@ impl Tag {
         Self::Copied,
         Self::Unreachable,
         Self::Unsupported,
+        Self::Path,
+        Self::ChangesFile,
+        Self::StartsProcess,
     ];
 }
 

@@ -3,6 +3,7 @@
 
 mod addresses;
 mod bad_input;
+mod confined;
 mod final_data;
 mod in_processes;
 mod machine;

@@ -6,18 +6,11 @@ use libc::{AT_FDCWD, O_LARGEFILE, c_char, c_int, mode_t};
 
 use super::{descriptors, refuse};
 use crate::allocator::arena;
-use crate::refusal::{Cause, Refusal};
+use crate::refusal::Refusal;
 
 fn refusal(path: &CStr) -> Option<Refusal> {
     let path = path.to_string_lossy();
-    (!matches!(&*path, "/dev/null" | "/dev/stdout" | "/dev/stderr")).then(|| {
-        Refusal::new(
-            Cause::Unsupported,
-            "client changes a file",
-            format!("the client tried to change {path}, and the file system is not simulated"),
-            "keep that data in memory or on a simulated server",
-        )
-    })
+    (!matches!(&*path, "/dev/null" | "/dev/stdout" | "/dev/stderr")).then(|| Refusal::changes_file(&path))
 }
 
 fn writes(flags: c_int) -> bool {
@@ -59,6 +52,7 @@ hooks! {
     openat(at: c_int, path: Path, flags: c_int, mode: mode_t) changes path if writes(flags)
         => SYS_openat(at, path, flags, mode);
     mkdir(path: Path, mode: mode_t) changes path => SYS_mkdirat(AT_FDCWD, path, mode);
+    chmod(path: Path, mode: mode_t) changes path => SYS_fchmodat(AT_FDCWD, path, mode);
     rmdir(path: Path) changes path => SYS_unlinkat(AT_FDCWD, path, libc::AT_REMOVEDIR);
     unlink(path: Path) changes path => SYS_unlinkat(AT_FDCWD, path, 0);
     unlinkat(at: c_int, path: Path, flags: c_int) changes path => SYS_unlinkat(at, path, flags);

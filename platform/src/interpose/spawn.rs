@@ -18,18 +18,9 @@ fn thread() -> Refusal {
     )
 }
 
-fn process() -> Refusal {
-    Refusal::new(
-        Cause::Unsupported,
-        "client starts a process",
-        "a child process would run outside the simulation; it was not started",
-        "replace the command with `host.work(\"…\").await` in the checked code",
-    )
-}
-
 /// Defines hooks that forward to the C library's own function. `$error` turns an error number into the return value.
 macro_rules! hooks {
-    ($($name:ident($($arg:ident),*) => $refusal:ident, $error:path;)*) => {
+    ($($name:ident($($arg:ident),*) => $refusal:path, $error:path;)*) => {
         pub const HOOKS: &[*const ()] = &[$($name as _),*];
         $(
             #[unsafe(no_mangle)]
@@ -55,7 +46,7 @@ macro_rules! hooks {
 
 hooks! {
     pthread_create(handle, attributes, start, argument) => thread, std::convert::identity;
-    posix_spawn(pid, path, actions, attributes, argv, envp) => process, std::convert::identity;
-    posix_spawnp(pid, file, actions, attributes, argv, envp) => process, std::convert::identity;
-    fork() => process, fail;
+    posix_spawn(pid, path, actions, attributes, argv, envp) => Refusal::starts_process, std::convert::identity;
+    posix_spawnp(pid, file, actions, attributes, argv, envp) => Refusal::starts_process, std::convert::identity;
+    fork() => Refusal::starts_process, fail;
 }

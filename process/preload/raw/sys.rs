@@ -49,8 +49,11 @@ const EPOLL_CTL_ADD: usize = 1;
 calls! {
     fn open(directory: usize, path: &CStr, flags: usize, mode: usize) = OPENAT(directory, input(path), flags, mode);
     fn access(path: &CStr, mode: usize) = ACCESS(input(path), mode);
+    fn stat(directory: usize, path: &CStr, stat: &mut [u64; 18], flags: usize) =
+        NEWFSTATAT(directory, input(path), output(stat), flags);
     fn fstat(descriptor: usize, stat: &mut [u64; 18]) = FSTAT(descriptor, output(stat));
     fn readlink(path: &CStr, buffer: &mut [u8]) = READLINK(input(path), output(buffer), buffer.len());
+    fn getcwd(buffer: &mut [u8]) = GETCWD(output(buffer), buffer.len());
     fn getdents(directory: usize, buffer: &mut [u8]) = GETDENTS64(directory, output(buffer), buffer.len());
     fn read(descriptor: usize, buffer: &mut [u8]) = READ(descriptor, output(buffer), buffer.len());
     fn write(descriptor: usize, bytes: &[u8]) = WRITE(descriptor, input(bytes), bytes.len());
@@ -102,6 +105,10 @@ calls! {
     fn uname(system: &mut [u8; 6 * 65]) = UNAME(output(system));
     fn gettid() = GETTID();
     fn getpgid() = GETPGID(0);
+    fn getuid() = GETUID();
+    fn geteuid() = GETEUID();
+    fn getgid() = GETGID();
+    fn getegid() = GETEGID();
     fn getpriority() = GETPRIORITY(0, 0);
     fn sched_getparam(parameters: UserPtr) = SCHED_GETPARAM(0, parameters.0);
     fn sched_getscheduler() = SCHED_GETSCHEDULER(0);

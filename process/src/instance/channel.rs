@@ -15,7 +15,7 @@ use rustix::net::{
 use crate::wire::{Frame, HEADER_LEN};
 
 /// How often a receiver that waits gets control.
-pub const TICK: Duration = Duration::from_secs(1);
+pub const TICK: Duration = Duration::from_millis(50);
 
 pub struct Channel(OwnedFd);
 

@@ -95,6 +95,15 @@ pub fn cpu_time(id: Pid) -> Duration {
 pub fn memory(id: Pid) -> usize {
     /// Page tables and the kernel's other records.
     const OVERHEAD: usize = 512 << 10;
-    let kibibytes = |text: &str| text.split_once("Pss_Anon:")?.1.split_whitespace().next()?.parse::<usize>().ok();
-    OVERHEAD + 1024 * kibibytes(&read(id, "smaps_rollup")).unwrap_or(0)
+    OVERHEAD + sum_of(&read(id, "smaps_rollup"), ["Pss_Anon:", "Pss_Shmem:"])
+}
+
+/// An upper bound on the pages that [`memory`] counts, which is much cheaper to get.
+pub fn resident(id: Pid) -> usize {
+    sum_of(&read(id, "status"), ["RssAnon:", "RssShmem:"])
+}
+
+fn sum_of(text: &str, labels: [&str; 2]) -> usize {
+    let kibibytes = |label| text.split_once(label)?.1.split_whitespace().next()?.parse::<usize>().ok();
+    1024 * labels.into_iter().filter_map(kibibytes).sum::<usize>()
 }

@@ -18,6 +18,9 @@ use super::refusals::cannot_run;
 /// The kernel follows no more interpreters of scripts.
 const MAX_INTERPRETERS: usize = 5;
 
+/// The dynamic loader that the ABI prescribes.
+const USUAL_LOADER: &str = "/lib64/ld-linux-x86-64.so.2";
+
 /// Finds a program as a shell would.
 pub fn find(program: &OsStr, directory: &Path, search_path: &OsStr) -> Result<PathBuf, Refusal> {
     let (candidates, place) = match program.as_bytes().contains(&b'/') {
@@ -32,8 +35,9 @@ pub fn find(program: &OsStr, directory: &Path, search_path: &OsStr) -> Result<Pa
     })
 }
 
-/// Inspects the program, or the interpreter of a script. Relative paths start at `directory`.
-pub fn inspect(program: &Path, directory: &Path) -> Result<(), Refusal> {
+/// Inspects the program, or the interpreter of a script, and returns its dynamic loader. Relative paths start at
+/// `directory`.
+pub fn inspect(program: &Path, directory: &Path) -> Result<PathBuf, Refusal> {
     let mut path = program.to_owned();
     for _ in 0..MAX_INTERPRETERS {
         let refuse = |what: &str| {
@@ -57,15 +61,16 @@ pub fn inspect(program: &Path, directory: &Path) -> Result<(), Refusal> {
         } else if rustix::fs::fgetxattr(&file, "security.capability", &mut [0u8; 64][..]).is_ok() {
             return Err(refuse("has file capabilities"));
         } else if start.starts_with(b"\x7fELF") {
-            return obstacle(file).unwrap_or(Some("is not a 64-bit program")).map_or(Ok(()), |what| Err(refuse(what)));
+            return loader(file).unwrap_or(Err("is not a 64-bit program")).map_err(refuse);
         } else {
             break;
         }
     }
-    Ok(())
+    Ok(USUAL_LOADER.into())
 }
 
-fn obstacle(file: File) -> Result<Option<&'static str>, Error> {
+/// The loader of an ELF file, or why it would not preload the library.
+fn loader(file: File) -> Result<Result<PathBuf, &'static str>, Error> {
     let data = &ReadCache::new(file);
     let header = FileHeader64::<Endianness>::parse(data)?;
     let (endian, mut loader) = (header.endian()?, None);
@@ -74,12 +79,13 @@ fn obstacle(file: File) -> Result<Option<&'static str>, Error> {
         if let Ok(Some(mut notes)) = segment.notes(endian, data)
             && std::iter::from_fn(|| notes.next().ok()?).any(|note| note.name() == b"Go")
         {
-            return Ok(Some("is a Go program"));
+            return Ok(Err("is a Go program"));
         }
     }
     Ok(match loader.map(String::from_utf8_lossy) {
-        _ if header.e_machine(endian) != EM_X86_64 => Some("is for another processor"),
-        None => Some("is statically linked"),
-        Some(loader) => (!loader.contains("ld-linux")).then_some("does not use glibc"),
+        _ if header.e_machine(endian) != EM_X86_64 => Err("is for another processor"),
+        None => Err("is statically linked"),
+        Some(loader) if loader.contains("ld-linux") => Ok(loader.as_ref().into()),
+        Some(_) => Err("does not use glibc"),
     })
 }

@@ -61,20 +61,24 @@ fn servers(launch: &Launch) -> RealServers {
 pub fn spawn(closure: &Closure, launch: &Launch, library: &str, streams: [OwnedFd; 3]) -> io::Result<Child> {
     let (library, servers) = (CString::new(library)?, servers(launch));
     let fork = || {
-        let ((mut detached, writer), locks) = (io::pipe()?, ledger::lock_for_fork());
-        // SAFETY: the parent is unaffected. The child has only this thread, so it blocks on a lock that another one
-        // holds now. The C library resets its own locks, and such a hang differs from the replay that verifies it.
+        let ((mut detached, writer), locks) = (io::pipe()?, ledger::lock_for_client());
+        // SAFETY: the parent is unaffected. POSIX allows the child only async-signal-safe calls, and this one relies on
+        // glibc instead, which resets the locks of `malloc` and the loader. No hosted client runs during the fork. Data
+        // that another thread was changing stays behind that thread's lock, so the child blocks instead of reading it.
+        // The parent waits without a limit only for `isolate`, which takes no lock. `Patience` reports a later hang
+        // before the greeting, and a hang after it differs from the replay that verifies the run.
         match unsafe { libc::fork() } {
             0 => {
                 // SAFETY: this is the child, and it exits when the closure ends.
                 unsafe { become_child() };
                 drop(locks);
+                let sockets = isolate(&streams);
                 ledger::reset_all();
-                attach(&library, &streams);
-                // What `attach` allocates depends on the parent's descriptors.
+                attach(&library, &sockets);
+                // What `isolate` allocates depends on the parent's descriptors.
                 fixed_heap::start(launch.seed);
                 let code: Code = Box::new({
-                    let closure = closure.0.clone();
+                    let closure = closure.code.clone();
                     move |ctx| closure(ctx)
                 });
                 forked::run(code, servers, System { print, log, is_reordered, exit: || exit_with(0) })
@@ -93,19 +97,27 @@ pub fn spawn(closure: &Closure, launch: &Launch, library: &str, streams: [OwnedF
     })
 }
 
-/// Leaves the child with only these descriptors, and loads the library, whose constructor takes control.
-fn attach(library: &CString, streams: &[OwnedFd; 3]) {
-    let sockets: Vec<_> = (3..MAX_STAND_IN).filter(|number| is_nonblocking_socket(*number)).collect();
-    // SAFETY: the strings are terminated, and no other thread reads the environment. The child exits without returning
-    // to the parent's code, so the owners of the closed descriptors are never dropped.
-    let is_attached = unsafe {
+/// Leaves the child with only these descriptors. Returns the numbers of the sockets that need a stand-in.
+fn isolate(streams: &[OwnedFd; 3]) -> Vec<RawFd> {
+    let sockets = (3..MAX_STAND_IN).filter(|number| is_nonblocking_socket(*number)).collect();
+    // SAFETY: the child exits without returning to the parent's code, so the owners of the closed descriptors are never
+    // dropped.
+    let is_isolated = unsafe {
         streams.iter().zip(0..).all(|(stream, number)| libc::dup2(stream.as_raw_fd(), number) == number)
             && libc::syscall(libc::SYS_close_range, 3, u32::MAX, 0) == 0
             && libc::setpgid(0, 0) == 0
-            && libc::setenv(c"LD_PRELOAD".as_ptr(), library.as_ptr(), 1) == 0
+    };
+    if is_isolated { sockets } else { exit_with(127) }
+}
+
+/// Loads the library, whose constructor takes control.
+fn attach(library: &CString, sockets: &[RawFd]) {
+    // SAFETY: the strings are terminated, and the child has no other thread that could read the environment.
+    let is_attached = unsafe {
+        libc::setenv(c"LD_PRELOAD".as_ptr(), library.as_ptr(), 1) == 0
             && !libc::dlopen(library.as_ptr(), libc::RTLD_NOW).is_null()
     };
-    if !is_attached || stand_in_for(&sockets).is_err() {
+    if !is_attached || stand_in_for(sockets).is_err() {
         exit_with(127);
     }
 }

@@ -5,7 +5,9 @@ mod child;
 mod executable;
 mod fork;
 mod layout;
+pub mod paths;
 mod patience;
+mod probe;
 pub mod refusals;
 mod start;
 
@@ -17,21 +19,24 @@ use std::path::Path;
 use std::sync::Arc;
 
 use overtake_platform::Refusal;
+use overtake_sim::runner::Allowance;
 use rustix::event::{PollFd, PollFlags, poll};
 use rustix::process::{Pid, PidfdFlags, pidfd_open};
 
 use self::channel::{Channel, Received};
 use self::child::Child;
 pub use self::child::reap_dying;
+use self::paths::Paths;
+pub use self::patience::Limits;
 use self::patience::Patience;
 pub use self::start::Launch;
 use self::start::{Lineage, Started, Unwelcomed};
 use crate::Command;
 use crate::output::Lines;
 use crate::turn::{ConnectionId, Event, Reaction, Rest, Turn};
-use crate::wire::{Frame, NEVER, Tag};
+use crate::wire::{Frame, HAS_CONNECTED, IS_CONFINED, NEVER, Tag};
 
-/// The most bytes that a client may send to the servers in one turn.
+/// The most bytes that a client may send to the servers in one turn, and that it may print.
 const MAX_TURN_BYTES: usize = 256 << 20;
 
 struct Process {
@@ -55,6 +60,7 @@ struct State {
 #[derive(Clone, Default)]
 struct Progress {
     lines: Lines,
+    paths: Paths,
     greetings: u64,
     connections: ConnectionId,
     has_connected: bool,
@@ -72,6 +78,7 @@ pub struct Instance {
     unwelcomed: Option<Unwelcomed>,
     /// The last measurement of its memory, and how often that was used.
     memory: Option<(usize, u32)>,
+    limits: Limits,
 }
 
 /// How one process has ended its part of a turn.
@@ -95,9 +102,19 @@ impl Instance {
             progress: Progress::default(),
             lineage: lineage.into(),
             unwelcomed: Some(unwelcomed),
+            limits: Limits::new(Allowance::default(), command.memory),
             memory: None,
             status: None,
         })
+    }
+
+    /// The same client under the limits of the check that runs it now.
+    pub fn within(self, limits: Limits) -> Self {
+        Self { limits: limits.after(&self.limits), ..self }
+    }
+
+    pub fn paths(&self) -> &Paths {
+        &self.progress.paths
     }
 
     /// The bytes that the client occupies. Measuring that takes as long as a turn, so the value may be some turns old.
@@ -135,6 +152,7 @@ impl Instance {
             progress: self.progress.clone(),
             lineage: self.lineage.clone(),
             unwelcomed: None,
+            limits: self.limits.clone(),
             memory: None,
             status: None,
         })
@@ -142,6 +160,7 @@ impl Instance {
 
     /// Runs the processes in turn until all are idle.
     pub fn take_turn(&mut self, turn: &Turn) -> Result<Reaction, Refusal> {
+        self.progress.paths.begin_turn();
         turn.events.iter().for_each(|event| self.deliver(event));
         let mut reaction = Reaction::new();
         let (mut patience, mut at, mut settled) = (Patience::new(), 0, 0);
@@ -164,6 +183,9 @@ impl Instance {
         }
         if let (Some(status), []) = (&self.status, &self.processes[..]) {
             if let Some(unwelcomed) = &self.unwelcomed {
+                if unwelcomed.is_forked {
+                    return Err(refusals::not_preloaded("could not be loaded", &unwelcomed.errors()));
+                }
                 self.progress.lines.push(true, &unwelcomed.errors(), &mut reaction);
             }
             self.progress.lines.finish(&mut reaction);
@@ -197,10 +219,12 @@ impl Instance {
         if self.processes[at].state.is_idle {
             self.processes[at].channel.send(&resume, None);
         }
-        let mut sent = 0;
+        let (mut sent, mut printed) = (0, 0);
         loop {
+            self.limits.check(self.processes.iter().map(|process| process.id))?;
             let Process { id, channel, state, .. } = &mut self.processes[at];
-            patience.check(*id)?;
+            let is_forking = self.unwelcomed.as_ref().is_some_and(|it| it.is_forked);
+            patience.check(*id).map_err(|refusal| if is_forking { refusals::fork_hangs() } else { refusal })?;
             let (Frame { tag, words, bytes }, descriptor) = match channel.receive() {
                 Received::Frame(frame, descriptor) => (frame, descriptor),
                 Received::Nothing => continue,
@@ -214,12 +238,13 @@ impl Instance {
                 }
                 Tag::Hello => {
                     reaction.events.extend(std::mem::take(&mut state.connections).into_values().map(Event::Close));
-                    let Lineage { launch, streams: [device, stdout, stderr], .. } = &*self.lineage;
+                    let Lineage { launch, is_confined, streams: [device, stdout, stderr], .. } = &*self.lineage;
                     self.progress.greetings += 1;
                     let seed =
                         launch.seed.wrapping_mul(0x2545_F491_4F6C_DD1D).rotate_left(29) ^ self.progress.greetings;
-                    let words =
-                        [seed, launch.wall_clock, self.progress.has_connected.into(), *device, *stdout, *stderr];
+                    let flags = (u64::from(self.progress.has_connected) * HAS_CONNECTED)
+                        | (u64::from(*is_confined) * IS_CONFINED);
+                    let words = [seed, launch.wall_clock, flags, *device, *stdout, *stderr];
                     let first = self.unwelcomed.take();
                     channel.send(&Frame::new(Tag::Welcome, words), first.as_ref().map(|it| it.lifeline.as_fd()));
                     channel.send(&resume, None);
@@ -241,7 +266,16 @@ impl Instance {
                     }
                 }
                 Tag::Close => reaction.events.extend(state.connections.remove(&words[0]).map(Event::Close)),
-                Tag::Output => self.progress.lines.push(words[0] != 0, &bytes, reaction),
+                Tag::Output => {
+                    // The checker keeps the directives among it, so it counts as the client's memory.
+                    printed += bytes.len();
+                    let limit = self.limits.memory.min(MAX_TURN_BYTES);
+                    if printed > limit {
+                        return Err(refusals::too_much_output(limit));
+                    }
+                    self.progress.lines.push(words[0] != 0, &bytes, reaction);
+                }
+                Tag::Path => self.progress.paths.note(words[0], bytes),
                 Tag::Exec => {
                     let path = Path::new(OsStr::from_bytes(&bytes));
                     let own = Path::new("/proc").join(id.to_string());
@@ -254,6 +288,8 @@ impl Instance {
                 }
                 Tag::Unreachable => return Err(refusals::unreachable(&String::from_utf8_lossy(&bytes))),
                 Tag::Unsupported => return Err(refusals::unsupported(&String::from_utf8_lossy(&bytes))),
+                Tag::ChangesFile => return Err(Refusal::changes_file(&String::from_utf8_lossy(&bytes))),
+                Tag::StartsProcess => return Err(Refusal::starts_process()),
                 Tag::Welcome | Tag::Resume | Tag::Copy | Tag::Copied => {
                     return Err(Refusal::internal(format!("a client sent the frame {tag:?}")));
                 }

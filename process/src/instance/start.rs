@@ -14,10 +14,11 @@ use rustix::pipe::{PipeFlags, pipe_with};
 
 use super::channel::Channel;
 use super::child::Child;
-use super::{executable, fork, refusals};
+use super::{executable, fork, probe, refusals};
 use crate::Command;
 
 const LIBRARY: &[u8] = include_bytes!(concat!(env!("OUT_DIR"), "/preload.so"));
+const PROBE: &[u8] = include_bytes!(concat!(env!("OUT_DIR"), "/probe"));
 
 /// Variables that may name a real server, and are set only for those that are simulated.
 const ADDRESSES: [&str; 5] = ["REDIS_URL", "REDIS_URLS", "MONGODB_URI", "ZOOKEEPER", "MEMCACHED"];
@@ -37,6 +38,8 @@ pub struct Launch {
 /// What a process shares with its copies.
 pub struct Lineage {
     pub launch: Launch,
+    /// Whether the client must neither change files nor start processes.
+    pub is_confined: bool,
     /// The device and the inodes of the files that stand for standard output and error.
     pub streams: [u64; 3],
     /// The write end of a pipe. When it closes, even because the checker is killed, the kernel kills all processes.
@@ -53,6 +56,8 @@ pub struct Started {
 
 pub struct Unwelcomed {
     pub lifeline: OwnedFd,
+    /// It is a fork of the checker, which loads the library itself.
+    pub is_forked: bool,
     stderr: File,
 }
 
@@ -69,18 +74,20 @@ fn memory_file(name: &str) -> io::Result<File> {
     Ok(memfd_create(name, MemfdFlags::CLOEXEC)?.into())
 }
 
-/// The path of the library, which is a file in the checker's memory.
-fn library() -> io::Result<String> {
-    overtake_platform::internal_static! {
-        static FILE: OnceLock<File> = OnceLock::new();
-    }
-    if FILE.get().is_none() {
-        let mut file = memory_file("overtake-preload")?;
-        file.write_all(LIBRARY)?;
-        let _ = FILE.set(file);
+overtake_platform::internal_static! {
+    static LIBRARY_FILE: OnceLock<File> = OnceLock::new();
+    static PROBE_FILE: OnceLock<File> = OnceLock::new();
+}
+
+/// The path of a file with these contents in the checker's memory.
+fn embedded(cell: &OnceLock<File>, contents: &[u8]) -> io::Result<String> {
+    if cell.get().is_none() {
+        let mut file = memory_file("overtake-embedded")?;
+        file.write_all(contents)?;
+        let _ = cell.set(file);
     }
     let own_id = std::fs::read_link("/proc/self")?;
-    Ok(format!("/proc/{}/fd/{}", own_id.display(), FILE.get().expect("it was set").as_raw_fd()))
+    Ok(format!("/proc/{}/fd/{}", own_id.display(), cell.get().expect("it was set").as_raw_fd()))
 }
 
 pub fn start(command: &Command, launch: &Launch) -> Result<Started, Refusal> {
@@ -89,8 +96,15 @@ pub fn start(command: &Command, launch: &Launch) -> Result<Started, Refusal> {
         let inodes = [stdout.metadata()?.dev(), stdout.metadata()?.ino(), stderr.metadata()?.ino()];
         let ((channel, far_end), (lifeline, held)) = (Channel::pair()?, pipe_with(PipeFlags::CLOEXEC)?);
         let streams = [far_end, stdout.into(), stderr.try_clone()?.into()];
-        let lineage = Lineage { launch: launch.clone(), streams: inodes, _lifeline: held };
-        Ok((library()?, streams, channel, lineage, Unwelcomed { lifeline, stderr }))
+        let is_confined = command.closure.as_ref().is_some_and(|closure| closure.is_confined);
+        let lineage = Lineage { launch: launch.clone(), is_confined, streams: inodes, _lifeline: held };
+        Ok((
+            embedded(&LIBRARY_FILE, LIBRARY)?,
+            streams,
+            channel,
+            lineage,
+            Unwelcomed { lifeline, is_forked: command.closure.is_some(), stderr },
+        ))
     };
     let failed = |error: io::Error| refusals::system("start a client", &error);
     let (library, streams, channel, lineage, unwelcomed) = prepare().map_err(failed)?;
@@ -119,7 +133,9 @@ fn execute(command: &Command, launch: &Launch, library: &str, streams: [OwnedFd;
         ));
     }
     let program = executable::find(&word, &directory, &variable("PATH"))?;
-    executable::inspect(&program, &directory)?;
+    let loader = executable::inspect(&program, &directory)?;
+    let probe = embedded(&PROBE_FILE, PROBE).map_err(|error| refusals::system("start a probe", &error))?;
+    probe::greets(&loader, &probe, library)?;
 
     let (mut process, [channel, stdout, stderr]) = (std::process::Command::new(&program), streams);
     process.arg0(&word).args(&command.words[1..]).current_dir(&directory);

@@ -55,7 +55,7 @@ fn nothing_reaches_a_real_socket() {
 
 #[test]
 fn state_in_a_file_is_not_checkable() {
-    expect(&run("--without serial", "file"), 6, &["is not deterministic", "SET count"]);
+    expect(&run("--without serial", "file"), 6, &["clients coordinate through a file", "/runs"]);
     let late = run("--without serial", "file-later");
     expect(&late, 6, &["process is not deterministic", "the first run", "the second run"]);
 }

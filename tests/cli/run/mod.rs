@@ -6,8 +6,11 @@ mod action;
 mod client;
 mod config;
 mod errors;
+mod fail_closed;
 mod real;
 mod real_order;
+#[expect(dead_code, reason = "it is a program of its own, and a module only so that it is linted")]
+mod unruly;
 mod verdicts;
 mod wording;
 

@@ -1,0 +1,3 @@
+//! A program that does nothing. The checker runs it to test that the library can be preloaded.
+
+fn main() {}
