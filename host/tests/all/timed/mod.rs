@@ -1,10 +1,16 @@
-//! The shared clock: its features one by one, and random timed programs against a search of every tick.
+//! The shared clock: its features one by one, and random programs against naive interpreters.
 
+mod counters;
+mod default_bounds;
+mod every_order;
 mod every_tick;
 mod features;
 mod margins;
+mod metamorphic;
 mod oracle;
 mod overtaking;
 mod partial_order;
 mod program;
+mod serial_orders;
+mod tally;
 mod wire;

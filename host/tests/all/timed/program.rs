@@ -27,6 +27,8 @@ pub enum Op {
     },
     /// `GET` and a comparison, or `exists`.
     Check,
+    /// A read of something else, which never fails.
+    Read,
     /// `PEXPIRE`, whoever holds the key, or a heartbeat.
     Renew,
     /// The client stops believing, and deletes the lock, whoever holds it.
@@ -43,7 +45,8 @@ pub struct Client {
 #[derive(Clone, Debug)]
 pub struct Case {
     pub server: Server,
-    pub clients: [Client; 2],
+    /// Two or three.
+    pub clients: Vec<Client>,
     pub longest_pause: u8,
     pub longest_work: u8,
     pub start_window: u8,
@@ -55,9 +58,13 @@ fn ticks(ticks: u8) -> Duration {
 
 impl Case {
     pub fn random(server: Server, seed: u64) -> Self {
+        Self::random_of(2, server, seed)
+    }
+
+    pub fn random_of(clients: usize, server: Server, seed: u64) -> Self {
         let mut rng = Rng::new(seed);
         let mut between = |low: u8, high: u8| low + rng.below(u64::from(high - low) + 1) as u8;
-        let clients = [(); 2].map(|()| {
+        let clients = (0..clients).map(|_| {
             let mut ops = Vec::from_iter((between(0, 2) == 0).then(|| Op::Sleep(between(1, 6))));
             ops.push(Op::Acquire { retries: between(0, 2), backoff: between(1, 4) });
             ops.extend((0..between(1, 3)).map(|_| match between(0, 7) {
@@ -73,16 +80,36 @@ impl Case {
             ops.push(Op::Release);
             Client { lease: between(4, 6), ops }
         });
+        let clients = clients.collect();
         let longest_pause = between(0, 11).saturating_sub(8) * 2;
         Self { server, clients, longest_pause, longest_work: between(0, 5), start_window: between(0, 7) }
     }
 
+    /// Lets the first client read so often after it has taken the lock.
+    pub fn with_reads(mut self, reads: usize) -> Self {
+        let ops = &mut self.clients[0].ops;
+        let at = 1 + ops.iter().position(|op| matches!(op, Op::Acquire { .. })).unwrap();
+        ops.splice(at..at, vec![Op::Read; reads]);
+        self
+    }
+
+    /// With every bound stated.
     pub fn scenario(&self) -> Scenario {
+        let timed = self.unbounded().longest_pause(ticks(self.longest_pause)).longest_work(ticks(self.longest_work));
+        timed.start_window(ticks(self.start_window)).long_waits(10).depth(64)
+    }
+
+    /// With no bound but the number of pauses.
+    pub fn default_scenario(&self) -> Scenario {
+        if self.longest_pause > 0 { self.unbounded().pauses(1) } else { self.unbounded() }
+    }
+
+    fn unbounded(&self) -> Scenario {
         let mut scenario = match self.server {
             Server::Redis => scenario("random").redis(),
             Server::ZooKeeper => scenario("random").zookeeper(),
         };
-        for (name, client) in ["a", "b"].into_iter().zip(self.clients.clone()) {
+        for (name, client) in ["a", "b", "c"].into_iter().zip(self.clients.clone()) {
             let server = self.server;
             scenario = scenario.client(name, move |host| {
                 let client = client.clone();
@@ -92,8 +119,7 @@ impl Case {
                 }
             });
         }
-        let timed = scenario.longest_pause(ticks(self.longest_pause)).longest_work(ticks(self.longest_work));
-        timed.start_window(ticks(self.start_window)).long_waits(10).depth(64).property(one_holder())
+        scenario.property(one_holder())
     }
 }
 
@@ -131,7 +157,7 @@ impl Client {
                     }
                     host.mark("holds");
                 }
-                Op::Check | Op::Renew | Op::Release => {
+                Op::Check | Op::Read | Op::Renew | Op::Release => {
                     if op == Op::Release {
                         host.unmark("holds");
                     }
@@ -148,10 +174,12 @@ impl Client {
         let ttl = ticks(self.lease).as_millis();
         match (connection, op) {
             (Connection::Redis(redis), Op::Check) => Ok(redis.call("GET lock").await? == name),
+            (Connection::Redis(redis), Op::Read) => redis.call("GET other").await.map(|_| true),
             (Connection::Redis(redis), Op::Renew) => Ok(redis.call(&format!("PEXPIRE lock {ttl}")).await? == "1"),
             (Connection::Redis(redis), Op::Release) => Ok(redis.call("DEL lock").await? == "1"),
             (Connection::Redis(redis), _) => Ok(redis.call(&format!("SET lock {name} NX PX {ttl}")).await? == "OK"),
             (Connection::ZooKeeper(zookeeper), Op::Check) => zookeeper.exists("/lock").await,
+            (Connection::ZooKeeper(zookeeper), Op::Read) => zookeeper.exists("/other").await.map(|_| true),
             (Connection::ZooKeeper(zookeeper), Op::Renew) => zookeeper.ping().await,
             (Connection::ZooKeeper(zookeeper), Op::Release) => zookeeper.delete("/lock").await,
             (Connection::ZooKeeper(zookeeper), _) => zookeeper.create_ephemeral("/lock").await,
