@@ -168,6 +168,9 @@ pub(super) enum Command {
         /// Memory limit for the searches that prove a trace minimal
         #[arg(long, value_name = "SIZE", default_value = "1GiB", value_parser = size)]
         memory: usize,
+        /// Time limit for each trace of a scenario; the smallest trace so far is written [default: none]
+        #[arg(long, value_name = "TIME", value_parser = time)]
+        time: Option<Duration>,
         /// Print JSON
         #[arg(long)]
         json: bool,

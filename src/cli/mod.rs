@@ -209,7 +209,9 @@ impl CommandLine {
             Some(Command::Margin(args)) => margin::margin(self, args),
             Some(Command::Odds { name, bounds, asking }) => odds::odds(self, name.as_deref(), bounds, asking),
             Some(Command::Merge { folders, out, json }) => hunt::merge(self, folders, out, *json),
-            Some(Command::Shrink { files, out, memory, json }) => shrink::shrink(self, files, out, *memory, *json),
+            Some(Command::Shrink { files, out, memory, time, json }) => {
+                shrink::shrink(self, files, out, *memory, *time, *json)
+            }
             Some(Command::Explore { what, bounds, port }) => explore::explore(self, what, bounds, *port),
             Some(Command::Serve { server, port, control, seed }) => serve::serve(server, (*port, *control), *seed),
             Some(Command::Completions { shell }) => shell::completions(self.command(), *shell),

@@ -2,6 +2,7 @@
 
 use std::path::{Path, PathBuf};
 use std::sync::atomic::Ordering;
+use std::time::Duration;
 
 use overtake_checker::check::guarded;
 use overtake_checker::finding::shrink::shrink as shrink_now;
@@ -33,8 +34,15 @@ pub(super) fn size(trace: &Trace) -> String {
     format!("{steps} ({clients}, {})", faults(&trace.faults))
 }
 
-pub(super) fn shrink(line: &CommandLine, traces: &[PathBuf], out: &Path, memory: usize, as_json: bool) -> Outcome {
-    let limits = Limits { memory, ..Limits::default() };
+pub(super) fn shrink(
+    line: &CommandLine,
+    traces: &[PathBuf],
+    out: &Path,
+    memory: usize,
+    time: Option<Duration>,
+    as_json: bool,
+) -> Outcome {
+    let limits = Limits { memory, time, ..Limits::default() };
     interrupts(&limits.stop);
     let (mut results, mut exit) = (Vec::new(), Exit::AsExpected);
     for path in traces {

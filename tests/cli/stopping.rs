@@ -86,6 +86,15 @@ fn shrinking_removes_no_step_past_its_limits() {
 }
 
 #[test]
+fn shrink_writes_its_trace_at_the_time_limit() {
+    let folder = Folder::new();
+    let found = folder.run_on("hunt", LOCK, "--runs 100 --no-shrink --json").json();
+    let shrunk = folder.run_on("shrink", found["hunts"][0]["findings"][0]["file"].as_str().unwrap(), "--time 0s");
+    assert!(shrunk.code == 0 && shrunk.out.contains("not proved"), "{shrunk:?}");
+    assert_eq!(folder.run(&["replay", &format!("findings/{}", folder.files("findings")[0])]).code, 0);
+}
+
+#[test]
 fn a_hunt_without_time_prints_its_finding_and_shrinks_it_when_resumed() {
     let folder = Folder::new();
     let empty = folder.run_on("hunt", LOCK, "--time 0s");
