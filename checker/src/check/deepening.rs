@@ -82,7 +82,7 @@ impl<'a> Deepening<'a> {
                     continue;
                 }
                 Outcome::OverBudget(seen) if level.is_required => {
-                    if let Some(shallower) = level.shallower(self.alone).filter(|_| self.world.cuts().depth) {
+                    if let Some(shallower) = level.shallower() {
                         level = shallower;
                         continue;
                     }

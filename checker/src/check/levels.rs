@@ -38,6 +38,7 @@ pub(super) enum DepthNeed {
 pub(super) struct Level<'a> {
     stage: Stage,
     policy: &'a Policy,
+    alone: &'a Alone,
     settings: TimeSettings,
     /// Whether a verdict needs this search to be complete.
     pub is_required: bool,
@@ -45,7 +46,7 @@ pub(super) struct Level<'a> {
 }
 
 impl<'a> Level<'a> {
-    pub fn first(scenario: &'a Scenario, alone: &Alone) -> Self {
+    pub fn first(scenario: &'a Scenario, alone: &'a Alone) -> Self {
         let (settings, policy, has_pauses) = (scenario.time(), scenario.policy(), scenario.budget().interrupts > 0);
         let mut selection = Selection::unlimited(settings.bounds());
         selection.depth = settings.depth.unwrap_or(policy.depth);
@@ -63,7 +64,7 @@ impl<'a> Level<'a> {
         }
         let states_waits = settings.work.is_some() || settings.start_window.is_some() || settings.long_waits.is_some();
         selection.waits_beside_pauses = states_waits || !has_pauses;
-        Self { stage: Stage::Prompt, policy, settings, is_required: true, selection }
+        Self { stage: Stage::Prompt, policy, alone, settings, is_required: true, selection }
     }
 
     /// Whether a complete search at this level covers the default bounds.
@@ -74,6 +75,7 @@ impl<'a> Level<'a> {
     /// What the search may cost, if so much was spent before it and there are so many streams of random numbers.
     pub fn budget(&self, spent: u64, streams: u64) -> u64 {
         match self.stage {
+            _ if self.alone.endless().next().is_some() && self.shallower().is_some() => self.policy.endless_budget,
             _ if self.is_required => self.policy.required_budget,
             Stage::Combined => self.policy.combined_factor * self.policy.optional_budget,
             Stage::Overtaking if self.selection.overtakes == Some(1) => self.policy.first_overtake_budget / streams,
@@ -90,12 +92,11 @@ impl<'a> Level<'a> {
         (next.selection != self.selection).then_some(next)
     }
 
-    /// The default bounds for the depth of a closure, if they are too expensive for an endless process.
-    pub fn shallower(&self, alone: &Alone) -> Option<Self> {
+    /// This required level with the depth of a closure, for processes whose runs are too expensive to follow further.
+    pub fn shallower(&self) -> Option<Self> {
         let mut next = self.clone();
-        next.selection.lengths = alone.lengths.iter().map(|length| length.unwrap_or(0)).collect();
-        let may_shrink = self.stage == Stage::Default && self.settings.depth.is_none();
-        (may_shrink && next.selection != self.selection).then_some(next)
+        next.selection.lengths = self.alone.lengths.iter().map(|length| length.unwrap_or(0)).collect();
+        (self.is_required && self.settings.depth.is_none() && next.selection != self.selection).then_some(next)
     }
 
     /// The level after this complete one.

@@ -110,8 +110,10 @@ fn follow_alone(scenario: &Scenario, options: &Options) -> Result<Alone, CheckEr
         return Ok(Alone::default());
     }
     let end = options.limits.end();
-    let setup = scenario.try_setup(Some(&end)).map_err(CheckError::InvalidScenario)?;
-    Ok(Alone::follow(scenario, &setup, end))
+    options.limits.around(|| {
+        let setup = scenario.try_setup(Some(&end)).map_err(CheckError::InvalidScenario)?;
+        Ok(Alone::follow(scenario, &setup, end.clone()))
+    })
 }
 
 fn has_results(checked: &Checked) -> bool {
@@ -171,7 +173,7 @@ fn recheck_small_proof(scenario: &Scenario, checked: Checked, options: &Options)
 
 fn search(scenario: &Scenario, options: &Options, alone: &Alone, scope: Scope) -> Result<Checked, CheckError> {
     let (start, end) = (Instant::now(), options.limits.end());
-    let world = scenario.try_world_until(Some(&end)).map_err(CheckError::InvalidScenario)?;
+    let world = options.limits.around(|| scenario.try_world_until(Some(&end))).map_err(CheckError::InvalidScenario)?;
     world.automaton().ends(end);
     alone.error.iter().for_each(|error| world.automaton().fail(error.clone()));
     if scope == Scope::Recheck {

@@ -183,7 +183,7 @@ impl Scenario {
     }
 
     /// Whether the scenario calls `.pauses(0)` and says nothing about expiry or time. That is refused, because
-    /// programs written for release 95dcd2ce assert it.
+    /// programs written for release 0.1.1 assert it.
     pub(crate) fn leaves_key_expiries_open(&self) -> bool {
         let states_no_pauses = self.counts_pauses() && self.faults.pauses_stated && self.budget().interrupts == 0;
         let states_no_time = self.time == TimeSettings::default();

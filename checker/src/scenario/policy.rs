@@ -34,6 +34,8 @@ pub struct Policy {
 
     /// The default bounds must be covered within this cost.
     pub required_budget: u64,
+    /// An endless process is followed for the depth of a closure if its own costs more than this.
+    pub endless_budget: u64,
     /// Runs that were cut are followed further while less than this is spent.
     pub depth_budget: u64,
     /// Other bounds are raised while less than this is spent.
@@ -70,6 +72,7 @@ impl Default for Policy {
             max_start_offsets: 6,
             max_aligned_offsets: 32,
             required_budget: 1_000_000,
+            endless_budget: 48_000,
             depth_budget: 12_000,
             stage_budget: 8_000,
             side_budget: 3_000,

@@ -24,16 +24,21 @@ const STACK_SIZE: usize = 16 << 20;
 /// The library reserves descriptors just above this.
 const MAX_STAND_IN: RawFd = 760;
 
-fn print(mut bytes: &[u8]) {
-    // SAFETY: the child's standard output stays open.
-    let stdout = unsafe { BorrowedFd::borrow_raw(libc::STDOUT_FILENO) };
-    while let Ok(written @ 1..) = rustix::io::write(stdout, bytes) {
+fn write(stream: RawFd, mut bytes: &[u8]) {
+    // SAFETY: the child's standard streams stay open.
+    let stream = unsafe { BorrowedFd::borrow_raw(stream) };
+    while let Ok(written @ 1..) = rustix::io::write(stream, bytes) {
         bytes = &bytes[written..];
     }
 }
 
+fn print(bytes: &[u8]) {
+    write(libc::STDOUT_FILENO, bytes);
+}
+
+/// A log is not what the client tells its caller, so it stays out of standard output.
 fn log(line: String) {
-    print(format!("\n{line}\n").as_bytes());
+    write(libc::STDERR_FILENO, format!("\n{line}\n").as_bytes());
 }
 
 fn is_reordered() -> bool {

@@ -397,7 +397,7 @@ impl Call {
         }
     }
 
-    /// Whether release 95dcd2ce served the call without a step, so that its traces do not mention it.
+    /// Whether release 0.1.1 served the call without a step, so that its traces do not mention it.
     pub(crate) fn was_implicit(&self) -> bool {
         matches!(self, Self::Documents(request) if documents::options::Command::new(request).only_declares_schema())
     }
