@@ -42,7 +42,13 @@ fn no_run_ends() {
 
 #[test]
 fn models_have_no_final_data() {
-    provoke("invalid scenario", one(works).serializable()).proved_by("`.redis()`", one(works).serializable().redis());
+    provoke("invalid scenario", one(works).serializable()).proved_by("`.redis()`", one_sends("INCR n").serializable());
     provoke("invalid scenario", one(works).setup(works)).proved_by("remove `.setup(…)`", one(works));
     provoke("invalid scenario", one(works).final_check(works)).proved_by("remove `.final_check(…)`", one(works));
+}
+
+#[test]
+fn nobody_sends_a_request() {
+    provoke("no client sends a request", one(works).redis())
+        .proved_by("server's address", one_sends("INCR n").serializable());
 }

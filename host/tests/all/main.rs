@@ -11,6 +11,7 @@ mod memcached_reference;
 mod memcached_world;
 #[cfg(feature = "mongodb")]
 mod mongodb_reference;
+mod passes;
 mod ports;
 mod properties;
 mod real;

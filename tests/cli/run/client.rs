@@ -9,6 +9,11 @@ use std::sync::{Arc, Barrier, mpsc};
 use std::time::{Duration, Instant, SystemTime};
 use std::{env, fs, thread};
 
+fn encode(command: &str) -> String {
+    let words: Vec<_> = command.split(' ').map(|word| format!("${}\r\n{word}\r\n", word.len())).collect();
+    format!("*{}\r\n{}", words.len(), words.concat())
+}
+
 struct Redis(BufReader<TcpStream>);
 
 impl Redis {
@@ -18,8 +23,7 @@ impl Redis {
 
     /// Returns the reply as text, which is empty for nil.
     fn call(&mut self, command: &str) -> String {
-        let words: Vec<_> = command.split(' ').map(|word| format!("${}\r\n{word}\r\n", word.len())).collect();
-        self.0.get_mut().write_all(format!("*{}\r\n{}", words.len(), words.concat()).as_bytes()).unwrap();
+        self.0.get_mut().write_all(encode(command).as_bytes()).unwrap();
         let mut lines = (&mut self.0).lines().map(Result::unwrap);
         match lines.next().expect("a reply") {
             nil if nil == "$-1" => String::new(),
@@ -150,6 +154,58 @@ fn main() {
             redis.call("INCR count");
             fs::write(folder.join("file"), redis.call("INCR count")).unwrap();
             fs::remove_dir_all(folder).unwrap();
+        }
+        // The second argument goes before what the client tells its caller.
+        "payout" | "atomic-payout" => {
+            let mut redis = Redis::connect();
+            let is_first = match args[1].as_str() {
+                "payout" => redis.call("GET paid").is_empty() && redis.call("SET paid 1") == "OK",
+                _ => redis.call("SETNX paid 1") == "1",
+            };
+            println!("{}{}", args[2], if is_first { "paid out 80" } else { "insufficient funds" });
+        }
+        "contended" => {
+            println!("{} started", wall_seconds());
+            let mut redis = Redis::connect();
+            while redis.call("SETNX lock 1") == "0" {
+                println!("waiting");
+                thread::sleep(Duration::from_secs(1));
+            }
+            redis.call(&format!("SET at {}", wall_seconds()));
+            thread::sleep(Duration::from_secs(2));
+            redis.call("DEL lock");
+        }
+        "thread-dies" => {
+            _ = thread::spawn(|| panic!("lost")).join();
+            Redis::connect().call("INCR count");
+        }
+        "sleep" => thread::sleep(Duration::from_secs(1)),
+        "worker" => {
+            let mut redis = Redis::connect();
+            loop {
+                redis.call("INCR count");
+                thread::sleep(Duration::from_secs(1));
+            }
+        }
+        // Runs a script on the key `k` with an owner, and deletes the key after a second.
+        "script" => {
+            let mut redis = Redis::connect();
+            if redis.call(&format!("EVAL {} 1 k owner{}", args[2].replace(' ', "\t"), std::process::id())) == "1" {
+                thread::sleep(Duration::from_secs(1));
+                redis.call("DEL k");
+            }
+        }
+        // Credits once, whatever becomes of the first attempt, unless its key expires after so many seconds.
+        "idempotent" => {
+            let script = "return(redis.call('set',KEYS[1],1,'nx','ex',ARGV[1])and(redis.call('incr','count')))";
+            let request = encode(&format!("EVAL {script} 1 operation {}", number()));
+            for _ in 0..2 {
+                let (mut redis, mut reply) = (Redis::connect(), String::new());
+                redis.0.get_mut().write_all(request.as_bytes()).unwrap();
+                if redis.0.read_line(&mut reply).is_ok_and(|len| len > 0) {
+                    break;
+                }
+            }
         }
         "rate-limit" => _ = ["INCR hits", "EXPIRE hits 60"].map(|command| Redis::connect().call(command)),
         "send" => _ = Redis::connect().call(&args[2]),

@@ -7,6 +7,7 @@ mod client;
 mod config;
 mod errors;
 mod fail_closed;
+mod passes;
 mod real;
 mod real_order;
 #[expect(dead_code, reason = "it is a program of its own, and a module only so that it is linted")]

@@ -53,7 +53,8 @@ fn each_client_has_its_own_statics() {
 
 #[test]
 fn the_threads_of_one_client_race() {
-    expect(&run("--clients 1", "threads"), 1, &["count is \"1\", and would be \"2\""]);
+    expect(&run("--clients 1", "threads"), 0, &["with 1 warning", "client 1 has concurrent requests"]);
+    expect(&run("", "threads"), 1, &["count is \"1\", and would be"]);
 }
 
 #[test]

@@ -13,4 +13,4 @@ mod partial_order;
 mod program;
 mod serial_orders;
 mod tally;
-mod wire;
+pub mod wire;
