@@ -47,15 +47,17 @@ impl Alone {
             run.iter().for_each(|run| self.note(leaders, group, run));
             firsts.extend(run.map(|run| (group, run)));
         }
-        for group in groups.into_iter().filter(|group| firsts.contains_key(group)) {
-            let (own, others): (Vec<_>, Vec<_>) =
-                leaders.iter().filter(|leader| firsts.contains_key(leader)).partition(|leader| **leader == group);
+        for group in groups {
+            let others: Vec<_> = leaders.iter().filter(|it| **it != group && firsts.contains_key(it)).collect();
+            // A run that is cut is expensive, and leaves the data as it is.
+            let runs_again = if firsts.contains_key(&group) { usize::MAX } else { others.len().min(1) };
+            let own: Vec<_> = leaders.iter().filter(|it| **it == group).take(runs_again).collect();
             let mut data = initial.clone();
             for (at, &&leader) in others.iter().chain(&own).enumerate() {
                 let Some(run) = runs.run(leader, &data)? else { continue };
                 self.note(leaders, leader, &run);
                 if at == others.len() && self.failure.is_none() && failure(setup, group, &run).is_some() {
-                    self.failure = failure(setup, group, &firsts[&group]);
+                    self.failure = firsts.get(&group).and_then(|first| failure(setup, group, first));
                 }
                 if matches!(run.ending, Ending::Ended(_)) {
                     data = run.data.rewound();

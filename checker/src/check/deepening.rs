@@ -222,7 +222,7 @@ impl<'a> Deepening<'a> {
         let Passed { level, cuts, seen, space } = passed;
         let (world, scenario) = (self.world, self.scenario);
         let limits = Limits { threads: 1, ..self.options.limits.since(self.start) };
-        let confirmed = self.suspects.confirm(scenario, world, self.reductions, &limits);
+        let confirmed = self.suspects.confirm(scenario, world, &level.selection, self.reductions, &limits);
         if let Some(error) = world.error().filter(|error| **error != ProgramError::Stopped) {
             return (seen, Conclusion::Undecided(Reason::Client(error.clone())), None);
         }
@@ -249,7 +249,9 @@ impl<'a> Deepening<'a> {
     /// What keeps the search from being a pass. The properties that a pass has merely not tested go to the coverage.
     fn vacuous(&self, seen: &Seen, space: &WorldSpace<'_>, coverage: &mut Coverage) -> Vec<Vacuity> {
         let (world, scenario, time) = (self.world, self.scenario, self.scenario.time());
-        if !world.automaton().has_requests() {
+        // Closures that interleave their own steps are checked without a server, but they leave no data to judge.
+        let has_steps = world.automaton().has_local_steps() && !scenario.judges_final_data();
+        if !world.automaton().has_requests() && !has_steps {
             return vec![Vacuity::NoRequests];
         }
         let is_cut = coverage.horizon.is_some() || coverage.idle_after.is_some();

@@ -22,7 +22,7 @@ pub struct Warning {
     pub message: String,
     /// The cure, in one line.
     pub help: &'static str,
-    /// A run that needs the guess. It is `None` only if the time or the memory ran out in the search for it.
+    /// A run that needs the guess. It is `None` if the search for it has failed, as at the time limit.
     pub trace: Option<Trace>,
 }
 
@@ -50,11 +50,21 @@ impl Suspects {
     }
 
     /// Repeats those searches for the strict properties. The histories are known, so no client has to run.
-    pub fn confirm(&self, scenario: &Scenario, world: &World, reductions: Reductions, limits: &Limits) -> Confirmed {
+    ///
+    /// A leniency may have been met in a serial run first, so the bounds of the pass, `last`, are searched too.
+    pub fn confirm(
+        &self,
+        scenario: &Scenario,
+        world: &World,
+        last: &Selection,
+        reductions: Reductions,
+        limits: &Limits,
+    ) -> Confirmed {
         let mut confirmed = Confirmed::default();
         for (leniency, selection) in &self.0 {
             let (property, help) = (leniency.property(), leniency.help(world));
-            let (message, trace) = match find(scenario, world, (*leniency, selection), reductions, limits) {
+            let find = |selection| find(scenario, world, (*leniency, selection), reductions, limits).transpose();
+            let (message, trace) = match find(selection).or_else(|| find(last)).transpose() {
                 Ok(None) => continue,
                 Ok(Some(finding)) => {
                     confirmed.findings.push(finding.clone());
@@ -62,7 +72,7 @@ impl Suspects {
                 }
                 Err(limit) => {
                     confirmed.stopped = Some(limit);
-                    (format!("a run violates “{}”, and the search for its trace was cut off", property.name), None)
+                    (format!("a run violates “{}”, and the search for its trace has failed", property.name), None)
                 }
             };
             confirmed.warnings.push(Warning { kind: leniency.kind(), property: property.name, message, help, trace });

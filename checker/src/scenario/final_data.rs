@@ -131,6 +131,10 @@ impl Scenario {
         self
     }
 
+    pub(crate) fn judges_final_data(&self) -> bool {
+        self.final_data.is_serializable || self.final_data.check.is_some()
+    }
+
     /// Whether declared results would add the comparison with serial orders.
     pub(crate) fn leaves_results_open(&self) -> bool {
         self.has_clock() && !self.final_data.is_serializable && !self.final_data.ignores_results

@@ -49,6 +49,6 @@ fn models_have_no_final_data() {
 
 #[test]
 fn nobody_sends_a_request() {
-    provoke("no client sends a request", one(works).redis())
+    provoke("no client sends a request", one(works).redis().serializable())
         .proved_by("server's address", one_sends("INCR n").serializable());
 }

@@ -47,14 +47,20 @@ fn key_expiries_are_not_stated() {
 
 #[test]
 fn a_server_is_missing() {
+    let reads = |address: fn(&Context)| {
+        one(move |host| async move {
+            address(&host);
+            works(host).await;
+        })
+    };
     let case = |scenario: Scenario, advice, fix: fn(Scenario) -> Scenario| {
         provoke("missing server", scenario.clone()).proved_by(advice, fix(scenario));
     };
-    case(one(async |host| drop(host.redis_url())), "`.redis()`", Scenario::redis);
-    case(one(async |host| drop(host.memcached_addresses())), "`.memcached(1)`", |it| it.memcached(1));
-    case(one(async |host| drop(host.zookeeper_address())).redis(), "`.zookeeper()`", Scenario::zookeeper);
+    case(reads(|host| drop(host.redis_url())), "`.redis()`", Scenario::redis);
+    case(reads(|host| drop(host.memcached_addresses())), "`.memcached(1)`", |it| it.memcached(1));
+    case(reads(|host| drop(host.zookeeper_address())).redis(), "`.zookeeper()`", Scenario::zookeeper);
     #[cfg(feature = "mongodb")]
-    case(one(async |host| drop(host.mongodb_url())), "`.mongodb()`", Scenario::mongodb);
+    case(reads(|host| drop(host.mongodb_url())), "`.mongodb()`", Scenario::mongodb);
     for nodes in [0, 17] {
         provoke("invalid scenario", one(works).memcached(nodes)).proved_by("1 to 16", one(works).memcached(16));
     }
@@ -90,7 +96,7 @@ fn a_client_initialises_a_static() {
 
 #[test]
 fn a_client_has_no_runtime() {
-    let sleeps = || one(async |_| tokio::time::sleep(Duration::from_secs(1)).await);
+    let sleeps = || one(async |host| _ = tokio::join!(tokio::time::sleep(SECOND), works(host)));
     provoke("missing server", sleeps()).proved_by("`.redis()`", sleeps().redis());
 }
 
@@ -103,7 +109,7 @@ fn a_client_blocks() {
 #[test]
 fn a_client_leaves_the_sandbox() {
     provoke("client starts a thread", on_own_runtime(one(async |_| _ = tokio::task::spawn_blocking(|| ()).await)))
-        .proved_by("`tokio::spawn`", one(async |_| _ = tokio::spawn(async {}).await).redis());
+        .proved_by("`tokio::spawn`", one(async |host| _ = tokio::join!(tokio::spawn(async {}), works(host))).redis());
     provoke("client starts a process", one(async |_| _ = std::process::Command::new("true").status()).redis())
         .proved_by("`host.work(", one(works).redis());
 

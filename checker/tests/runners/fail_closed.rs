@@ -43,7 +43,7 @@ fn usual_verdicts() {
     assert_eq!(outcome(quick()), "proved");
     assert_eq!(outcome(quick().pauses(1)), "falsified");
 
-    let sleeps = |_| tokio::time::sleep(Duration::from_secs(3600));
+    let sleeps = async |ctx| _ = tokio::join!(tokio::time::sleep(Duration::from_secs(3600)), works(ctx));
     assert_eq!(outcome(model(sleeps).redis()), "proved");
 
     async fn caches(ctx: Context, cache: &OnceLock<u8>, value: fn(u8) -> u8) {

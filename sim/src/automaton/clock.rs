@@ -99,6 +99,13 @@ impl Automaton {
         (0..self.len() as NodeId).any(|id| self.node(id).ops.iter().any(is_request))
     }
 
+    /// Whether any client has asked the checker for a step of its own, with `work()` or `choose()`.
+    #[doc(hidden)]
+    pub fn has_local_steps(&self) -> bool {
+        let is_step = |op: &OpView| matches!(op, OpView::Work(_) | OpView::Choice(_));
+        (0..self.len() as NodeId).any(|id| self.node(id).ops.iter().any(is_step))
+    }
+
     /// The number of reorderings that were seen to matter.
     #[doc(hidden)]
     pub fn reordering_sites(&self) -> usize {

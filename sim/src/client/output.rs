@@ -4,7 +4,8 @@ use std::collections::BTreeMap;
 use std::hash::{Hash, Hasher};
 use std::sync::Arc;
 
-use crate::base::record::Ignored;
+use crate::base::record::{INITIAL_SLOT, Ignored};
+use crate::names::{Data, Id, VisitIds, slot_of};
 
 /// The output of one client. In a state, all generated ids in it are equal.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, PartialOrd, Ord)]
@@ -30,9 +31,17 @@ impl Hash for SharedOutput {
     }
 }
 
+fn has_foreign_id(text: &str, slot: usize) -> bool {
+    let mut found = false;
+    Data::from(text).names(&mut |id| {
+        found |= matches!(id, Id::Owner(owner) if ![slot, INITIAL_SLOT].contains(&slot_of(*owner)));
+    });
+    found
+}
+
 impl SharedOutput {
-    /// `renumbers` says whether the world treats sequence numbers as ids.
-    pub fn new(output: &Output, has_ended: bool, renumbers: bool) -> Self {
+    /// The output of the client at `slot`. `renumbers` says whether the world treats sequence numbers as ids.
+    pub fn new(output: &Output, slot: usize, has_ended: bool, renumbers: bool) -> Self {
         if output.results.is_empty() && output.uncaught.is_none() && (!has_ended || output.printed.is_empty()) {
             return Self(None);
         }
@@ -42,7 +51,9 @@ impl SharedOutput {
         for (line, count) in output.printed.iter().filter(|_| has_ended) {
             *printed.entry(anonymous(line)).or_default() += count;
         }
-        let results = output.results.iter().map(anonymous).collect();
+        // Two clients that each return their own id have not agreed on one.
+        let result = |text: &String| anonymous(text) + if has_foreign_id(text, slot) { " (another's id)" } else { "" };
+        let results = output.results.iter().map(result).collect();
         Self(Some(Arc::new(Output { results, printed, uncaught: output.uncaught.clone() })))
     }
 

@@ -258,7 +258,7 @@ impl<'a> Execution<'a> {
             drawn: if ended { 0 } else { inner.drawn as u8 },
             ring: if ended { 0 } else { inner.ring },
             unpolled: Unpolled(!wakers::woken().is_empty()),
-            output: SharedOutput::new(&inner.output, self.outcome.is_some(), !spec.naming.literal_numbers),
+            output: SharedOutput::new(&inner.output, inner.slot, self.outcome.is_some(), !spec.naming.literal_numbers),
             since: if spec.naming.count_requests { inner.since.min(15) } else { 0 },
         }
     }

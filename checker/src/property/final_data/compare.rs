@@ -127,11 +127,6 @@ impl Contents {
         MIN_SLACK + if elapsed > 0 { elapsed + ROUNDING } else { 0 }
     }
 
-    /// Whether two serial runs have left the same records, whenever they have written them.
-    pub fn is_equivalent(&self, other: &Self) -> bool {
-        self.compare(other, Losses::default(), u64::MAX).is_match()
-    }
-
     /// Whether the group has a record with a TTL, or an empty node, whose value a comparison looks at.
     pub fn has_transient_data(&self, group: &str, losses: Losses) -> bool {
         let counts = |record: &Record| match record.life {

@@ -79,6 +79,10 @@ pub(super) fn opaque(records: &BTreeSet<String>) -> String {
     format!("a serial order fits only because a whole value was taken for random, in {}", records.join(", "))
 }
 
-pub(super) fn own_concurrency(client: &str) -> String {
-    format!("{client} has concurrent requests and no equal to compare with, so the serial order may contain its race")
+pub(super) fn only_client(client: &str) -> String {
+    format!("{client} has concurrent requests and no rival to compare with, so the serial order may contain its race")
+}
+
+pub(super) fn interleaved() -> String {
+    "the outcome depends on the order of one client's own requests, so the serial order may contain its race".into()
 }

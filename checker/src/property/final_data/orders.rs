@@ -90,12 +90,6 @@ impl Orders {
         Ok(outcomes)
     }
 
-    /// Whether the client, alone on the initial data, leaves other records in another order of its requests.
-    pub fn has_several_outcomes(&mut self, slot: usize, breadth: Breadth) -> Result<bool, ProgramError> {
-        let outcomes = self.outcomes(&[Turn::Run(slot)], breadth)?;
-        Ok(outcomes.windows(2).any(|pair| !self.data[pair[0].data].1.is_equivalent(&self.data[pair[1].data].1)))
-    }
-
     /// The data and the results of an outcome.
     pub fn contents(&self, serial: &Serial) -> Contents {
         let results = serial.runs.iter().filter(|run| !run.has_failed);

@@ -11,6 +11,11 @@ pub(super) fn sum<'a>(all: impl Iterator<Item = &'a Lines>) -> Lines {
     sum
 }
 
+/// Whether the serial order prints each line of the run at least as often.
+pub(super) fn covers(serial: &Lines, actual: &Lines) -> bool {
+    actual.iter().all(|(line, count)| serial.get(line) >= Some(count))
+}
+
 /// The words of a line, without those that move with the wall clock.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Template(Vec<Option<String>>);

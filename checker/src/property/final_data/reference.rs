@@ -9,6 +9,7 @@ use overtake_sim::world::{Ignored, ServerData, Setup, Solo, World};
 use super::compare::{Comparison, Contents, Losses};
 use super::groups::{Group, any_order, schedules};
 use super::orders::{Breadth, Orders, Serial, Turn, delayed};
+use super::results;
 
 /// A stream of random numbers that no search uses.
 const OTHER_STREAM: u64 = 200;
@@ -46,6 +47,7 @@ pub(super) struct Candidate {
     pub order: Vec<usize>,
     pub comparison: Comparison,
     pub contents: Contents,
+    pub breadth: Breadth,
 }
 
 pub(super) enum Found {
@@ -101,7 +103,7 @@ impl Reference {
                             let is_fit = comparison.is_match() && (query.allows_opaque || comparison.opaque.is_empty());
                             if is_fit || best.as_ref().is_none_or(|it| comparison.distance() < it.comparison.distance())
                             {
-                                best = Some(Candidate { order: order.into(), comparison, contents });
+                                best = Some(Candidate { order: order.into(), comparison, contents, breadth });
                             }
                             if is_fit {
                                 return Ok(true);
@@ -130,7 +132,7 @@ impl Reference {
         if stage >= Stage::Random && draws_numbers(setup) {
             twin_of(self.random(setup), turns, breadth, at)?.iter().for_each(|twin| expected.blur(twin, MIN_TOKEN_LEN));
         }
-        let opaque = expected.opaque();
+        let (opaque, disagrees) = (expected.opaque(), results::split_a_token(&actual.results, &expected.results));
         if stage == Stage::Late && !turns.iter().any(|turn| matches!(turn, Turn::WaitUntil(_))) {
             let twin = twin_of(&mut self.plain, &delayed(turns, actual.now), breadth, at)?;
             twin.iter().for_each(|twin| expected.blur(twin, 1));
@@ -149,6 +151,7 @@ impl Reference {
                 comparison = hopeful;
             }
         }
+        comparison.has_other_results |= disagrees;
         Ok((expected, Comparison { opaque, ..comparison }))
     }
 

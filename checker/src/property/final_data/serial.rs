@@ -39,6 +39,8 @@ struct Case {
 #[derive(Clone, Default)]
 struct Fit {
     leaves_out: bool,
+    /// It fits only with another order of a client's own requests.
+    interleaves: bool,
     opaque: BTreeSet<String>,
 }
 
@@ -136,10 +138,14 @@ impl SerialOrders {
         let (losses, groups) = (case.losses, &case.lenient[..]);
         let query = Query { setup, actual, losses, groups, breadths: &breadths, allows_opaque: true };
         let fit = match self.reference.find(query)? {
-            Found::Fit(Candidate { order, comparison, .. }) => {
+            Found::Fit(Candidate { order, comparison, breadth, .. }) => {
                 self.left_out.extend(comparison.left_out);
                 self.has_left_clients_out |= order.len() < setup.clients.len();
-                Ok(Fit { leaves_out: !is_complete(&case.strict, &order), opaque: comparison.opaque })
+                Ok(Fit {
+                    leaves_out: !is_complete(&case.strict, &order),
+                    interleaves: breadth.is_some(),
+                    opaque: comparison.opaque,
+                })
             }
             Found::Nearest(nearest) => {
                 let order = names(setup, groups, &nearest.order);
@@ -155,7 +161,10 @@ impl SerialOrders {
         let (setup, (case, actual, fit)) = (view.world().setup(), judged);
         let groups = match leniency {
             Leniency::Output if self.compares_output && case.results.is_none() => return self.output(view),
-            Leniency::OwnConcurrency => return self.own_concurrency(setup),
+            Leniency::OwnConcurrency if self.is_one_concurrent_client(setup) => {
+                return Ok(Some(explain::only_client(&setup.clients[0].name)));
+            }
+            Leniency::OwnConcurrency => return Ok(fit.interleaves.then(explain::interleaved)),
             Leniency::LeftOut if fit.leaves_out => &case.strict,
             Leniency::Random if !fit.opaque.is_empty() => &case.lenient,
             _ => return Ok(None),
@@ -198,7 +207,11 @@ impl SerialOrders {
         let mut serial = Vec::new();
         for breadth in [None, narrow()] {
             for turns in &all {
-                serial.extend(self.lines(turns, breadth)?);
+                let lines = self.lines(turns, breadth)?;
+                if lines.iter().any(|lines| printed::covers(lines, actual)) {
+                    return Ok(None);
+                }
+                serial.extend(lines);
             }
             if printed::excess(actual, &serial, &[]).is_none() {
                 return Ok(None);
@@ -218,21 +231,9 @@ impl SerialOrders {
         Ok(self.reference.plain.outcomes(turns, breadth)?.iter().map(sum).collect())
     }
 
-    /// Finds a client with concurrent requests whose races no comparison can show: the only client, or the only one of
-    /// its program if its outcome depends on their order.
-    fn own_concurrency(&mut self, setup: &Setup) -> Judgement {
-        let orders = &mut self.reference.plain;
-        for (slot, client) in setup.clients.iter().enumerate() {
-            let name = |program: u16| setup.programs[usize::from(program)].name();
-            let is_alone = setup.clients.iter().filter(|it| name(it.program) == name(client.program)).count() == 1;
-            if !is_alone || !orders.measures.get(&slot).is_some_and(|it| it.is_concurrent && it.writes) {
-                continue;
-            }
-            if setup.clients.len() == 1 || orders.has_several_outcomes(slot, narrow())? {
-                return Ok(Some(explain::own_concurrency(&client.name)));
-            }
-        }
-        Ok(None)
+    fn is_one_concurrent_client(&self, setup: &Setup) -> bool {
+        setup.clients.len() == 1
+            && self.reference.plain.measures.get(&0).is_some_and(|it| it.is_concurrent && it.writes)
     }
 
     fn no_order_ends(&self, setup: &Setup) -> ProgramError {

@@ -39,7 +39,7 @@ fn a_lost_update_is_found() {
     assert_contains(&violates(SERIAL, racy().serializable()), "n: 11}, and would be {");
     violates(CHECK, racy().final_check(is_twelve));
     let atomic = counter(|_| [doc! {}, doc! { "$inc": { "n": 1 }, "$currentDate": { "at": true } }]);
-    assert_contains(&passes(atomic.serializable().final_check(is_twelve)), "timestamps (shop.items)");
+    passes(atomic.serializable().final_check(is_twelve));
 }
 
 #[test]

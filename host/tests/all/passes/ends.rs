@@ -86,6 +86,7 @@ fn a_session_does_not_hide_a_distant_timer() {
     let lingers = |seconds: Option<u32>| {
         let client = move |host: Context| async move {
             let mut zookeeper = ZooKeeper::connect(&host, 6 * SECOND).await?;
+            zookeeper.exists("/").await?;
             let heartbeats = async {
                 loop {
                     sleep(SECOND).await;

@@ -57,3 +57,27 @@ fn a_result_may_contain_an_id_and_the_time() {
     });
     assert!(warnings_of(&scenario.serializable()).is_empty());
 }
+
+#[test]
+fn clients_that_agree_on_a_token_in_serial_orders_must_agree_in_every_run() {
+    let tokens: [fn() -> String; 2] = [
+        || uuid::Uuid::new_v4().to_string(),
+        || format!("t{:016x}", std::hash::BuildHasher::hash_one(&std::hash::RandomState::new(), 0)),
+    ];
+    for token in tokens {
+        let shares = |option: &'static str| {
+            on_redis(2, move |host| async move {
+                let mut shared = send(&host, "GET token").await?;
+                if shared == "nil" {
+                    send(&host, &format!("SET token {}{option}", token())).await?;
+                    shared = send(&host, "GET token").await?;
+                }
+                host.result(format!("token {shared}"));
+                Ok(())
+            })
+            .serializable()
+        };
+        assert!(violation(&shares("")).because.contains("no serial order does"));
+        pass(&shares(" NX"));
+    }
+}

@@ -45,13 +45,16 @@ fn a_race_within_the_only_client_is_a_warning() {
 }
 
 #[test]
-fn every_order_of_a_clients_own_tasks_is_serial() {
+fn every_order_of_a_clients_own_tasks_is_serial_and_a_race_among_them_is_a_warning() {
     let scenario =
         on_redis(
             2,
             |host| async move { tokio::try_join!(send(&host, "SET last a"), send(&host, "SET last b")).map(drop) },
         );
-    assert!(warnings_of(&scenario.serializable()).is_empty());
+    assert_eq!(warnings_of(&scenario.serializable()), ["own-concurrency"]);
+    let commuting =
+        on_redis(2, |host| async move { tokio::try_join!(send(&host, "INCR a"), send(&host, "INCR b")).map(drop) });
+    assert!(warnings_of(&commuting.serializable()).is_empty());
 }
 
 #[test]

@@ -125,7 +125,8 @@ fn a_skewed_clock_misjudges_a_deadline() {
 #[test]
 fn a_client_must_end_within_the_stated_time() {
     let sleeps = || {
-        alone(async |_| {
+        alone(async |host| {
+            Redis::connect(&host).await?.call("GET key").await?;
             sleep(secs(10)).await;
             Ok(())
         })

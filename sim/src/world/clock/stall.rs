@@ -7,7 +7,7 @@ use std::mem::discriminant;
 use rustc_hash::FxBuildHasher;
 
 use super::idle::Instant;
-use super::{Scene, Selection, Snapshot};
+use super::{Scene, Snapshot};
 use crate::program::Obs;
 use crate::world::Client;
 use crate::world::calls::caller;
@@ -18,30 +18,54 @@ const MIN_JUMP: u64 = HOUR;
 const MAX_JUMP: u64 = 366 * 24 * HOUR;
 /// A jump after which every client of ZooKeeper has missed its heartbeats for longer than its session lasts.
 const MISSED_SESSION: u64 = 120_000;
+/// How many ticks a periodic timer can catch up on at little cost.
+const MAX_MISSED_TICKS: u32 = 4096;
 /// For how many instants the clients are followed after a far jump.
 const INSTANTS_AFTER_JUMP: usize = 8;
+
+/// What the clients do after a jump.
+#[derive(PartialEq, Eq)]
+enum Future {
+    /// Something visible changes, as in this outline.
+    Changed(u64),
+    /// They keep sending requests that change nothing.
+    Restless,
+    /// They are idle again, each until its next timer in so many milliseconds.
+    Idle(Vec<Option<u64>>),
+}
+
+impl Future {
+    fn change(&self) -> Option<u64> {
+        if let Self::Changed(outline) = self { Some(*outline) } else { None }
+    }
+}
 
 impl Scene<'_> {
     /// Whether the clients, which wake up every `pace` milliseconds, would still be idle when their long timers and the
     /// TTLs are over.
-    ///
-    /// A periodic timer may catch up on every tick that it has missed, so the jump is measured in ticks.
     pub(super) fn has_stalled(&self, pace: u64) -> bool {
-        let far = pace.saturating_mul(self.selection.foresight.into()).clamp(MIN_JUMP, MAX_JUMP);
-        if self.change_after(far, 0).is_some() {
+        let jump = |ticks: u32| pace.saturating_mul(ticks.into()).clamp(MIN_JUMP, MAX_JUMP);
+        let near = jump(self.selection.foresight.min(MAX_MISSED_TICKS));
+        if self.after(near, 0).change().is_some() {
             return false;
         }
-        let has_sessions = self.clock.clients.iter().any(|client| !client.sessions.is_empty());
-        if !has_sessions || self.selection.foresight < Selection::MAX_FORESIGHT {
+        if self.selection.foresight <= MAX_MISSED_TICKS {
             return true;
         }
+        // A timer that keeps its phase may catch up on every tick that it has missed, without ever waiting.
+        let future = self.after(near, near);
+        let is_safe = future.change().is_none() && future == self.after(near + 1, near + 1);
+        let far = if is_safe { jump(self.selection.foresight) } else { near };
+        if self.after(far, 0).change().is_some() {
+            return false;
+        }
         // A client may react to its missed heartbeats. Only a reaction that needs the far jump is due to a timer.
-        let change = self.change_after(far, far);
-        change.is_none() || change == self.change_after(far, MISSED_SESSION) && self.stays_idle_for(MISSED_SESSION)
+        let change = self.after(far, far).change();
+        change.is_none() || change == self.after(far, MISSED_SESSION).change() && self.stays_idle_for(MISSED_SESSION)
     }
 
-    /// An outline of the first visible change when each client's next timer fires late, if there is one.
-    fn change_after(&self, jump: u64, jump_with_session: u64) -> Option<u64> {
+    /// Lets each client's next timer fire late.
+    fn after(&self, jump: u64, jump_with_session: u64) -> Future {
         let (world, automaton, mut future) = (self.world, &self.world.automaton, self.snapshot());
         let may_renew = |holder, slot: usize| {
             self.clock.clients[slot].has_polled && holder == Some(caller(slot, self.clients[slot].lives))
@@ -58,7 +82,7 @@ impl Scene<'_> {
             client.node = automaton.prepare(client.node, self.clock.now - self.origin(slot) + lateness, None);
             client.observe(automaton, Obs::Fire(timer));
             if world.visible_print(client) != world.visible_print(self.clients[slot]) {
-                return Some(self.outline(&future));
+                return Future::Changed(self.outline(&future));
             }
         }
         // Each client goes on from its own time.
@@ -67,19 +91,24 @@ impl Scene<'_> {
         for (clock, client) in future.clock.clients.iter_mut().zip(&future.clients) {
             clock.origin = future.clock.now - local(client);
         }
-        let instants = if self.selection.foresight < Selection::MAX_FORESIGHT { 1 } else { INSTANTS_AFTER_JUMP };
-        for instant in 0..instants {
-            if instant > 0 {
-                let next = future.scene(world, self.selection).next_timer()?;
-                future.clock.now = next;
-            }
+        let instants = if self.selection.foresight <= MAX_MISSED_TICKS { 1 } else { INSTANTS_AFTER_JUMP };
+        let mut timers = Vec::new();
+        for instant in 1..=instants {
             match world.run_instant(self.selection, &mut future) {
-                Instant::Busy => return Some(self.outline(&future)),
-                Instant::Restless => break,
+                Instant::Busy => return Future::Changed(self.outline(&future)),
+                Instant::Restless => return Future::Restless,
                 Instant::Idle(_) => {}
             }
+            let scene = future.scene(world, self.selection);
+            if instant == 1 {
+                let next = |slot| scene.timers(slot).map(|timer| timer.1.saturating_sub(scene.clock.now)).min();
+                timers = scene.slots().map(next).collect();
+            }
+            let Some(next) = (instant < instants).then(|| scene.next_timer()).flatten() else { break };
+            drop(scene);
+            future.clock.now = next;
         }
-        None
+        Future::Idle(timers)
     }
 
     /// A hash of the clients' marks and of the ways in which they have ended, without values and times.
