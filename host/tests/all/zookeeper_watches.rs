@@ -101,7 +101,10 @@ fn removing_one_type_of_watch_keeps_the_other() {
 #[test]
 fn a_session_resumes_only_with_its_password() {
     async fn reconnect(host: Context, typo: u8) -> Result<()> {
-        let mut credentials = Session::open(&host.zookeeper_address()).await?.credentials;
+        let mut session = Session::open(&host.zookeeper_address()).await?;
+        session.call(GET_DATA, "/", &[0]).await?;
+        let mut credentials = session.credentials.clone();
+        drop(session);
         credentials[27] ^= typo;
         let resumed = Session::resume(&host.zookeeper_address(), &credentials).await?;
         if resumed.credentials[..8] == credentials[..8] {
