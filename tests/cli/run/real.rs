@@ -52,7 +52,7 @@ fn eventually(test: impl Fn() -> bool) -> bool {
 #[ignore = "needs redis-server; cargo test --test cli real -- --ignored"]
 fn races_are_confirmed() {
     confirms("", "racy", "SET count 1");
-    confirms("--clients 1", "threads", "SET count 1");
+    confirms("--clients 1 --check './client expect 2'", "threads", "SET count 1");
     confirms("--setup './client set 5' --check './client expect 7'", "racy", "SET count 6");
 }
 
