@@ -44,6 +44,7 @@ impl Demands {
 /// How the checks have ended.
 pub(super) struct Report {
     pub exit: Exit,
+    #[cfg_attr(not(feature = "process"), allow(dead_code, reason = "only `run` reads it"))]
     pub has_saved_warnings: bool,
 }
 
