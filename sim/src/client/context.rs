@@ -76,7 +76,8 @@ impl Context {
 
     /// Sets a mark that properties can read.
     ///
-    /// In production code, each call for `"holds"` counts as another holder, and needs its own [`unmark`](Self::unmark).
+    /// In production code, each call for `"holds"` counts as another holder, and needs its own
+    /// [`unmark`](Self::unmark).
     pub fn mark(&self, name: &'static str) {
         if let Some(link) = &self.inner.borrow().link {
             return link.remote.mark(name, None);
