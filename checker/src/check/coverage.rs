@@ -228,6 +228,11 @@ impl Coverage {
             Some(depth) => format!("the first {depth} steps of each client; some runs go on beyond that"),
             None => format!("the first {}; some runs go on beyond that", time(horizon)),
         });
+        let usual = scenario.policy().depth + scenario.policy().min_process_length;
+        let is_lowered = scenario.has_processes() && scenario.time().depth.is_none();
+        let lowered = self.depth.filter(|depth| is_lowered && *depth < usual).map(|_| {
+            format!("fewer steps than the usual {usual}, which were too expensive; a stated depth is never lowered")
+        });
         let horizon = selection.bounds.horizon.filter(|_| self.depth.is_some());
         let horizon = horizon.map(|horizon| format!("the first {}", seconds(horizon)));
         let idle = self
@@ -244,6 +249,6 @@ impl Coverage {
             .then(|| format!("an abandoned request arrives within {}", seconds(selection.bounds.longest_pause())));
         let selected = cuts.has_selected.then(|| "starts, work and pauses end at selected instants".into());
         let bounds = [Some(pauses), work, starts, Some(others.join(", ")), threads, overtakes];
-        bounds.into_iter().chain([cut, short, horizon, capped, idle, late, selected]).flatten().collect()
+        bounds.into_iter().chain([cut, lowered, short, horizon, capped, idle, late, selected]).flatten().collect()
     }
 }

@@ -75,7 +75,7 @@ impl<'a> Level<'a> {
     /// What the search may cost, if so much was spent before it and there are so many streams of random numbers.
     pub fn budget(&self, spent: u64, streams: u64) -> u64 {
         match self.stage {
-            _ if self.alone.endless().next().is_some() && self.shallower().is_some() => self.policy.endless_budget,
+            _ if self.shallower().is_some() => self.policy.endless_budget,
             _ if self.is_required => self.policy.required_budget,
             Stage::Combined => self.policy.combined_factor * self.policy.optional_budget,
             Stage::Overtaking if self.selection.overtakes == Some(1) => self.policy.first_overtake_budget / streams,
@@ -92,10 +92,13 @@ impl<'a> Level<'a> {
         (next.selection != self.selection).then_some(next)
     }
 
-    /// This required level with the depth of a closure, for processes whose runs are too expensive to follow further.
+    /// This required level with endless processes followed only as far as an endless closure. A client that ends alone
+    /// keeps its depth.
     pub fn shallower(&self) -> Option<Self> {
         let mut next = self.clone();
-        next.selection.lengths = self.alone.lengths.iter().map(|length| length.unwrap_or(0)).collect();
+        for slot in self.alone.endless() {
+            next.selection.lengths.get_mut(slot).into_iter().for_each(|length| *length = 0);
+        }
         (self.is_required && self.settings.depth.is_none() && next.selection != self.selection).then_some(next)
     }
 

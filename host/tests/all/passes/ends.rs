@@ -115,3 +115,31 @@ fn a_failure_without_a_rival_is_no_race() {
     assert!(alone.failure_alone().unwrap().contains("client 1 fails even when it runs alone"));
     assert!(matches!(second.verdict, Verdict::Falsified(_)) && second.failure_alone().is_none());
 }
+
+#[cfg(target_arch = "x86_64")]
+#[test]
+fn only_an_endless_process_is_followed_less_far_to_save_cost() {
+    use overtake_checker::property::no_program_fails;
+
+    let policy = |required_budget| {
+        let mut policy = overtake_checker::scenario::Policy::default();
+        (policy.required_budget, policy.endless_budget, policy.depth_budget) = (required_budget, 1, 0);
+        policy
+    };
+    let worker = on_redis(1, |host| async move {
+        let mut redis = Redis::connect(&host).await?;
+        loop {
+            redis.call("INCR count").await?;
+            sleep(SECOND).await;
+        }
+    });
+    let worker = worker.property(no_program_fails()).in_processes();
+    let lowered = pass(&worker.clone().with_policy(policy(100_000))).coverage.unwrap();
+    assert_eq!(lowered.depth, Some(16));
+    assert!(lowered.lines().iter().any(|line| line.starts_with("fewer steps than the usual 32")), "{lowered:?}");
+    assert_eq!(pass(&worker.depth(32).with_policy(policy(100_000))).coverage.unwrap().depth, Some(32));
+
+    let ends = on_redis(2, |host| reads_and_loses(host, 2)).property(no_program_fails()).in_processes();
+    assert!(pass(&ends.clone().with_policy(policy(100_000))).coverage.unwrap().has_complete_run);
+    assert!(matches!(ends.with_policy(policy(1)).check().verdict, Verdict::Inconclusive(_)));
+}
