@@ -8,12 +8,12 @@ use overtake_checker::Options;
 use overtake_sim::world::Reductions;
 
 use super::bounds::Bounds;
-use super::commands::Running;
 use super::exit::Exit;
 use super::hunt::Hunting;
 use super::margin::Measuring;
 use super::odds::Asking;
 use super::replay::Replaying;
+use super::run::Running;
 use super::screen::notice;
 use super::snapshots::{OnePart, Snapshots};
 use super::threads::Threading;

@@ -3,11 +3,6 @@
 mod args;
 mod bounds;
 mod check;
-#[cfg(feature = "process")]
-mod commands;
-#[cfg(not(feature = "process"))]
-#[path = "commands/absent.rs"]
-mod commands;
 mod config_flag;
 mod exit;
 mod explore;
@@ -23,6 +18,11 @@ mod odds;
 mod progress;
 mod replay;
 mod result;
+#[cfg(feature = "process")]
+mod run;
+#[cfg(not(feature = "process"))]
+#[path = "run/absent.rs"]
+mod run;
 mod run_all;
 mod screen;
 mod serve;
@@ -178,7 +178,7 @@ impl CommandLine {
         let matches = matches.subcommand().map_or(matches, |(_, matches)| matches);
         let memory = matches.try_get_one::<usize>("memory").ok().flatten().copied().unwrap_or(cli.search.memory);
         let flag = given.map(|path| format!(" --config {}", quoted(&path.to_string_lossy()))).unwrap_or_default();
-        *self = Self { program: format!("{}{flag}", self.program), ..Self::new(commands::load(&path, memory)?) };
+        *self = Self { program: format!("{}{flag}", self.program), ..Self::new(run::load(&path, memory)?) };
         Ok(())
     }
 
@@ -195,7 +195,7 @@ impl CommandLine {
                 let demands = check::Demands { is_strict: *strict, denies_warnings: *deny_warnings };
                 Ok(check::check(self, names, demands, bounds, search, output)?.exit)
             }
-            Some(Command::Run(how)) => commands::run(self, how, typed),
+            Some(Command::Run(how)) => run::run(self, how, typed),
             Some(Command::Replay(how)) => replay::replay(self, how),
             Some(Command::Threads { names, how, output }) => threads::threads(self, names, how, output),
             Some(Command::Snapshots(args)) => snapshots::snapshots(self, args),

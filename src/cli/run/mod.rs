@@ -2,8 +2,8 @@
 
 mod config;
 mod definition;
+mod flags;
 mod locks;
-mod run;
 
 pub(super) use config::load;
-pub(super) use run::{Running, run};
+pub(super) use flags::{Running, run};
