@@ -43,12 +43,13 @@ pub(crate) fn decide(scenario: &Scenario, limits: &Limits) -> Result<Decided, St
         return Ok(Decided::Violated(Box::new(checked.world), findings));
     }
     let Some(reason) = checked.reason else { return Ok(Decided::Proved) };
+    let message = reason.message(scenario.wording());
     let is_unused_fault = |vacuity: &Vacuity| matches!(vacuity, Vacuity::UnusedFault { .. });
     Ok(match &reason {
-        Reason::Client(error) => return Err(error.to_string()),
-        _ if checked.taken_to_be_alike > 0 && !scenario.may_grow() => Decided::Cut(reason.to_string()),
+        Reason::Client(_) => return Err(message),
+        _ if checked.taken_to_be_alike > 0 && !scenario.may_grow() => Decided::Cut(message),
         Reason::Vacuous(all) if all.iter().any(is_unused_fault) => Decided::UnusedFault,
-        Reason::Vacuous(_) => Decided::Vacuous(reason.to_string()),
-        _ => Decided::Cut(reason.to_string()),
+        Reason::Vacuous(_) => Decided::Vacuous(message),
+        _ => Decided::Cut(message),
     })
 }

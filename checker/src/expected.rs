@@ -66,7 +66,11 @@ pub fn as_expected(scenario: &Scenario, checked: &Checked) -> Result<(), String>
         Verdict::Falsified(findings) => found(findings),
         Verdict::Inconclusive(why) | Verdict::NotCheckable(why) => why.clone(),
     };
-    Err(format!("expected {}, but {instead}", scenario.expected()))
+    match scenario.expected() {
+        // A pass on commands never reads "proved".
+        Expected::Proved if !scenario.wording().is_rust() => Err(format!("expected to hold, but {instead}")),
+        expected => Err(format!("expected {expected}, but {instead}")),
+    }
 }
 
 /// The manifest's entry for one scenario.

@@ -42,5 +42,7 @@ pub use check::{Checked, Coverage, Finding, Options, Verdict, Warning, check};
 pub use finding::trace::Trace;
 #[doc(hidden)]
 pub use overtake_platform::Diagnostic;
+#[doc(hidden)]
+pub use overtake_platform::advice::Source;
 pub use property::Property;
 pub use scenario::{Expected, Scenario, scenario};

@@ -6,6 +6,7 @@
 use std::fmt;
 use std::time::{Duration, Instant};
 
+use overtake_platform::advice::Setting;
 use overtake_sim::world::{Fault, seconds};
 
 use crate::check::{Checked, Finding, Options, Reason, Verdict, check};
@@ -84,7 +85,8 @@ impl Probe {
     /// Why a pass says nothing about this length.
     fn cut_short(&self) -> Option<String> {
         let reached = self.checked.coverage.as_ref()?.cut_in_wait?;
-        Some(format!("another client runs out of steps after {}; raise `.depth(…)`", text(reached)))
+        let depth = self.scenario.wording().name(Setting::Depth);
+        Some(format!("another client runs out of steps after {}; raise {depth}", text(reached)))
     }
 }
 

@@ -15,6 +15,7 @@ macro_rules! internal_static {
     )+};
 }
 
+pub mod advice;
 pub mod allocator;
 pub mod captured;
 pub mod diagnostic;

@@ -6,6 +6,7 @@ use overtake_checker::{Diagnostic, Scenario};
 use overtake_sim::world::{Budget, Fault};
 
 use super::exit::{Exit, Failure, Outcome};
+use super::wording::SOURCE;
 use crate::traces::with_clients;
 
 /// The heading of these flags in `--help`.
@@ -108,9 +109,9 @@ impl<const PAUSES: bool> Bounds<PAUSES> {
         self.faults.iter().filter(|(_, count)| *count == 0).map(|(flag, _)| format!("--{} 0", flag.name()))
     }
 
-    /// The scenario with these bounds.
+    /// The scenario with these bounds, and with messages in the terms of the current [`SOURCE`].
     pub fn apply(&self, scenario: &Scenario) -> Outcome<Scenario> {
-        let mut scenario = scenario.clone();
+        let mut scenario = scenario.clone().worded_for(SOURCE.get());
         if let Some(clients) = self.clients {
             scenario = with_clients(scenario, clients).map_err(Failure::bad_input)?;
         }

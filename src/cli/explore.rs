@@ -2,13 +2,13 @@
 
 use std::path::Path;
 
-use overtake_checker::explorer::{ExploreError, explore_with_wording};
+use overtake_checker::explorer::{self, ExploreError};
 
 use super::bounds::Bounds;
 use super::exit::{Exit, Failure, Outcome};
 use super::replay::stale_sentence;
 use super::screen::{FAINT, STRONG, say, styled};
-use super::{CommandLine, screen, stored, wording};
+use super::{CommandLine, screen, stored};
 use crate::traces::bounded_as;
 
 /// Serves until the process ends.
@@ -38,7 +38,7 @@ pub(super) fn explore(line: &CommandLine, what: &str, bounds: &Bounds, port: u16
             screen::warn(failure.sentence);
         }
     };
-    let Err(error) = explore_with_wording(&scenario, trace.as_ref(), port, wording::adapt, ready);
+    let Err(error) = explorer::explore(&scenario, trace.as_ref(), port, ready);
     Err(match error {
         ExploreError::Port(why) => {
             let why =

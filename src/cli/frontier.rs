@@ -14,7 +14,6 @@ use super::exit::{Exit, Failure, Outcome};
 use super::progress::Watcher;
 use super::screen::{BAD, BUG, GOOD, STRONG, field, say, styled};
 use super::shrink::faults;
-use super::wording::adapt;
 use super::{CommandLine, interrupts};
 
 /// The default maximum for each kind of fault.
@@ -99,8 +98,7 @@ fn to_json(found: &Frontier) -> Value {
     });
     let survives = found.surviving.iter().copied();
     let larger_undecided = |budget: &Budget| found.undecided.iter().any(|(other, _)| is_within(*budget, *other));
-    let undecided =
-        found.undecided.iter().map(|(budget, why)| json!({ "faults": faults_json(*budget), "why": adapt(why) }));
+    let undecided = found.undecided.iter().map(|(budget, why)| json!({ "faults": faults_json(*budget), "why": why }));
     json!({
         "breaks": breaks.collect::<Value>(),
         "survives": survives.clone().map(faults_json).collect::<Value>(),

@@ -10,7 +10,6 @@ use super::files;
 use super::result::ScenarioResult;
 use super::screen::quoted;
 use super::warnings::SavedWarning;
-use super::wording::adapt;
 
 /// Claims the file of `--junit` before a command starts, so that one that fails or is killed leaves an error there and
 /// not the results of an earlier run.
@@ -48,7 +47,7 @@ pub(super) fn case(class: &str, name: &str, exit: Exit, sentence: &str) -> TestC
     };
     let mut status = kind.map_or_else(TestCaseStatus::success, TestCaseStatus::non_success);
     if kind.is_some() {
-        status.set_message(adapt(sentence));
+        status.set_message(sentence);
     }
     let mut case = TestCase::new(name, status);
     case.set_classname(class);

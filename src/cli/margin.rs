@@ -14,7 +14,6 @@ use super::exit::{Exit, Failure, Outcome};
 use super::progress::Watcher;
 use super::result::{ScenarioResult, coverage_json};
 use super::screen::{BAD, BUG, GOOD, STRONG, field, paragraph, quoted, say, styled};
-use super::wording::adapt;
 use super::{CommandLine, check, interrupts};
 
 const TIME_HELP: &str = "Time limit for all searches together; prints the lengths decided by then [default: none]";
@@ -117,12 +116,12 @@ fn to_json(margin: &Margin, file: Option<String>) -> Value {
     let passed = margin.survived.as_ref().map(|probe| &probe.checked);
     let assumptions = passed.iter().flat_map(|it| it.assumptions());
     json!({
-        "summary": adapt(&margin.to_string()),
+        "summary": margin.to_string(),
         "survived_seconds": seconds(&margin.survived),
         "broken_seconds": seconds(&margin.broken),
         "undecided_seconds": seconds(&margin.undecided),
         "coverage": passed.and_then(|checked| checked.coverage.as_ref()).map(coverage_json),
-        "assumptions": assumptions.map(|it| adapt(&it.to_string())).collect::<Value>(),
+        "assumptions": assumptions.map(|it| it.to_string()).collect::<Value>(),
         "property": margin.counterexample().map(|finding| finding.property),
         "file": file,
     })

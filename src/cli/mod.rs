@@ -55,6 +55,7 @@ pub use exit::Exit;
 use exit::{Failure, Outcome};
 use screen::{BAD, quoted, styled};
 use snapshots::Part;
+use wording::{SOURCE, Source};
 
 /// Runs the `overtake` command line on your own scenarios:
 /// `fn main() -> std::process::ExitCode { overtake::command_line(my_scenarios()) }`.
@@ -141,7 +142,8 @@ impl CommandLine {
         if let Some(program) = args.first().and_then(|path| called_as(Path::new(path))) {
             self.program = quoted(&program);
         }
-        wording::SOURCE.set(wording::Source::Rust);
+        SOURCE.set(Source::Rust);
+        self.scenarios = self.scenarios.into_iter().map(|scenario| scenario.worded_for(Source::Rust)).collect();
         let config = config_flag::take(&mut args);
         let parsed = self.command().try_get_matches_from(&args);
         let (cli, matches) = match parsed.and_then(|matches| Ok((Cli::from_arg_matches(&matches)?, matches))) {
@@ -156,7 +158,7 @@ impl CommandLine {
         match configured.and_then(|()| self.dispatch(&cli, &args)) {
             Ok(exit) => exit,
             Err(failure) => {
-                screen::warn(format!("{} {}", styled(BAD, "error:"), wording::adapt(&failure.sentence)));
+                screen::warn(format!("{} {}", styled(BAD, "error:"), failure.sentence));
                 failure.exit
             }
         }

@@ -13,7 +13,6 @@ use super::exit::{Exit, Outcome};
 use super::files;
 use super::names::typed_bounds;
 use super::warnings::SavedWarning;
-use super::wording::adapt;
 
 /// A finding and its file.
 pub(super) struct Written {
@@ -133,7 +132,7 @@ impl ScenarioResult {
         let findings = self.findings.iter().map(|f| {
             json!({
                 "property": f.trace.violates,
-                "because": adapt(&f.trace.because),
+                "because": f.trace.because,
                 "steps": f.trace.all_steps(),
                 "cycle": f.cycle,
                 "shortest": f.shortest,
@@ -146,7 +145,7 @@ impl ScenarioResult {
             "expected": self.expected,
             "verdict": self.verdict,
             "as_expected": self.unexpected.is_none(),
-            "why": self.why.as_deref().map(adapt),
+            "why": self.why,
             "states": self.seen.states,
             // No search begins with a depth-first probe.
             "probed": 0,
@@ -157,7 +156,7 @@ impl ScenarioResult {
             "collision_odds": self.collision_odds,
             "program_runs": self.program_runs,
             "taken_to_be_alike": self.taken_to_be_alike,
-            "assumptions": self.assumptions.iter().map(|it| adapt(it)).collect::<Value>(),
+            "assumptions": self.assumptions,
             "coverage": self.coverage.as_ref().map(coverage_json),
             "findings": findings.collect::<Vec<_>>(),
             "warnings": self.warnings.iter().map(SavedWarning::json).collect::<Value>(),

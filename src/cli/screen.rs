@@ -12,7 +12,6 @@ pub(super) use overtake_checker::output::escape::shell as quoted;
 use textwrap::{Options, WordSplitter, wrap};
 
 use super::exit::{Exit, Failure, Outcome};
-use super::wording;
 
 pub(super) const GOOD: Style = AnsiColor::Green.on_default();
 pub(super) const BAD: Style = AnsiColor::Red.on_default().bold();
@@ -57,7 +56,7 @@ fn wrapped(first: &str, indent: usize, text: &str) -> Outcome<()> {
 
 /// Prints a text, wrapped at words. Each line keeps its own indentation.
 pub(super) fn paragraph(indent: usize, text: &str) -> Outcome<()> {
-    wording::adapt(text).split('\n').try_for_each(|line| {
+    text.split('\n').try_for_each(|line| {
         let words = line.trim_start_matches(' ');
         let indent = indent + line.len() - words.len();
         wrapped(&" ".repeat(indent), indent, words)
@@ -82,7 +81,7 @@ pub(super) fn field(name: &str, value: impl fmt::Display) -> Outcome<()> {
     if matches!(name, "fix" | "holds in" | "hunt" | "replay" | "explore" | "reproduce" | "command" | "continue") {
         say(format!("{first}{value}"))
     } else {
-        wrapped(&first, 14, &wording::adapt(&value))
+        wrapped(&first, 14, &value)
     }
 }
 

@@ -10,7 +10,6 @@ use super::CommandLine;
 use super::exit::Outcome;
 use super::result::ScenarioResult;
 use super::screen::{BAD, field, paragraph, quoted, say, styled};
-use super::wording::adapt;
 
 /// A warning and the file of its trace.
 pub(super) struct SavedWarning {
@@ -21,7 +20,7 @@ pub(super) struct SavedWarning {
 impl SavedWarning {
     /// The message and its cure.
     pub fn text(&self) -> String {
-        adapt(&format!("{}\nhelp: {}", self.warning.message, self.warning.help))
+        format!("{}\nhelp: {}", self.warning.message, self.warning.help)
     }
 
     /// The keys are part of the interface.
@@ -30,8 +29,8 @@ impl SavedWarning {
         json!({
             "kind": kind,
             "property": property,
-            "message": adapt(message),
-            "help": adapt(help),
+            "message": message,
+            "help": help,
             "steps": trace.as_ref().map(|trace| trace.all_steps()),
             "file": self.file,
         })

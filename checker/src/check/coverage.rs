@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use overtake_platform::advice::{self, Setting, Source};
 use overtake_platform::self_test;
 use overtake_sim::world::{Cuts, Selection, World, seconds};
 
@@ -56,6 +57,7 @@ pub struct Coverage {
     pub has_complete_run: bool,
     is_work_stated: bool,
     lines: Vec<String>,
+    wording: Source,
 }
 
 fn count(count: usize, noun: &str) -> String {
@@ -108,6 +110,7 @@ impl Coverage {
             has_complete_run: false,
             is_work_stated: bounds.work.is_some(),
             lines: Vec::new(),
+            wording: scenario.wording(),
         };
         coverage.lines = coverage.describe(scenario, selection, cuts);
         coverage
@@ -154,8 +157,9 @@ impl Coverage {
 
     /// Advice on a default bound that can hide a bug.
     pub fn help(&self) -> Option<&'static str> {
-        let help = "to check that a lease is long enough, state how long work() takes with `.longest_work(…)`";
-        (self.has_work && !self.is_work_stated).then_some(help)
+        let setting = self.wording.name(Setting::Time("longest-work"));
+        let help = format!("to check that a lease is long enough, state how long work() takes with {setting}");
+        (self.has_work && !self.is_work_stated).then(|| advice::intern(help))
     }
 
     /// Records that fewer streams of random numbers were searched than planned.

@@ -193,7 +193,7 @@ fn search(scenario: &Scenario, options: &Options, alone: &Alone, scope: Scope) -
     let (verdict, reason, assumptions) = match conclusion {
         Conclusion::Proved => (Verdict::Proved, None, assumptions::of_proof(searched)),
         Conclusion::Falsified(findings) => (Verdict::Falsified(findings), None, Vec::new()),
-        Conclusion::Undecided(reason) => (reason.verdict(), Some(reason), Vec::new()),
+        Conclusion::Undecided(reason) => (reason.verdict(scenario.wording()), Some(reason), Vec::new()),
     };
     let is_failure = |it: &Finding| [no_program_fails().name, no_program_panics().name].contains(&it.property);
     let has_failure = matches!(&verdict, Verdict::Falsified(findings) if findings.iter().any(is_failure));

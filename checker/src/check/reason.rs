@@ -1,8 +1,7 @@
 //! Why a search ended in neither a proof nor a counterexample.
 
-use std::fmt;
-
 use overtake_platform::Diagnostic;
+use overtake_platform::advice::{Setting, Source};
 use overtake_sim::program::ProgramError;
 
 use super::Verdict;
@@ -44,23 +43,22 @@ pub(crate) enum Reason {
 }
 
 impl Reason {
-    pub(super) fn verdict(&self) -> Verdict {
+    pub(super) fn verdict(&self, source: Source) -> Verdict {
         match self {
             Self::CutOff { .. }
             | Self::LivenessCutOff { .. }
             | Self::Vacuous(_)
             | Self::UnboundedClientState(_)
             | Self::OverBudget { .. }
-            | Self::NotExhaustive(_) => Verdict::Inconclusive(self.to_string()),
+            | Self::NotExhaustive(_) => Verdict::Inconclusive(self.message(source)),
             Self::ShorteningCutOff(_) | Self::Irreproducible | Self::Client(_) => {
-                Verdict::NotCheckable(self.to_string())
+                Verdict::NotCheckable(self.message(source))
             }
         }
     }
-}
 
-impl fmt::Display for Reason {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+    pub(crate) fn message(&self, source: Source) -> String {
+        let cut_off = |limit, evidence| cut_off(limit, evidence, source);
         let diagnostic = match self {
             Self::CutOff { limit, states, growing: None } => cut_off(*limit, format!("{states} states were explored")),
             Self::CutOff { limit, states, growing: Some(name) } => Diagnostic {
@@ -82,14 +80,15 @@ impl fmt::Display for Reason {
                 let (covered, lower) = match has_covered_prompt {
                     true => (
                         "no violation exists while nobody starts late and work takes no time",
-                        "`.long_waits(0)`".into(),
+                        source.set(Setting::Time("long-waits"), 0),
                     ),
-                    false => ("no search was complete", format!("`.depth({})`", depth / 2)),
+                    false => ("no search was complete", source.set(Setting::Depth, depth / 2)),
                 };
+                let pause = source.name(Setting::Time("longest-pause"));
                 Diagnostic::new(
                     "search stopped: budget spent",
                     format!("{runs} runs and {states} states did not cover {depth} steps of each client; {covered}"),
-                    format!("lower a bound: {lower}, a shorter `.longest_pause(…)`, or fewer clients or faults"),
+                    format!("lower a bound: {lower}, a shorter {pause}, or fewer clients or faults"),
                 )
             }
             Self::NotExhaustive(bounds) => Diagnostic::new(
@@ -98,7 +97,13 @@ impl fmt::Display for Reason {
                     "no violation was found, but the scenario is strict and the search had these bounds:\n{}",
                     bounds.join("\n")
                 ),
-                "remove `.strict()`, or pass `Duration::ZERO` to `.start_window(…)` and `.longest_work(…)`",
+                format!(
+                    "remove {}, or pass {} to {} and {}",
+                    source.name(Setting::Strict),
+                    source.pick("`Duration::ZERO`", "0"),
+                    source.name(Setting::Time("start-window")),
+                    source.name(Setting::Time("longest-work"))
+                ),
             ),
             Self::Irreproducible => Diagnostic::new(
                 "violation is not reproducible",
@@ -106,27 +111,20 @@ impl fmt::Display for Reason {
                 "make each property a pure function of its view; if they all are, please report a bug in Overtake",
             ),
             Self::Vacuous(all) => {
-                let messages: Vec<String> = all.iter().map(|vacuity| vacuity.diagnostic().to_string()).collect();
-                return f.write_str(&messages.join("\n"));
+                let messages: Vec<String> = all.iter().map(|vacuity| vacuity.diagnostic(source).to_string()).collect();
+                return messages.join("\n");
             }
-            Self::Client(error) => return error.fmt(f),
+            Self::Client(error) => return error.message(source),
         };
-        diagnostic.fmt(f)
+        diagnostic.to_string()
     }
 }
 
-fn cut_off(limit: Stopped, evidence: String) -> Diagnostic {
+fn cut_off(limit: Stopped, evidence: String, source: Source) -> Diagnostic {
+    let raise = |name| format!("raise {}, or lower the bounds", source.limit(name));
     match limit {
-        Stopped::Memory => Diagnostic::new(
-            "search stopped: memory limit",
-            evidence,
-            "raise --memory (`Limits::memory`), or lower the bounds",
-        ),
-        Stopped::Time => Diagnostic::new(
-            "search stopped: time limit",
-            evidence,
-            "raise --time (`Limits::time`), or lower the bounds",
-        ),
+        Stopped::Memory => Diagnostic::new("search stopped: memory limit", evidence, raise("memory")),
+        Stopped::Time => Diagnostic::new("search stopped: time limit", evidence, raise("time")),
         Stopped::States => {
             Diagnostic::new("search stopped: state limit", evidence, "raise `Limits::states`, or lower the bounds")
         }

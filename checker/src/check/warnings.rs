@@ -1,5 +1,6 @@
 //! Finds a run for each leniency that a pass has needed.
 
+use overtake_platform::advice;
 use overtake_sim::world::{Reductions, Selection, World};
 
 use super::counterexample::{self, Finding};
@@ -62,7 +63,7 @@ impl Suspects {
     ) -> Confirmed {
         let mut confirmed = Confirmed::default();
         for (leniency, selection) in &self.0 {
-            let (property, help) = (leniency.property(), leniency.help(world));
+            let (property, help) = (leniency.property(), advice::intern(leniency.help(world, scenario.wording())));
             let find = |selection| find(scenario, world, (*leniency, selection), reductions, limits).transpose();
             let (message, trace) = match find(selection).or_else(|| find(last)).transpose() {
                 Ok(None) => continue,

@@ -178,7 +178,7 @@ impl Explorer<'_> {
         let recorded = self.recorded.as_ref().filter(|(recorded, _)| same(recorded)).map(|(_, trace)| *trace);
         let cycle = recorded.map(|trace| trace.cycle.clone()).unwrap_or_default();
         let mut notes = self.judged(taken, cycle.len());
-        notes.extend(self.world.error().map(|error| (true, error.to_string())));
+        notes.extend(self.world.error().map(|error| (true, error.message(self.scenario.wording()))));
         notes.iter_mut().for_each(|(_, note)| *note = (self.wording)(note));
         let bad = notes.iter().find(|(bad, _)| *bad).map(|(_, note)| note.trim_start_matches("✘ ").to_owned());
         let shown = Trace {

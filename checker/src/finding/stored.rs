@@ -6,6 +6,7 @@ use super::replay::{Stale, Taken, judge};
 use super::shape::is_same_message;
 use super::trace::{Trace, excerpt};
 use crate::property::Property;
+use crate::property::final_data::without_advice;
 use crate::scenario::Scenario;
 use overtake_platform::Diagnostic;
 use overtake_sim::program::ProgramError;
@@ -172,7 +173,7 @@ fn replay_in_stream(scenario: &Scenario, translated: &Translated) -> Result<Repl
         }
         let outcome = match (world.error(), matched, because) {
             (Some(ProgramError::LearntMore { .. }), ..) => continue,
-            (Some(error), ..) => Replayed::NotCheckable(error.to_string()),
+            (Some(error), ..) => Replayed::NotCheckable(error.message(scenario.wording())),
             (None, Err(stale), _) => Replayed::Stale(stale),
             (None, Ok(Matched { taken, cycle, inserted }), because) => {
                 let run = Run { scenario: scenario.clone(), world, taken, cycle };
@@ -233,7 +234,8 @@ fn reproduced(translated: &Translated, run: Run, inserted: usize, because: Strin
     }
     // A reason that was recorded in other names and words cannot be compared with today's.
     let is_comparable = !is_reworded && translated.tolerance == Tolerance::Wording;
-    let outcome = if is_comparable && !is_same_message(&because, &trace.because) {
+    let [now, recorded] = [&because, &trace.because].map(|text| without_advice(&trace.violates, text));
+    let outcome = if is_comparable && !is_same_message(now, recorded) {
         Replayed::ForAnotherReason(run, because)
     } else {
         trace.because = because;

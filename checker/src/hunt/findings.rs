@@ -132,7 +132,7 @@ impl Finding {
         }
         // The violation may be an artefact of a client that cannot be checked.
         if let Some(error) = fresh.error().filter(|error| !matches!(error, ProgramError::LearntMore { .. })) {
-            return Err(Trouble::Broken(error.to_string()));
+            return Err(Trouble::Broken(error.message(hunt.scenario.wording())));
         }
         let because = judge(&fresh, &taken, 0, property).ok_or_else(|| {
             Trouble::Broken(format!(

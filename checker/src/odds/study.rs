@@ -182,7 +182,9 @@ impl<'a> Study<'a> {
                         batches.clone_from_slice(&begun);
                         return self.batches(scenario, batches, runs);
                     }
-                    Ended::Error => return Err(world.error().map_or_else(String::new, ToString::to_string)),
+                    Ended::Error => {
+                        return Err(world.error().map_or_else(String::new, |it| it.message(scenario.wording())));
+                    }
                 }
             }
         }

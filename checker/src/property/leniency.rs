@@ -1,5 +1,6 @@
 //! The guesses that a pass may need. Each has a strict property, whose violation is a warning.
 
+use overtake_platform::advice::{Setting, Source};
 use overtake_sim::program::{NodeId, Program};
 use overtake_sim::world::{View, World};
 
@@ -60,26 +61,28 @@ impl Leniency {
         }
     }
 
-    /// The cure, for commands or for closures.
-    pub fn help(self, world: &World) -> &'static str {
-        match (self, world.setup().programs.iter().any(Program::is_production_closure)) {
-            (Self::Output, false) => {
+    /// The cure. A closure declares results and marks by calls, and a command by printing them.
+    pub fn help(self, world: &World, source: Source) -> String {
+        let has_closures = world.setup().programs.iter().any(Program::is_production_closure);
+        let [check, ignore] = [Setting::Check, Setting::Ignore].map(|setting| source.name(setting));
+        match self {
+            Self::Output if has_closures => "declare what the caller is told with `host.result(…)`".into(),
+            Self::Output => {
                 "print `overtake: result TEXT` for what the caller is told, or use `--without output` for a mere log"
+                    .into()
             }
-            (Self::Output, true) => "declare what the caller is told with `host.result(…)`",
-            (Self::LeftOut, false) => {
-                "fix the lost write, or print `overtake: mark skipped` in a client that rightly gives up"
+            Self::LeftOut if has_closures => {
+                "fix the lost write, or call `host.mark(\"skipped\")` in a client that gives up".into()
             }
-            (Self::LeftOut, true) => "fix the lost write, or call `host.mark(\"skipped\")` in a client that gives up",
-            (Self::Random, false) => "test the value with `--check CMD`, or leave it out with `--ignore PATTERN`",
-            (Self::Random, true) => "test the value with `.final_check(…)`, or leave it out with `.ignoring(…)`",
-            (Self::OwnConcurrency, false) => {
-                "run each task as a client of its own, or state what must hold with `--check CMD`"
+            Self::LeftOut => {
+                "fix the lost write, or print `overtake: mark skipped` in a client that rightly gives up".into()
             }
-            (Self::OwnConcurrency, true) => {
-                "run each task as a client of its own, or use `.final_check(…)` instead of `.serializable()`"
-            }
-            (Self::Uncaught, _) => "handle the exception in its thread, or let it fail the client",
+            Self::Random => format!("test the value with {check}, or leave it out with {ignore}"),
+            Self::OwnConcurrency => source.pick(
+                format!("run each task as a client of its own, or use {check} instead of `.serializable()`"),
+                format!("run each task as a client of its own, or state what must hold with {check}"),
+            ),
+            Self::Uncaught => "handle the exception in its thread, or let it fail the client".into(),
         }
     }
 }

@@ -3,6 +3,7 @@
 use std::fmt;
 
 use overtake_platform::Diagnostic;
+use overtake_platform::advice::{Setting, Source};
 use overtake_sim::world::{Budget, MOST_CLIENTS};
 
 use super::MOST_SERVERS;
@@ -11,6 +12,7 @@ use super::MOST_SERVERS;
 #[derive(Clone, Debug)]
 pub(crate) struct ScenarioError {
     pub(super) scenario: String,
+    pub(super) source: Source,
     pub(super) mistake: Mistake,
 }
 
@@ -58,30 +60,36 @@ pub(super) enum Mistake {
 }
 
 /// Something that a fault or a property needs and the scenario does not have.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Debug)]
 pub(super) struct Lack {
     pub evidence: &'static str,
-    pub help: &'static str,
+    pub help: String,
 }
 
 impl fmt::Display for ScenarioError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let name = &self.scenario;
+        let (name, source) = (&self.scenario, self.source);
         let invalid =
             |evidence: &str, help: &str| Diagnostic::new("invalid scenario", format!("{name:?} {evidence}"), help);
-        let method = |faults: &str| faults.replace(['-', ' '], "_");
+        let remove_or_host = |method: &str| {
+            let server = source.name(Setting::Server("redis"));
+            format!("remove `.{method}(…)`, or run production code with {server} or another server")
+        };
         let diagnostic = match &self.mistake {
             Mistake::NothingToModify { modifier, target } => invalid(
                 &format!("calls `.{modifier}` before it has anything to apply it to"),
                 &format!("move `.{modifier}` directly after the `.{target}(…)` that it is meant for"),
             ),
-            Mistake::ClientCount(0) => invalid("has 0 clients", "add some with `.clients(2, …)`"),
+            Mistake::ClientCount(0) => {
+                invalid("has 0 clients", &format!("add some with {}", source.set(Setting::Clients, 2)))
+            }
             Mistake::ClientCount(count) => invalid(
                 &format!("has {count} clients, and the maximum is {MOST_CLIENTS}"),
                 "use fewer clients, starting with 2 or 3",
             ),
             Mistake::ServerCount { method, count, max } => {
-                invalid(&format!("has {count} servers"), &format!("pass 1 to {max} to `.{method}(…)`"))
+                let setting = source.name(Setting::ServerCount(method));
+                invalid(&format!("has {count} servers"), &format!("pass 1 to {max} to {setting}"))
             }
             Mistake::AttachedToMissingServer(server) => invalid(
                 &format!("attaches a client to server {server}, which does not exist; servers are numbered from 0"),
@@ -102,18 +110,19 @@ impl fmt::Display for ScenarioError {
             }
             Mistake::TooManyFaults { faults, count } => invalid(
                 &format!("allows {count} {faults}, and the maximum is {}", Budget::MOST),
-                &format!("allow fewer, starting with `.{}(1)`", method(faults)),
+                &format!("allow fewer, starting with {}", source.set(Setting::Fault(faults), 1)),
             ),
             Mistake::NoClock(method) => invalid(
                 &format!("calls `.{method}(…)`, but its clients are models, whose steps may take any time"),
-                &format!("remove `.{method}(…)`, or run production code with `.redis()` or another server"),
+                &remove_or_host(method),
             ),
             Mistake::TimeTooLong(method) => {
-                invalid(&format!("passes more than a year to `.{method}(…)`"), "pass a shorter time")
+                let setting = source.name(Setting::Time(method));
+                invalid(&format!("passes more than a year to {setting}"), "pass a shorter time")
             }
             Mistake::NeedsProductionCode(method) => invalid(
                 &format!("calls `.{method}(…)`, which needs production code, but has models"),
-                &format!("remove `.{method}(…)`, or run production code with `.redis()` or another server"),
+                &remove_or_host(method),
             ),
             Mistake::SetupFailed(evidence) => Diagnostic::new(
                 "setup failed",
@@ -131,7 +140,7 @@ impl fmt::Display for ScenarioError {
             Mistake::InapplicableProperty { property, lack } => Diagnostic::new(
                 "property does not apply",
                 format!("{property:?} cannot be checked in {name:?}: the property needs {}", lack.evidence),
-                lack.help,
+                &lack.help,
             ),
         };
         diagnostic.fmt(f)

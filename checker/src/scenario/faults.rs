@@ -1,5 +1,6 @@
 //! How many faults of each kind a scenario allows.
 
+use overtake_platform::advice::Setting;
 use overtake_sim::world::{Budget, Fault};
 
 use super::error::{Lack, Mistake};
@@ -99,24 +100,42 @@ impl Scenario {
 
     fn lack_for(&self, fault: Fault) -> Option<Lack> {
         use Fault::*;
-        const ADD_STORE: &str = "add the store that the clients use, as in `.hash_table(…)`";
+        let source = self.wording;
+        let allow = |fault: Fault| format!("add {}", source.set(Setting::Fault(fault.name()), 1));
+        let [redis, memcached] = ["redis", "memcached"].map(|server| source.name(Setting::Server(server)));
+        let add_table = source.pick("add `.hash_table(…)`".into(), format!("add {memcached}"));
+        let add_store = source.pick(
+            "add the store that the clients use, as in `.hash_table(…)`".into(),
+            format!("add {redis} or {memcached}"),
+        );
         let (stores, budget) = (self.stores.resolve(), self.budget());
         let has_keys = stores.dht.is_some() || !stores.redis.is_empty();
         let has_victim = self.groups.iter().any(|group| group.setup.victim);
         let (is_possible, evidence, help) = match fault {
-            Expiry | Disconnect | Crash => (has_victim, "every client is spared", "remove `.spared()`"),
-            Restart => (budget.crashes > 0, "no client may crash", "add `.crashes(1)`"),
-            Resync => (self.servers != 1, "there is no follower", "add `.servers(3)`"),
-            KeyExpiry => (has_keys, "there is no hash table and no Redis", ADD_STORE),
-            Eviction | NodeRestart => (stores.dht.is_some(), "there is no hash table", "add `.hash_table(…)`"),
+            Expiry | Disconnect | Crash => {
+                (has_victim, "every client is spared", format!("remove {}", source.name(Setting::Spared)))
+            }
+            Restart => (budget.crashes > 0, "no client may crash", allow(Crash)),
+            Resync => (self.servers != 1, "there is no follower", "add `.servers(3)`".into()),
+            KeyExpiry => (
+                has_keys,
+                source.pick("there is no hash table and no Redis", "there is no memcached and no Redis"),
+                add_store,
+            ),
+            Eviction | NodeRestart => {
+                (stores.dht.is_some(), source.pick("there is no hash table", "there is no memcached"), add_table)
+            }
             NodeLoss => (
                 has_keys || stores.documents.is_some(),
-                "there is no hash table, no document store and no Redis",
-                ADD_STORE,
+                source.pick(
+                    "there is no hash table, no document store and no Redis",
+                    "there is no memcached, no MongoDB and no Redis",
+                ),
+                add_store,
             ),
-            NodeReturn => (budget.node_losses > 0, "no node may be lost", "add `.node_losses(1)`"),
-            Timeout | Duplicate => (stores.any(), "there is no store", ADD_STORE),
-            Redelivery => (stores.messages.is_some(), "there is no queue of messages", "add `.queues(…)`"),
+            NodeReturn => (budget.node_losses > 0, "no node may be lost", allow(NodeLoss)),
+            Timeout | Duplicate => (stores.any(), "there is no store", add_store),
+            Redelivery => (stores.messages.is_some(), "there is no queue of messages", "add `.queues(…)`".into()),
             Interrupt | Sweep | Election => return None,
         };
         (!is_possible).then_some(Lack { evidence, help })

@@ -172,7 +172,7 @@ impl Scenario {
         let serial = is_serializable.then(|| {
             let ignored = Ignored::new(ignored, !naming.literal_numbers);
             world.track_writes(ignored.clone());
-            SerialOrders::new(world, ignored, self.time.bounds().skew, !ignores_output, end.cloned())
+            SerialOrders::new(world, ignored, self.time.bounds().skew, !ignores_output, end.cloned(), self.wording)
         });
         if *ignores_output || !is_serializable {
             world.automaton().forget_printed();

@@ -17,6 +17,7 @@ mod world;
 
 use std::fmt;
 
+use overtake_platform::advice::Source;
 use overtake_recipes::CreateMode;
 use overtake_sim::program::machine::Machine;
 use overtake_sim::program::{Context, Naming, Program, ProgramResult};
@@ -137,6 +138,7 @@ pub struct Scenario {
     fixed_by: Option<String>,
     only_bounds_help: bool,
     subject: &'static str,
+    wording: Source,
 }
 
 impl Scenario {
@@ -475,6 +477,16 @@ impl Scenario {
     pub fn subject(mut self, subject: &'static str) -> Self {
         self.subject = subject;
         self
+    }
+
+    /// Makes messages name settings as they are written in this source.
+    #[doc(hidden)]
+    pub fn worded_for(self, wording: Source) -> Self {
+        Self { wording, ..self }
+    }
+
+    pub(crate) fn wording(&self) -> Source {
+        self.wording
     }
 
     /// The topic given to [`subject`](Self::subject).

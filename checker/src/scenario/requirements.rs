@@ -32,7 +32,7 @@ impl Scenario {
         self.properties.iter().find_map(|property| {
             let unmet = property.requirement().filter(|requirement| !self.provides(*requirement))?;
             let (evidence, help) = explain(unmet);
-            Some(Mistake::InapplicableProperty { property: property.name, lack: Lack { evidence, help } })
+            Some(Mistake::InapplicableProperty { property: property.name, lack: Lack { evidence, help: help.into() } })
         })
     }
 

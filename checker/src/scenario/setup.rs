@@ -81,16 +81,20 @@ impl Scenario {
         if at == results.len() {
             match Solo::new(self.alone(program, naming, true)).until(end.cloned()).run(0, &data) {
                 Err(ProgramError::Stopped) => return Ok((tree, stores)),
-                run => results.push((data, result_of(run))),
+                run => results.push((data, result_of(run.map_err(|error| error.message(self.wording))))),
             }
         }
-        let failure = |evidence| ScenarioError { scenario: self.name.clone(), mistake: Mistake::SetupFailed(evidence) };
+        let failure = |evidence| ScenarioError {
+            scenario: self.name.clone(),
+            source: self.wording,
+            mistake: Mistake::SetupFailed(evidence),
+        };
         let (tree, stores) = results[at].1.clone().map_err(failure)?;
         Ok((tree.into_seed(config), stores))
     }
 }
 
-fn result_of(run: Result<SoloRun, ProgramError>) -> SetupResult {
+fn result_of(run: Result<SoloRun, String>) -> SetupResult {
     let run = run.map_err(|error| format!("cannot be run: {error}"))?;
     let evidence = match run.ending {
         Ending::Ended(Outcome::Finished) => return Ok(run.data.into_initial()),

@@ -26,7 +26,8 @@ impl Scenario {
     }
 
     pub(super) fn reject(&self, mistake: Option<Mistake>) -> Result<(), ScenarioError> {
-        mistake.map_or(Ok(()), |mistake| Err(ScenarioError { scenario: self.name.clone(), mistake }))
+        mistake
+            .map_or(Ok(()), |mistake| Err(ScenarioError { scenario: self.name.clone(), source: self.wording, mistake }))
     }
 
     /// Records that `modifier` was called before any call of `target`.

@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use overtake_platform::advice::{Setting, Source};
 use overtake_platform::refusal::Cause;
 use overtake_platform::{Diagnostic, Refusal};
 
@@ -119,9 +120,17 @@ fn diverges(program: &str, observation: &str, first: &str, condition: &str, seco
 
 impl fmt::Display for ProgramError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.message(Source::Library))
+    }
+}
+
+impl ProgramError {
+    /// The message for a scenario from this source.
+    #[doc(hidden)]
+    pub fn message(&self, source: Source) -> String {
         let diagnostic = match self {
             Self::Limit { program, what } | Self::Absent { program, what } => {
-                return write!(f, "{what}\n  note: while checking {program:?}");
+                return format!("{what}\n  note: while checking {program:?}");
             }
             Self::NotDeterministic { program, observation, first, second } => Diagnostic::new(
                 "client is not deterministic",
@@ -149,8 +158,11 @@ impl fmt::Display for ProgramError {
             Self::LooksIntoNames { program, observation, first, second } => Diagnostic::new(
                 "client depends on concrete ids",
                 diverges(program, observation, first, "with other ids in the same order", second),
-                "add `.literal_numbers()` if it computes with sequence numbers, also `.zxids()` if it reads zxids, or \
-                 `.literal_owners()` if it orders sessions or unique ids",
+                format!(
+                    "add `.literal_numbers()` if it computes with sequence numbers, also {} if it reads zxids, or \
+                     `.literal_owners()` if it orders sessions or unique ids",
+                    source.name(Setting::Switch("zxids"))
+                ),
             ),
             Self::ChangesCaptured { program } => Diagnostic::new(
                 "client changes a captured value",
@@ -171,12 +183,12 @@ impl fmt::Display for ProgramError {
                 format!("after {observation}, {program:?} keeps running without waiting for anything"),
                 "await a reply, an event or `ctx.sleep` in the loop",
             ),
-            Self::Stopped => return f.write_str("the check was interrupted or ran out of time"),
+            Self::Stopped => return "the check was interrupted or ran out of time".into(),
             Self::LearntMore { program } => {
-                return write!(f, "{program:?} has a source of nondeterminism that was not known: search again");
+                return format!("{program:?} has a source of nondeterminism that was not known: search again");
             }
         };
-        diagnostic.fmt(f)
+        diagnostic.to_string()
     }
 }
 

@@ -11,7 +11,6 @@ use crate::cli::CommandLine;
 use crate::cli::exit::Outcome;
 use crate::cli::screen::{BUG, STRONG, field, grouped, notice, quoted, say, styled};
 use crate::cli::shrink::size;
-use crate::cli::wording::adapt;
 
 /// The fields that `hunt` and `merge` share. The keys are part of the interface.
 pub(super) fn json(progress: &Progress, findings: &BTreeMap<String, Finding>, folder: &Path) -> Value {
@@ -21,7 +20,7 @@ pub(super) fn json(progress: &Progress, findings: &BTreeMap<String, Finding>, fo
             "property": property,
             "run": finding.run,
             "runs": tally.violated.get(property).map_or(0, |violated| violated.runs),
-            "because": adapt(&finding.found.because),
+            "because": finding.found.because,
             "steps": finding.found.all_steps().len(),
             "file": finding.found_file(folder).display().to_string(),
             "shrunk": finding.shrunk.as_ref().map(|shrunk| json!({

@@ -27,7 +27,7 @@ use super::check::explain;
 use super::exit::{Exit, Failure, Outcome};
 use super::files::{self, read_trace};
 use super::screen::{BAD, BUG, FAINT, STRONG, quoted, say, styled};
-use super::{CommandLine, junit, screen, stored, units, wording};
+use super::{CommandLine, junit, screen, stored, units};
 use report::Report;
 pub(super) use report::stale_sentence;
 
@@ -157,9 +157,7 @@ fn replay_scenario(line: &CommandLine, file: &Path, trace: &Trace, how: &Replayi
     }
     if let (true, Replayed::Violates(run)) = (how.html, &replay.outcome) {
         let command = format!("{} replay {}", line.program, quoted(&file.display().to_string()));
-        let (title, because) = (wording::adapt(&replay.trace.title), wording::adapt(&replay.trace.because));
-        let shown = Trace { title, because, ..replay.trace.clone() };
-        write_page(file, &page_with_command(&run.world, &run.taken, &shown, &command), how)?;
+        write_page(file, &page_with_command(&run.world, &run.taken, &replay.trace, &command), how)?;
     }
     let judged = how.guard.then(|| guarded(|| judge_scenario(&line.scenarios, &replay, &how.options())));
     let report = conclude(Report::of(&replay, judged.transpose().map_err(Failure::bad_input)?), &replay.trace, how)?;
@@ -252,10 +250,10 @@ fn print_recorded(trace: &Trace) -> Outcome<()> {
 
 fn print_report(file: &Path, report: &Report, how: &Replaying) -> Outcome<()> {
     if report.exit != Exit::AsExpected {
-        screen::warn(format!("{} {}", styled(BAD, "error:"), wording::adapt(&report.sentence)));
+        screen::warn(format!("{} {}", styled(BAD, "error:"), report.sentence));
     } else if !how.explains() || report.search.is_some() {
         let name = file.file_stem().unwrap_or_default().to_string_lossy();
-        say(format!("{}  {}", styled(STRONG, name), wording::adapt(&report.sentence)))?;
+        say(format!("{}  {}", styled(STRONG, name), report.sentence))?;
     }
     for note in &report.notes {
         screen::warn(format!("note: {}: {note}", file.display()));

@@ -11,7 +11,6 @@ use overtake_checker::{Trace, Verdict};
 use serde_json::{Value, json};
 
 use crate::cli::exit::{Exit, Failure};
-use crate::cli::wording::adapt;
 
 pub(super) struct Report {
     pub exit: Exit,
@@ -119,7 +118,7 @@ impl Report {
         json!({
             "file": file.display().to_string(),
             "outcome": self.outcome,
-            "sentence": adapt(&self.sentence),
+            "sentence": self.sentence,
             "exit": self.exit as u8,
             "notes": self.notes,
             "search": search,

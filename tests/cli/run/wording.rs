@@ -2,6 +2,7 @@
 
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::TcpStream;
+use std::path::{Path, PathBuf};
 use std::process::Stdio;
 
 use super::config::{finding, scenario, with_config};
@@ -69,6 +70,44 @@ fn pages_and_replays_name_keys() {
     explorer.kill().unwrap();
     explorer.wait().unwrap();
     names_without_rust(&page.unwrap(), "`check = ");
+}
+
+#[test]
+fn the_words_of_a_user_are_not_rewritten() {
+    let about = "unlike `.crashes(1)`, there is no hash table";
+    let folder = with_config(&scenario("count", &format!("command = './client atomic'\nabout = '{about}'")));
+    expect(&folder.run(&["check", "count"]), 0, &[about]);
+}
+
+fn rust_files(path: PathBuf) -> Vec<PathBuf> {
+    match std::fs::read_dir(&path) {
+        Ok(entries) => entries.flat_map(|entry| rust_files(entry.unwrap().path())).collect(),
+        Err(_) => Vec::from_iter(path.extension().is_some_and(|it| it == "rs").then_some(path)),
+    }
+}
+
+/// A message names such a method through a `Setting`, so that the user of a command sees the flag or the key.
+#[test]
+fn no_message_spells_out_a_method_that_has_a_flag() {
+    // Below the checker, only clients in Rust are told to add a server.
+    const SERVERS: [&str; 4] = ["redis", "zookeeper", "mongodb", "memcached"];
+    let help = folder().run(&["run", "--help"]).out;
+    let flags = help.split_whitespace().filter_map(|word| word.strip_prefix("--"));
+    let others = ["depth", "final_check", "ignoring", "spared", "strict"];
+    let methods: Vec<_> = flags.chain(others).map(|name| name.replace('-', "_")).collect();
+    assert!(methods.contains(&"longest_work".into()), "{help}");
+
+    let root = Path::new(env!("CARGO_MANIFEST_DIR"));
+    let crates = std::fs::read_dir(root).unwrap().map(|entry| entry.unwrap().path()).chain([root.into()]);
+    for file in crates.flat_map(|folder| rust_files(folder.join("src"))) {
+        let text = std::fs::read_to_string(&file).unwrap();
+        let code = text.lines().take_while(|line| *line != "mod tests {").filter(|it| !it.trim().starts_with("//"));
+        for call in code.flat_map(|line| line.split("`.").skip(1)) {
+            let Some((method, _)) = call.split_once('(') else { continue };
+            let is_exempt = SERVERS.contains(&method) && !file.starts_with(root.join("checker"));
+            assert!(is_exempt || !methods.contains(&method.into()), "{}: use a `Setting` for {method}", file.display());
+        }
+    }
 }
 
 #[test]

@@ -1,6 +1,7 @@
 //! The ways in which a complete search can prove less than its scenario claims, and the message of each.
 
 use overtake_platform::Diagnostic;
+use overtake_platform::advice::{Setting, Source};
 use overtake_sim::world::looks::Named;
 
 use crate::property::Unused;
@@ -56,30 +57,40 @@ pub(crate) enum Untested {
 }
 
 impl Vacuity {
-    pub fn diagnostic(&self) -> Diagnostic {
+    pub fn diagnostic(&self, source: Source) -> Diagnostic {
         match self {
             Self::Unreached(names) => Diagnostic::new(
                 "expected state never reached",
                 format!("it never happened that {}", names.join(", or that ")),
-                "add the clients or faults that lead there, or state a reachable goal with `Property::sometimes`",
-            ),
-            Self::Property(name, untested) => {
-                let (evidence, help) = untested.explain();
-                Diagnostic::new("vacuous property", format!("{name:?} {evidence}"), help)
-            }
-            Self::UnusedFault { singular, plural } => Diagnostic::new(
-                "fault never injected",
-                format!("the bounds allow {plural}, but no {singular} could affect a client in any run"),
                 format!(
-                    "remove it from the bounds with `.{}(0)` or `--{} 0`",
-                    plural.replace(['-', ' '], "_"),
-                    plural.replace(' ', "-")
+                    "add the clients or faults that lead there{}",
+                    source.pick(", or state a reachable goal with `Property::sometimes`", "")
                 ),
             ),
+            Self::Property(name, untested) => {
+                let (evidence, help) = untested.explain(source);
+                Diagnostic::new("vacuous property", format!("{name:?} {evidence}"), help)
+            }
+            Self::UnusedFault { singular, plural } => {
+                let mut ways = [source, Source::Flags].map(|source| source.set(Setting::Fault(plural), 0)).to_vec();
+                ways.dedup();
+                Diagnostic::new(
+                    "fault never injected",
+                    format!("the bounds allow {plural}, but no {singular} could affect a client in any run"),
+                    format!("remove it from the bounds with {}", ways.join(" or ")),
+                )
+            }
             Self::KeyExpiriesNotStated => Diagnostic::new(
                 "key expiry not configured",
-                "the scenario rules pauses out with `.pauses(0)`, and does not say whether a key may expire early",
-                "add `.key_expiries(1)`, or `.key_expiries(0)` to let keys expire only by the clock",
+                format!(
+                    "the scenario rules pauses out with {}, and does not say whether a key may expire early",
+                    source.set(Setting::Fault("pauses"), 0)
+                ),
+                format!(
+                    "add {}, or {} to let keys expire only by the clock",
+                    source.set(Setting::Fault("key-expiries"), 1),
+                    source.set(Setting::Fault("key-expiries"), 0)
+                ),
             ),
             Self::NoRequests => Diagnostic::new(
                 "no client sends a request",
@@ -89,17 +100,23 @@ impl Vacuity {
             Self::AlwaysFails(error) => Diagnostic::new(
                 "every run fails",
                 format!("no client ever ends without an error, such as: {error}"),
-                "fix the cause of that error; without `.may_fail()` the check shows a counterexample for it",
+                format!(
+                    "fix the cause of that error; without {} the check shows a counterexample for it",
+                    source.name(Setting::Switch("may-fail"))
+                ),
             ),
             Self::HitWhileNeverMarked { client, mark } => Diagnostic::new(
                 "fault window never opens",
                 format!("faults hit {client} only while it has the mark {mark:?}, which it never sets"),
-                "correct the name in `.hit_while(…)`",
+                format!("correct the name in {}", source.name(Setting::HitWhile)),
             ),
             Self::WritesAfterReturn { client } => Diagnostic::new(
                 "write after return",
                 format!("a background task of {client} writes after the program has returned and may have exited"),
-                "await or abort the task, or let `.crashes(1)` hit that client at any moment",
+                format!(
+                    "await or abort the task, or let {} hit that client at any moment",
+                    source.set(Setting::Fault("crashes"), 1)
+                ),
             ),
         }
     }
@@ -107,7 +124,7 @@ impl Vacuity {
 
 impl Untested {
     /// The evidence, as the predicate of a sentence about the property, and the help.
-    fn explain(&self) -> (String, String) {
+    fn explain(&self, source: Source) -> (String, String) {
         const SEEN_TO_FAIL: &str = "if a mutant is known to violate it, add `.seen_to_fail()` directly after it";
         let even_without = |names: &dyn std::fmt::Debug| format!("add `.even_without(&{names:?})` directly after it");
         match self {
@@ -117,7 +134,7 @@ impl Untested {
             ),
             Self::NeverEnds => (
                 "is checked when all clients have ended, and they never have".into(),
-                "bound the clients' loops, or raise `.depth(…)` if they need many steps".into(),
+                format!("bound the clients' loops, or raise {} if they need many steps", source.name(Setting::Depth)),
             ),
             Self::NobodyNotified => {
                 ("counts watch events, and none was sent".into(), "add a client that waits on a watch".into())
@@ -125,9 +142,10 @@ impl Untested {
             Self::HoldsInitially => {
                 ("already holds in the initial state".into(), "state a goal that the clients have to reach".into())
             }
-            Self::TooFewClients { needs, has } => {
-                (format!("needs {needs} clients to fail, and there are {has}"), format!("use `.clients({needs}, …)`"))
-            }
+            Self::TooFewClients { needs, has } => (
+                format!("needs {needs} clients to fail, and there are {has}"),
+                format!("use {}", source.set(Setting::Clients, needs)),
+            ),
             Self::NeverMarked(marks) => (
                 format!("applies to clients with the mark {}, which no client ever sets", any_of(marks)),
                 format!("call `ctx.mark({:?})` in the client", marks.first().unwrap_or(&"")),

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use overtake_platform::advice::{Setting, Source};
 use overtake_sim::world::Setup;
 
 use super::compare::Comparison;
@@ -11,13 +12,20 @@ use super::results;
 /// How many differences a message has.
 const MAX_DIFFERENCES: usize = 8;
 
+/// Starts the part of a violation that names settings.
+pub(super) const ADVICE: &str = "\nif that is intended, ";
+
 /// `declared` has the results of the run by slot, and `order` the clients of the nearest serial order.
 pub(super) fn violation(
     setup: &Setup,
     declared: Option<&[(usize, Vec<String>)]>,
     order: &[&str],
     Candidate { comparison, contents, .. }: &Candidate,
+    source: Source,
 ) -> String {
+    let name =
+        |setting, method| source.pick(format!("{} (`.{method}`)", Source::Flags.name(setting)), source.name(setting));
+    let (ignore, check) = (name(Setting::Ignore, "ignoring"), name(Setting::Check, "final_check"));
     let nearest = match order {
         [] => "that in which no client runs".into(),
         [client] => format!("{client} alone"),
@@ -25,10 +33,10 @@ pub(super) fn violation(
     };
     let Some(declared) = declared else {
         return format!(
-            "no serial order leaves this data; the nearest is {nearest}:{}\n\
-             if that is intended, leave data out with `--ignore PATTERN` (`.ignoring`),\n\
+            "no serial order leaves this data; the nearest is {nearest}:{}\
+             {ADVICE}leave data out with {ignore},\n\
              set the mark \"skipped\" in a client that gives up,\n\
-             or state what must hold with `--check CMD` (`.final_check`)",
+             or state what must hold with {check}",
             differences(comparison)
         );
     };
@@ -36,8 +44,8 @@ pub(super) fn violation(
     let returned = results::describe(&named, setup.clients.len());
     if !comparison.has_other_results {
         return format!(
-            "{returned}; no serial order with these results leaves this data; the nearest is {nearest}:{}\n\
-             if that is intended, leave data out with `--ignore PATTERN` (`.ignoring`)",
+            "{returned}; no serial order with these results leaves this data; the nearest is {nearest}:{}\
+             {ADVICE}leave data out with {ignore}",
             differences(comparison)
         );
     }

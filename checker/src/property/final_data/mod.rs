@@ -16,6 +16,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use overtake_platform::Refusal;
+use overtake_platform::advice::{Setting, Source};
 use overtake_sim::program::ProgramError;
 use overtake_sim::world::looks::Looks;
 use overtake_sim::world::{View, World};
@@ -72,6 +73,11 @@ pub(crate) fn serializable() -> Property {
     of_final_states(SERIALIZABLE, |judges| judges.serial.as_ref(), SerialOrders::judge)
 }
 
+/// The reason for a violation of this property, without the advice that depends on where the scenario is defined.
+pub(crate) fn without_advice<'a>(property: &str, because: &'a str) -> &'a str {
+    because.rsplit_once(explain::ADVICE).filter(|_| property == SERIALIZABLE).map_or(because, |(reason, _)| reason)
+}
+
 /// The comparison with serial orders, without this leniency.
 pub(super) fn strictly(leniency: Leniency) -> Property {
     let judge = move |serial: &mut SerialOrders, view: &View<'_>| serial.judge_without(view, leniency);
@@ -89,7 +95,8 @@ fn of_final_states<J: 'static>(
         }
         let Some((judges, own)) = view.world().attachment().and_then(|judges| Some((judges, select(judges)?))) else {
             let evidence = format!("the property {name:?} was copied from another scenario");
-            Refusal::invalid_scenario(evidence, "add it with `.serializable()` or `.final_check(…)`").raise()
+            let help = format!("add it with `.serializable()` or {}", Source::Library.name(Setting::Check));
+            Refusal::invalid_scenario(evidence, help).raise()
         };
         judges.has_judged.store(true, Ordering::Relaxed);
         // What the programs read is not what the property reads.

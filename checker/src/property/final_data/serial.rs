@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use overtake_platform::Diagnostic;
+use overtake_platform::advice::{Setting, Source};
 use overtake_sim::program::{End, Outcome, ProgramError};
 use overtake_sim::world::{ClientView, Fault, Ignored, Interleavings, ServerData, Setup, View, World};
 use rustc_hash::FxHashMap;
@@ -56,10 +57,18 @@ pub(crate) struct SerialOrders {
     left_out: BTreeSet<(&'static str, String)>,
     has_left_clients_out: bool,
     has_results: bool,
+    wording: Source,
 }
 
 impl SerialOrders {
-    pub fn new(world: &World, ignored: Ignored, skew: u64, compares_output: bool, end: Option<End>) -> Self {
+    pub fn new(
+        world: &World,
+        ignored: Ignored,
+        skew: u64,
+        compares_output: bool,
+        end: Option<End>,
+        wording: Source,
+    ) -> Self {
         let reference = Reference::new(world, ignored.clone(), skew, end);
         let (known, known_strictly, known_output, needed, left_out, has_left_clients_out, has_results) =
             Default::default();
@@ -74,6 +83,7 @@ impl SerialOrders {
             left_out,
             has_left_clients_out,
             has_results,
+            wording,
         }
     }
 
@@ -149,7 +159,7 @@ impl SerialOrders {
             }
             Found::Nearest(nearest) => {
                 let order = names(setup, groups, &nearest.order);
-                Err(explain::violation(setup, case.results.as_deref(), &order, &nearest))
+                Err(explain::violation(setup, case.results.as_deref(), &order, &nearest, self.wording))
             }
             Found::Nothing => return Err(self.no_order_ends(setup)),
         };
@@ -239,10 +249,14 @@ impl SerialOrders {
     fn no_order_ends(&self, setup: &Setup) -> ProgramError {
         let (slot, why) = self.reference.plain.first_hang.clone().unwrap_or_default();
         let client = &setup.clients[slot];
+        let check = self.wording.name(Setting::Check);
         let diagnostic = Diagnostic::new(
             "no serial order ends",
             format!("in every order, a client cannot end without the others; {} does not because {why}", client.name),
-            "state what must hold with `--check CMD` or `.final_check(…)` instead of `.serializable()`",
+            self.wording.pick(
+                format!("state what must hold with `--check CMD` or {check} instead of `.serializable()`"),
+                format!("state what must hold with {check} instead"),
+            ),
         );
         let program = setup.programs[usize::from(client.program)].name().into();
         ProgramError::Limit { program, what: diagnostic.to_string() }

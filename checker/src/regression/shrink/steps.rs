@@ -80,7 +80,7 @@ pub(super) fn retake(
         match world.error() {
             _ if allowance.is_over() => return Ok(None),
             Some(ProgramError::LearntMore { .. }) => return retake(scenario, steps, property, allowance),
-            Some(error) => return Err(error.to_string()),
+            Some(error) => return Err(error.message(scenario.wording())),
             None => {}
         }
         if property.violation(&world.view(&state), at_rest, notified).is_some() {
