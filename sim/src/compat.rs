@@ -2,7 +2,6 @@
 #![allow(deprecated, missing_docs, reason = "each deprecation note names the replacement")]
 
 use crate::program::Context;
-use crate::stores::{HashTable, Stores};
 
 #[deprecated(note = "use `zookeeper::ensemble`")]
 #[doc(hidden)]
@@ -20,11 +19,5 @@ impl Context {
     #[deprecated(note = "await the future directly")]
     pub fn keeping<F: Future>(&self, _key: &[&str], call: F) -> F {
         call
-    }
-}
-
-impl From<HashTable> for Stores {
-    fn from(table: HashTable) -> Self {
-        Self { dht: Some(table), ..Self::default() }
     }
 }

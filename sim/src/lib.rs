@@ -1,16 +1,16 @@
 //! The deterministic world: servers, connections, faults, and programs that run in it.
 mod automaton;
-mod base;
 mod client;
+mod fenced_write;
 pub mod heap;
-pub mod names;
 pub mod program;
 #[doc(hidden)]
 pub mod runner;
 pub mod stores;
-pub mod time;
 pub mod world;
 pub mod zookeeper;
+
+pub use overtake_base::{names, time};
 
 mod compat;
 #[doc(hidden)]

@@ -7,7 +7,7 @@ use overtake_recipes::StoreError;
 use overtake_recipes::client::stores::dht::{Request, Response, Updated};
 use overtake_recipes::client::stores::{Expiration, Item, Texts, Version};
 use overtake_sim::names::Text;
-use overtake_sim::stores::dht::memcached::payload;
+use overtake_sim::stores::dht::metadata::payload;
 use overtake_sim::stores::{Answer, Call, RecordedCall, StoredValue as Value};
 use overtake_sim::world::View;
 

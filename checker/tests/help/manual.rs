@@ -34,8 +34,18 @@ fn rust_source(path: &Path) -> String {
 
 /// The first string literal of each call that creates a diagnostic.
 fn headlines() -> BTreeSet<String> {
-    let folders =
-        ["checker/src", "host/src", "models/src", "platform/src", "process/src", "sim/src", "src", "threads/src"];
+    let folders = [
+        "base/src",
+        "stores/src",
+        "checker/src",
+        "host/src",
+        "models/src",
+        "platform/src",
+        "process/src",
+        "sim/src",
+        "src",
+        "threads/src",
+    ];
     let everything = folders.map(|folder| rust_source(&root().join(folder))).concat();
     let constructors =
         ["diagnostic.rs", "refusal.rs"].map(|file| rust_source(&root().join("platform/src").join(file))).concat();

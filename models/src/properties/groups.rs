@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use overtake_platform::Refusal;
 use overtake_recipes::Value;
 use overtake_sim::names::{Data, Text};
-use overtake_sim::stores::dht::memcached::payload;
+use overtake_sim::stores::dht::metadata::payload;
 use overtake_sim::stores::{HashTable, outside, redis};
 use overtake_sim::world::View;
 

@@ -17,7 +17,7 @@ use crate::elf;
 const MAX_SIZE: u64 = 1 << 16;
 
 /// Crates whose statics do not carry a client's state.
-const INTERNAL_CRATES: [&str; 15] = [
+const INTERNAL_CRATES: [&str; 17] = [
     "std",
     "core",
     "alloc",
@@ -25,6 +25,7 @@ const INTERNAL_CRATES: [&str; 15] = [
     "memmap2",
     "futures_util",
     "overtake",
+    "overtake_base",
     "overtake_checker",
     "overtake_host",
     "overtake_models",
@@ -32,6 +33,7 @@ const INTERNAL_CRATES: [&str; 15] = [
     "overtake_process",
     "overtake_recipes",
     "overtake_sim",
+    "overtake_stores",
     "overtake_threads",
 ];
 
@@ -149,7 +151,7 @@ mod tests {
         assert!(is_client_static("<app::CONFIG as core::ops::deref::Deref>::deref::__stability::LAZY"));
         assert!(is_client_static("<alloc::string::String as app::Id>::next::{{closure}}::LAST"));
         assert!(!is_client_static("std::panicking::HOOK"));
-        assert!(!is_client_static("<overtake_sim::names::Text as core::default::Default>::default::EMPTY"));
+        assert!(!is_client_static("<overtake_base::names::Text as core::default::Default>::default::EMPTY"));
     }
 
     #[test]

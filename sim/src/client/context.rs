@@ -19,7 +19,7 @@ use super::operations::Task;
 use super::operations::{Inner, Kind};
 use super::zookeeper::SimZooKeeper;
 use super::{current, remote};
-use crate::base::fenced_write::Effect;
+use crate::fenced_write::Effect;
 use crate::names::{Text, many_ids, who};
 use crate::stores::deployment::ServerKind;
 

@@ -5,7 +5,7 @@ use std::fmt;
 use overtake_recipes::{EventKind, SessionState, StoreError, ZkError};
 use smallvec::SmallVec;
 
-use crate::base::fenced_write::Effect;
+use crate::fenced_write::Effect;
 use crate::names::{Id, Text, VisitIds};
 use crate::stores::{Answer, Call};
 use crate::zookeeper::{Request, Response, WatchTable};

@@ -17,7 +17,7 @@ use super::output::Output;
 use super::real_servers::RealServers;
 use super::remote::Link;
 use super::uuids;
-use crate::base::fenced_write::Effect;
+use crate::fenced_write::Effect;
 use crate::names::{OwnerId, Text};
 use crate::runner::ProcessSetup;
 use crate::stores::deployment::Deployment;

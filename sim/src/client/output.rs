@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::hash::{Hash, Hasher};
 use std::sync::Arc;
 
-use crate::base::record::{INITIAL_SLOT, Ignored};
 use crate::names::{Data, Id, VisitIds, slot_of};
+use overtake_base::record::{INITIAL_SLOT, Ignored};
 
 /// The output of one client. In a state, all generated ids in it are equal.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, PartialOrd, Ord)]

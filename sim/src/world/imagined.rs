@@ -6,7 +6,7 @@
 use overtake_recipes::client::stores::Field;
 
 use super::{CRASHED, World};
-use crate::stores::Value;
+use crate::stores::StoredValue as Value;
 use crate::time::rng::Rng;
 
 /// An iterator over randomised states. Each combines clients and servers from different visited states, and mutates the

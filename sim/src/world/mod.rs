@@ -28,10 +28,6 @@ use std::sync::{Arc, Mutex};
 
 use overtake_platform::Refusal;
 
-pub use crate::base::access_log as looks;
-pub use crate::base::fault::{Budget, Fault};
-#[doc(hidden)]
-pub use crate::base::record::{Ignored, Life, Record, Shape};
 pub use client::{CRASHED, Client, Flight, Frame, LateCall, Link};
 #[doc(hidden)]
 pub use clock::{Cuts, Selection, TimeBounds, seconds};
@@ -39,6 +35,10 @@ pub use detail::{Action, Detail, NODE_FIRST, UNPOLLED, Unanswered, server_name};
 pub use engine::{Engine, EngineStats, StepFacts};
 pub use imagined::Imagined;
 pub use intern::{Interner, Memo, prefetch};
+pub use overtake_base::access_log as looks;
+pub use overtake_base::fault::{Budget, Fault};
+#[doc(hidden)]
+pub use overtake_base::record::{Ignored, Life, Record, Shape};
 #[doc(hidden)]
 pub use server_data::ServerData;
 #[doc(hidden)]

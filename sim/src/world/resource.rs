@@ -5,10 +5,10 @@ use std::hash::{Hash, Hasher};
 use smallvec::SmallVec;
 
 use super::client::Client;
-use crate::base::access_log;
-pub use crate::base::fenced_write::{Effect, Token};
+pub use crate::fenced_write::{Effect, Token};
 use crate::names::{Id, OwnerId, Text, VisitIds};
 use crate::program::{Automaton, Obs, OpView};
+use overtake_base::access_log;
 
 /// The resource's replies in flight to a client: for each pending write, whether it was accepted, or `None` if the
 /// write has not arrived.

@@ -2,11 +2,11 @@
 
 use super::clock::START;
 use super::{Services, View, World};
-use crate::base::footprints::Footprints;
-use crate::base::record::{INITIAL_SLOT, Ignored, Record};
 use crate::names::{Id, OwnerId, PER_CLIENT, VisitIds, slot_of, who};
 use crate::stores::Stores;
 use crate::zookeeper::ZooKeeper;
+use overtake_base::footprints::Footprints;
+use overtake_base::record::{INITIAL_SLOT, Ignored, Record};
 
 const _: () = assert!(INITIAL_SLOT >= super::MOST_CLIENTS);
 

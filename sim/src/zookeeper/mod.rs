@@ -41,8 +41,8 @@ use std::hash::{BuildHasher, Hash, Hasher};
 
 use rustc_hash::FxBuildHasher;
 
-use crate::base::access_log as looks;
 use crate::names::{Id, OwnerId, Text, VisitIds};
+use overtake_base::access_log as looks;
 use sessions::Session;
 use tree::Node;
 use watches::Watch;

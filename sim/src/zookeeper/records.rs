@@ -2,8 +2,8 @@
 
 use super::tree::{Kind, Node};
 use super::{Request, Write, ZooKeeper};
-use crate::base::footprints::{Footprints, Writes};
-use crate::base::record::{Ignored, Life, Record, Shape};
+use overtake_base::footprints::{Footprints, Writes};
+use overtake_base::record::{Ignored, Life, Record, Shape};
 
 impl ZooKeeper {
     /// A pattern that covers a node covers its descendants too.

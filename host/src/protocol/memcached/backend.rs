@@ -7,7 +7,7 @@ use overtake_recipes::StoreError;
 use overtake_recipes::client::stores::Value;
 use overtake_recipes::client::stores::dht::{Expiration, Item, Node, Request, Response, Version};
 use overtake_sim::names::{decode_bytes, encode_bytes};
-use overtake_sim::stores::dht::{exptime, memcached};
+use overtake_sim::stores::dht::{exptime, metadata};
 use overtake_sim::stores::unsupported::Unsupported;
 
 use super::request::{Block, MALFORMED};
@@ -80,7 +80,7 @@ impl Backend<'_> {
 
     pub async fn store(&self, mode: Mode, key: &str, data: Value, flags: u32, until: Expiration) -> Outcome<Response> {
         let (node, key) = (self.node, key.to_owned());
-        let item = |data| memcached::with_flags(data, flags);
+        let item = |data| metadata::with_flags(data, flags);
         let request = match mode {
             Mode::Set => Request::Set(node, key, item(data), until),
             Mode::Add => Request::Put(node, key, item(data), until),
@@ -111,7 +111,7 @@ impl Backend<'_> {
 /// A data block as the table keeps it, with digits as a number; `None` if the item is too large.
 pub(super) fn to_value(key: &str, flags: u32, block: &Block) -> Option<Value> {
     let text = match block {
-        Block::Data(data) if memcached::fits(decode_bytes(key).len(), flags, data.len()) => encode_bytes(data),
+        Block::Data(data) if metadata::fits(decode_bytes(key).len(), flags, data.len()) => encode_bytes(data),
         _ => return None,
     };
     Some(match text.parse::<i64>() {
@@ -122,7 +122,7 @@ pub(super) fn to_value(key: &str, flags: u32, block: &Block) -> Option<Value> {
 
 /// The data of an item, and its length on the wire.
 pub(super) fn contents(item: &Item) -> (String, usize) {
-    let data = memcached::payload(&item.data);
+    let data = metadata::payload(&item.data);
     let text = data.as_text().cloned().unwrap_or_else(|| data.to_string());
     let len = decode_bytes(&text).len();
     (text, len)

@@ -1,7 +1,7 @@
 //! The classic text commands.
 
 use overtake_recipes::client::stores::dht::{Item, Request, Response, Updated, Version};
-use overtake_sim::stores::dht::memcached::{self, MAX_ITEM_SIZE};
+use overtake_sim::stores::dht::metadata::{self, MAX_ITEM_SIZE};
 use overtake_sim::stores::unsupported::Unsupported;
 
 use super::backend::{
@@ -94,7 +94,7 @@ fn values(keys: &[&str], items: &[Option<Item>], with_version: bool) -> String {
         let Some(item) = item else { continue };
         let (data, len) = contents(item);
         let version = if with_version { format!(" {}", item.version.0) } else { String::new() };
-        reply += &format!("VALUE {key} {} {len}{version}\r\n{data}\r\n", memcached::flags(&item.data));
+        reply += &format!("VALUE {key} {} {len}{version}\r\n{data}\r\n", metadata::flags(&item.data));
     }
     reply + "END"
 }

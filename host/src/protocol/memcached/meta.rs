@@ -1,7 +1,7 @@
 //! The meta commands.
 
 use overtake_recipes::client::stores::dht::{Expiration, Item, Request, Response, Updated, Version};
-use overtake_sim::stores::dht::memcached;
+use overtake_sim::stores::dht::metadata;
 
 use super::backend::{
     Backend, Failure, Mode, Outcome, TOO_LARGE, contents, counter, expiration, number, to_value, unsupported,
@@ -64,7 +64,7 @@ impl<'a> Meta<'a> {
             ('O', _) => format!(" O{token}"),
             ('c', Some(item)) => format!(" c{}", item.version.0),
             ('s', Some(item)) => format!(" s{}", contents(item).1),
-            ('f', Some(item)) => format!(" f{}", memcached::flags(&item.data)),
+            ('f', Some(item)) => format!(" f{}", metadata::flags(&item.data)),
             _ => String::new(),
         };
         self.flags.iter().map(one).collect()
@@ -84,7 +84,7 @@ async fn get(backend: &Backend<'_>, meta: &Meta<'_>) -> Outcome {
     // Only the request that ends the loop has an effect, so the command is atomic.
     let (item, lease) = loop {
         if let Some(item) = backend.get(meta.key, touch).await? {
-            let lease = if memcached::is_placeholder(&item.data) { " Z" } else { "" };
+            let lease = if metadata::is_placeholder(&item.data) { " Z" } else { "" };
             break (item, lease);
         }
         let Some(mut until) = vivify else { return Ok(meta.status_unless_quiet("EN")) };
@@ -92,7 +92,7 @@ async fn get(backend: &Backend<'_>, meta: &Meta<'_>) -> Outcome {
         if let Some(('T', token)) = meta.flags.iter().rfind(|(name, _)| matches!(name, 'N' | 'T')) {
             until = expiration(token, BAD_TOKEN)?;
         }
-        let added = backend.store(Mode::Add, meta.key, memcached::placeholder(), 0, until).await?;
+        let added = backend.store(Mode::Add, meta.key, metadata::placeholder(), 0, until).await?;
         if let Response::Item(Some(item)) = added {
             break (item, " W");
         }

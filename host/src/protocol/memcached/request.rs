@@ -1,7 +1,7 @@
 //! Splits memcached's text protocol into commands. Keys and data are arbitrary bytes, kept as encoded strings.
 
 use overtake_sim::names::encode_bytes;
-use overtake_sim::stores::dht::memcached::MAX_ITEM_SIZE;
+use overtake_sim::stores::dht::metadata::MAX_ITEM_SIZE;
 
 pub(super) const ERROR: &str = "ERROR";
 pub(super) const MALFORMED: &str = "CLIENT_ERROR bad command line format";

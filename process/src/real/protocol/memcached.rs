@@ -4,7 +4,7 @@ use std::path::Path;
 use std::process::Command;
 
 use overtake_sim::stores::deployment::Endpoint;
-use overtake_sim::stores::dht::memcached::{flags, payload};
+use overtake_sim::stores::dht::metadata::{flags, payload};
 use overtake_sim::world::{ServerData, View};
 
 use super::{Clock, Expect, Protocol, Request, clock_runs, line, number};

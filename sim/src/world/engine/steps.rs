@@ -3,13 +3,13 @@
 use super::info::{End, WORK};
 use super::outcomes::Simple;
 use super::{Engine, HotClient, HotService, Words};
-use crate::base::fault::Fault;
 use crate::names::{OwnerId, slot_of, who};
 use crate::program::{OpView, local_ops};
 use crate::world::client::Link;
 use crate::world::step::{Step, StepKind};
 use crate::zookeeper::ensemble::LEADER;
 use crate::zookeeper::{Request, orders};
+use overtake_base::fault::Fault;
 
 impl Engine<'_> {
     /// Lists the enabled steps in search order, without computing their successors. Returns the number of those that

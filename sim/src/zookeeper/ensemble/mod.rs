@@ -21,9 +21,9 @@ pub use quirks::Quirks;
 
 use smallvec::SmallVec;
 
-use crate::base::footprints::Footprints;
 use crate::names::{Id, OwnerId, Text, VisitIds, slot_of};
 use crate::zookeeper::{Notification, Reply, Request, ZooKeeper};
+use overtake_base::footprints::Footprints;
 
 /// The index of the leader. Followers are numbered from 1.
 pub const LEADER: u8 = 0;

@@ -1,0 +1,146 @@
+//! Stored data in one form for all servers, without versions and with generated ids made equal.
+
+use std::fmt::{self, Write};
+use std::sync::Arc;
+
+use super::glob;
+use crate::names::{Data, Id, Text, VisitIds, slot_of, who};
+
+/// Owns the ids in the initial data. No client has this slot, so these ids are never renamed.
+pub const INITIAL_SLOT: usize = 12;
+
+/// Stands for an id that a client or a server has generated.
+pub const ANY_ID: &str = "<id>";
+
+/// A key, a document or a node.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub struct Record {
+    /// The key, the path, or the collection and `_id`. Records with generated ids may share a name.
+    pub name: String,
+    /// The collection of a document; otherwise the name.
+    pub group: String,
+    /// The stored value.
+    pub value: Shape,
+    /// How long it stays.
+    pub life: Life,
+    /// Whether the server may evict it.
+    pub is_cached: bool,
+}
+
+/// How long a record stays.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub enum Life {
+    /// It lives until it is deleted.
+    Lasting,
+    /// It expires after this number of milliseconds.
+    Expiring(i64),
+    /// A node without data, which may be just a parent.
+    EmptyNode {
+        /// Whether it is a container, or has ever had a child.
+        is_parent: bool,
+    },
+}
+
+/// A value.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
+pub enum Shape {
+    /// A number, or a string with its quotes.
+    Text(String),
+    /// Elements whose order matters.
+    List(Vec<Shape>),
+    /// Elements whose order does not, sorted.
+    Set(Vec<Shape>),
+    /// A field with its value.
+    Field(String, Box<Shape>),
+}
+
+impl Shape {
+    pub fn string(text: &str) -> Self {
+        Self::Text(format!("\"{text}\""))
+    }
+
+    pub fn set(elements: impl IntoIterator<Item = Self>) -> Self {
+        let mut elements: Vec<_> = elements.into_iter().collect();
+        elements.sort_unstable();
+        Self::Set(elements)
+    }
+
+    pub fn field(name: impl Into<String>, value: Self) -> Self {
+        Self::Field(name.into(), Box::new(value))
+    }
+}
+
+impl fmt::Display for Shape {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let joined = |elements: &[Self]| elements.iter().map(Self::to_string).collect::<Vec<_>>().join(", ");
+        match self {
+            Self::Text(text) => f.write_str(text),
+            Self::List(elements) => write!(f, "[{}]", joined(elements)),
+            Self::Set(elements) => write!(f, "{{{}}}", joined(elements)),
+            Self::Field(name, value) => write!(f, "{name}: {value}"),
+        }
+    }
+}
+
+/// Glob patterns for the data that records leave out.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Ignored {
+    patterns: Arc<[String]>,
+    /// Whether ten digits in a value may be the sequence number of a node, which a search renumbers.
+    renumbers: bool,
+}
+
+impl Ignored {
+    /// `renumbers` says whether the world treats sequence numbers as ids.
+    pub fn new(patterns: &[String], renumbers: bool) -> Self {
+        Self { patterns: patterns.into(), renumbers }
+    }
+
+    /// The patterns.
+    pub fn patterns(&self) -> &[String] {
+        &self.patterns
+    }
+
+    pub fn covers(&self, name: &str) -> bool {
+        self.patterns.iter().any(|pattern| pattern == name || glob::matches(pattern.as_bytes(), name.as_bytes()))
+    }
+
+    /// The bytes as text, with [`ANY_ID`] for each generated id.
+    pub fn data(&self, data: &Data) -> String {
+        let mut data = data.clone();
+        anonymise(&mut data, self.renumbers);
+        escaped(&data, self.renumbers)
+    }
+
+    pub fn text(&self, mut text: Text) -> String {
+        anonymise(&mut text, self.renumbers);
+        escaped(&text.to_bytes().into(), self.renumbers)
+    }
+
+    /// A path, whose sequence numbers are always left out.
+    pub fn path(mut path: Text) -> String {
+        anonymise(&mut path, true);
+        escaped(&path.to_bytes().into(), true)
+    }
+}
+
+fn anonymise(value: &mut impl VisitIds, renumbers: bool) {
+    value.names(&mut |name| match name {
+        Id::Owner(owner) if slot_of(*owner) != INITIAL_SLOT => *owner = who(0, 0),
+        Id::Sequence(number) if renumbers => *number = 0,
+        _ => {}
+    });
+}
+
+/// Different bytes give different texts, even if they are not UTF-8.
+fn escaped(data: &Data, renumbers: bool) -> String {
+    let mut text = String::new();
+    for chunk in data.utf8_chunks() {
+        let valid = if renumbers { chunk.valid().replace("0000000000", "<n>") } else { chunk.valid().into() };
+        for c in Data::from(&*valid).short().replace("<1.0>", ANY_ID).chars() {
+            if c.is_control() || c == '\\' { text.extend(c.escape_default()) } else { text.push(c) }
+        }
+        chunk.invalid().iter().for_each(|byte| _ = write!(text, "\\x{byte:02x}"));
+    }
+    text
+}

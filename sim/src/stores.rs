@@ -1,0 +1,4 @@
+//! The servers other than ZooKeeper, from `overtake-stores`.
+
+pub use overtake_stores::*;
+pub use overtake_stores::{memcached as dht, mongodb as documents, queues as messages};

@@ -1,0 +1,68 @@
+//! Records commands and options that are not simulated, so that a check ends even if the client ignores the error.
+
+use super::turn::{Stop, Turn, error, is};
+use super::{Redis, table};
+use crate::unsupported::Unsupported;
+use overtake_base::names::Data;
+
+/// `CLIENT` subcommands that libraries try during their handshake, expecting older servers to reject them.
+const PROBES: [&str; 2] = ["SETINFO", "MAINT_NOTIFICATIONS"];
+
+/// Options that Redis 7.0 rejects and later versions accept.
+const NEWER_OPTIONS: [(&str, &[&str]); 8] = [
+    ("BITOP", &["DIFF", "DIFF1", "ANDOR", "ONE"]),
+    ("HSCAN", &["NOVALUES"]),
+    ("SET", &["IFEQ", "IFNE", "IFDEQ", "IFDNE"]),
+    ("XADD", &["KEEPREF", "DELREF", "ACKED"]),
+    ("XREADGROUP", &["CLAIM"]),
+    ("XTRIM", &["KEEPREF", "DELREF", "ACKED"]),
+    ("ZRANK", &["WITHSCORE"]),
+    ("ZREVRANK", &["WITHSCORE"]),
+];
+
+/// Names the part of a failed command that a real server might have accepted.
+fn unknown_part(command: &[Data]) -> Option<String> {
+    let (name, arguments) = command.split_first()?;
+    if table::find(command).is_some() {
+        let (name, options) = NEWER_OPTIONS.iter().find(|(known, _)| is(name, known))?;
+        let option = options.iter().find(|option| arguments.iter().any(|word| is(word, option)))?;
+        return Some(format!("the option {option} of {name}"));
+    }
+    match arguments.first().filter(|_| table::is_container(name)) {
+        Some(second) if is(name, "CLIENT") && PROBES.iter().any(|probe| is(second, probe)) => None,
+        Some(second) => Some(format!("{} {}", name.text(), second.text()).to_uppercase()),
+        None => Some(name.text().to_uppercase()),
+    }
+}
+
+impl Redis {
+    /// The unsupported feature that the last command needed, including inside a transaction or a script.
+    #[doc(hidden)]
+    pub fn unsupported(&self) -> Option<&Unsupported> {
+        self.transient.unsupported.as_ref()
+    }
+
+    pub(super) fn record_unsupported(&mut self, what: impl Into<String>) {
+        self.transient.unsupported.get_or_insert_with(|| Unsupported::new("Redis", what));
+    }
+
+    /// Records a command that failed, if it might work on a real server.
+    pub(super) fn record_failure(&mut self, command: &[Data]) {
+        if let Some(what) = unknown_part(command) {
+            self.record_unsupported(what);
+        }
+    }
+}
+
+impl Turn<'_> {
+    /// Fails the command because `what` is not simulated.
+    pub fn unsupported<T>(&mut self, what: &str) -> Result<T, Stop> {
+        self.redis.record_unsupported(what);
+        error(Unsupported::new("Redis", what).to_string())
+    }
+
+    /// Whether the server runs on a port, where it tracks every connection.
+    pub fn is_on_port(&self) -> bool {
+        self.redis.connections[self.me].about.is_some()
+    }
+}
