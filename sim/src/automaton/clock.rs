@@ -8,7 +8,7 @@ use super::table::{Faults, Launch, NodeId, Table};
 use super::{Automaton, Step};
 use crate::client::observation::{Obs, OpView};
 use crate::runner::history::Naming;
-use crate::runner::process::LocalTime;
+use crate::runner::live_client::LocalTime;
 use crate::runner::{Program, Reordering};
 use crate::stores::HashTable;
 

@@ -8,7 +8,7 @@ use super::context::Context;
 use super::observation::Obs;
 use super::operations::{Inner, Kind};
 use crate::runner::ProcessSetup;
-use crate::runner::process::{Input, LocalTime, Renewal, Reordering};
+use crate::runner::live_client::{Input, LocalTime, Renewal, Reordering};
 use crate::time::duration::MILLISECOND;
 
 #[derive(Debug, Default)]

@@ -12,7 +12,9 @@ use overtake_platform::{panics, self_test};
 use super::closure::Closure;
 use super::executor::{Execution, Polling};
 use super::parked::Parked;
-use super::{Cost, Identity, Process, ProcessSetup, Profile, ProgramError, RunReport, RunRequest, Runner, clockless};
+use super::{
+    Cost, Identity, LiveClient, ProcessSetup, Profile, ProgramError, RunReport, RunRequest, Runner, clockless,
+};
 use crate::client::context::Context;
 use crate::client::current::{Running, unique_bytes};
 use crate::client::operations;
@@ -64,7 +66,7 @@ impl Runner for HostedRunner {
         clockless::run(self, request)
     }
 
-    fn spawn(&self, request: &RunRequest<'_>) -> Result<Box<dyn Process>, ProgramError> {
+    fn spawn(&self, request: &RunRequest<'_>) -> Result<Box<dyn LiveClient>, ProgramError> {
         self_test::for_hosted().map_err(|refusal| request.refuse(&refusal))?;
         Ok(Box::new(Parked::spawn(self, request, false)?))
     }

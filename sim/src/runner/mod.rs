@@ -6,7 +6,7 @@
 //!
 //! - `model` polls code written against the `Context`, and identifies its state by a snapshot of its heap;
 //! - `hosted` runs production code with its own runtime and client libraries;
-//! - `external` runs an operating-system process;
+//! - `process` runs an operating-system process;
 //! - [`ScriptedRunner`] computes the next action from the history, for tests.
 //!
 //! This module is not part of the stable API.
@@ -16,9 +16,9 @@ mod clockless;
 mod closure;
 pub(crate) mod error;
 mod executor;
-pub(crate) mod external;
 pub(crate) mod history;
 pub(crate) mod hosted;
+pub(crate) mod live_client;
 mod model;
 mod parked;
 pub(crate) mod process;
@@ -33,8 +33,8 @@ mod wakers;
 
 pub use allowance::Allowance;
 pub(crate) use error::ProgramError;
-pub use external::{ProcessSetup, Purpose};
-pub use process::{Input, Process, Reordering};
+pub use live_client::{Input, LiveClient, LiveClient as Process, Reordering};
+pub use process::{ProcessSetup, Purpose};
 pub use profile::{Cost, Identity, Profile};
 pub(crate) use program::{Program, ProgramResult};
 pub use report::RunReport;
@@ -60,7 +60,7 @@ pub trait Runner: Send + Sync {
     ///
     /// # Errors
     /// As [`run`](Self::run), and unless the [profile](Profile::shared_clock) promises it.
-    fn spawn(&self, request: &RunRequest<'_>) -> Result<Box<dyn Process>, ProgramError> {
+    fn spawn(&self, request: &RunRequest<'_>) -> Result<Box<dyn LiveClient>, ProgramError> {
         Err(request.refuse(&overtake_platform::Refusal::internal("this runner has no shared clock")))
     }
 }

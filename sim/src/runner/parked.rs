@@ -13,7 +13,7 @@ use overtake_platform::{Refusal, environment, watchdog};
 use super::executor::Execution;
 use super::history::History;
 use super::hosted::{HostedRunner, entropy};
-use super::{Allowance, Input, Process, Program, ProgramError, RunReport, RunRequest, RunSpec};
+use super::{Allowance, Input, LiveClient, Program, ProgramError, RunReport, RunRequest, RunSpec};
 use crate::stores::HashTable;
 
 type Batch = (Vec<Input>, usize);
@@ -129,7 +129,7 @@ fn are_alike((first, first_error): &Reports, (second, second_error): &Reports) -
     }
 }
 
-impl Process for Parked {
+impl LiveClient for Parked {
     fn feed(&mut self, inputs: Vec<Input>, reports: usize) -> Reports {
         let origin = self.origin.clone();
         if origin.is_process {

@@ -1,70 +1,73 @@
-//! A client under the shared clock, which stays alive between inputs.
+//! Runs clients that are operating-system processes. Their history identifies their state.
+//!
+//! The driver, which relays between a process and the servers' protocols, is in `overtake-process`. It runs on a parked
+//! thread in place of a hosted client's code.
 
-use super::{ProgramError, RunReport};
-use crate::client::observation::Obs;
+use overtake_platform::Refusal;
+use overtake_platform::environment::{EPOCH, Perturbation};
 
-/// A departure from the order in which the client's runtime would handle what is ready. It lasts for one input.
+use super::closure::Closure;
+use super::hosted::{HostedRunner, seed};
+use super::parked::Parked;
+use super::{LiveClient, Profile, ProgramError, RunReport, RunRequest, Runner};
+
+/// The inputs of a process that do not come from the servers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 #[non_exhaustive]
-pub struct Reordering {
-    /// Whether `select!` starts with another branch than its first.
-    pub branches: bool,
-    /// Whether another ready task than the oldest runs first.
-    pub tasks: bool,
-    /// Whether that is the second one or the last one.
-    pub second: bool,
+pub struct ProcessSetup {
+    /// Determines its random bytes and its process id.
+    pub seed: u64,
+    /// Its wall clock at its start, in milliseconds since 1970.
+    pub wall_clock: u64,
+    /// Whether it starts at another time than the first client, as far as it can tell.
+    pub is_shifted: bool,
+    /// What the run may share with others.
+    pub purpose: Purpose,
 }
 
-impl Reordering {
-    /// Those that a search can inject.
-    pub(crate) const ALL: [Self; 4] = [
-        Self { branches: true, tasks: false, second: false },
-        Self { branches: false, tasks: true, second: false },
-        Self { branches: true, tasks: false, second: true },
-        Self { branches: false, tasks: true, second: true },
-    ];
-}
-
-/// What a client is given next.
-#[derive(Clone, Debug)]
-#[non_exhaustive]
-pub struct Input {
-    /// The observation. The first input has none, and starts the client.
-    pub obs: Option<Obs>,
-    /// The client's clock is first advanced to this many milliseconds after its start.
-    pub at: u64,
-    /// The order in which it handles the observation.
-    pub reordering: Option<Reordering>,
-}
-
-/// The times in a client's state, in milliseconds since its start.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
-pub(crate) struct LocalTime {
-    /// When the client handled the last input. A timer may fire later than it announced.
-    pub woke: u64,
-    /// When it became quiescent again. That is later if it blocked its thread.
-    pub now: u64,
-    /// When its oldest pending `work()` began.
-    pub work_since: Option<u64>,
-    /// The last renewal of its ZooKeeper session.
-    pub renewal: Option<Renewal>,
-}
-
-/// What a client has sent to ZooKeeper while it handled one input.
+/// Why a process is run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub(crate) struct Renewal {
-    /// It only counts if the session was alive at this time, which the client cannot know.
-    pub since: u64,
-    /// When the session then expires, unless the server hears from the client before.
-    pub expiry: u64,
-    /// How long after a renewal the session expires.
-    pub lifetime: u64,
+#[non_exhaustive]
+pub enum Purpose {
+    /// For the search, which may reuse the results of equal runs.
+    Search,
+    /// To verify a run of the search, whose results must not be reused.
+    Verification,
+    /// To test for nondeterminism. No result may be reused.
+    Repetition,
 }
 
-/// A living client. Dropping it ends the client.
-pub trait Process: Send {
-    /// Delivers the inputs in order, and returns the report after each of the last `reports` ones.
-    ///
-    /// It stops at an error, which means that the client cannot be checked.
-    fn feed(&mut self, inputs: Vec<Input>, reports: usize) -> (Vec<RunReport>, Option<ProgramError>);
+impl ProcessSetup {
+    pub(super) fn of(request: &RunRequest<'_>) -> Self {
+        let (spec, offset) = (request.spec, request.spec.wall_offset.unwrap_or_default());
+        let purpose = match spec.perturbation {
+            _ if spec.is_repetition => Purpose::Repetition,
+            Perturbation::All { .. } => Purpose::Verification,
+            _ => Purpose::Search,
+        };
+        Self { seed: seed(request), wall_clock: (1000 * EPOCH + 999 + offset) as u64, is_shifted: offset != 0, purpose }
+    }
+}
+
+pub(super) struct ProcessRunner(HostedRunner);
+
+impl ProcessRunner {
+    pub fn new(driver: Closure) -> Self {
+        Self(HostedRunner { closure: driver, runtime: |ctx, driver| driver(ctx) })
+    }
+}
+
+impl Runner for ProcessRunner {
+    fn profile(&self) -> Profile {
+        Profile { is_process: true, controls_select: false, shares_statics: false, ..self.0.profile() }
+    }
+
+    fn run(&self, request: &RunRequest<'_>) -> Result<RunReport, ProgramError> {
+        let evidence = "a command runs only under the shared clock, which `odds` and timed hunts do not use";
+        Err(request.refuse(&Refusal::unsupported(evidence, "use `check`, `margin`, or `hunt` with another search")))
+    }
+
+    fn spawn(&self, request: &RunRequest<'_>) -> Result<Box<dyn LiveClient>, ProgramError> {
+        Ok(Box::new(Parked::spawn(&self.0, request, true)?))
+    }
 }

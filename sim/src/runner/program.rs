@@ -8,9 +8,9 @@ use std::sync::{Arc, OnceLock};
 use overtake_platform::sandbox;
 
 use super::closure::Closure;
-use super::external::ExternalRunner;
 use super::hosted::{Ends, HIGH_STREAM, HostedRunner, LOW_STREAM, Machine};
 use super::model::ModelRunner;
+use super::process::ProcessRunner;
 use super::{Profile, ProgramError, Runner};
 use crate::client::context::Context;
 use crate::client::learnt::{Learnt, Setup};
@@ -79,7 +79,7 @@ impl Program {
     /// A program whose clients are operating-system processes, each of which a future of `driver` runs.
     #[doc(hidden)]
     pub fn external(name: impl Into<Arc<str>>, driver: impl Fn(Context) -> Ends + Send + Sync + 'static) -> Self {
-        Self::with_runner(name, Arc::new(ExternalRunner::new(Closure::new(driver))))
+        Self::with_runner(name, Arc::new(ProcessRunner::new(Closure::new(driver))))
     }
 
     /// The program's code, if it is a closure.

@@ -4,7 +4,7 @@ use overtake_platform::environment::Usage;
 use smallvec::SmallVec;
 
 use super::history::History;
-use super::process::LocalTime;
+use super::live_client::LocalTime;
 use super::snapshot::Value;
 use super::state::NodeKey;
 use crate::names::who;

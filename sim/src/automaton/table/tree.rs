@@ -20,9 +20,9 @@ use super::{Edge, EdgeKey, Node, NodeId, Replay, Start, Table};
 use crate::automaton::canonical::{Landing, landing, landing_with_all};
 use crate::client::learnt::Setup;
 use crate::runner::history::History;
-use crate::runner::process::LocalTime;
+use crate::runner::live_client::LocalTime;
 use crate::runner::state::NodeKey;
-use crate::runner::{Input, Process, Program, ProgramError, Reordering, RunReport, RunSpec};
+use crate::runner::{Input, LiveClient, Program, ProgramError, Reordering, RunReport, RunSpec};
 
 /// What starting a client costs, in observations.
 const START_COST: u64 = 16;
@@ -85,7 +85,7 @@ struct Vertex {
 struct Parked {
     vertex: VertexId,
     history: History,
-    process: Box<dyn Process>,
+    client: Box<dyn LiveClient>,
     _counted: Counted,
 }
 
@@ -252,10 +252,10 @@ impl Table {
         if self.programs[usize::from(launch.program)].learnt.begins() {
             self.last_report(launch, &mut *self.spawn(launch, &history, Replay::Exact)?, start())?;
         }
-        let mut process = self.spawn(launch, &history, Replay::Exact)?;
-        let report = self.last_report(launch, &mut *process, start())?;
+        let mut client = self.spawn(launch, &history, Replay::Exact)?;
+        let report = self.last_report(launch, &mut *client, start())?;
         self.charge(START_COST, 1);
-        self.add_vertex(growth, launch, None, (0, launch.reordering), (history, process), report)
+        self.add_vertex(growth, launch, None, (0, launch.reordering), (history, client), report)
     }
 
     /// Computes an edge by giving one more input to the node's client.
@@ -269,15 +269,15 @@ impl Table {
         };
         let (mut growth, begun) = (self.tree().growth(), Instant::now());
         let parked = growth.parked.iter().rposition(|parked| parked.vertex == place.vertex);
-        let (mut history, process) = match parked.map(|at| growth.parked.remove(at)) {
-            Some(Parked { history, process, .. }) => (history, Some(process)),
+        let (mut history, client) = match parked.map(|at| growth.parked.remove(at)) {
+            Some(Parked { history, client, .. }) => (history, Some(client)),
             None => (self.history_of(&growth.path(place.vertex)), None),
         };
         let is_renumbered = self.extend(&mut history, key);
         let input = Input { obs: history.observations.last().cloned(), at: place.at, reordering: place.reordering };
         let launch = growth.vertices[place.vertex as usize].launch;
-        let (mut process, inputs) = match process.filter(|_| !is_renumbered) {
-            Some(process) => (process, vec![input]),
+        let (mut client, inputs) = match client.filter(|_| !is_renumbered) {
+            Some(client) => (client, vec![input]),
             None => {
                 growth.make_room(self.tree().max_parked);
                 let mut inputs = inputs(&growth.path(place.vertex), &history);
@@ -285,7 +285,7 @@ impl Table {
                 (self.spawn(launch, &history, Replay::Exact)?, inputs)
             }
         };
-        let report = self.last_report(launch, &mut *process, inputs);
+        let report = self.last_report(launch, &mut *client, inputs);
         if matches!(report, Err(ProgramError::NotDeterministic { .. })) {
             self.blame_sharing(&growth.path(place.vertex))?;
         }
@@ -298,7 +298,7 @@ impl Table {
             false => self.charge(1, 0),
         }
         let parent = Some((place.vertex, key.clone()));
-        self.add_vertex(&mut growth, launch, parent, (place.at, place.reordering), (history, process), report)
+        self.add_vertex(&mut growth, launch, parent, (place.at, place.reordering), (history, client), report)
     }
 
     pub fn charge(&self, observations: u64, runs: u64) {
@@ -319,7 +319,7 @@ impl Table {
         RunSpec { wall_offset: Some(launch.wall_offset), ..spec }
     }
 
-    fn spawn(&self, launch: Launch, history: &History, again: Replay) -> Result<Box<dyn Process>, ProgramError> {
+    fn spawn(&self, launch: Launch, history: &History, again: Replay) -> Result<Box<dyn LiveClient>, ProgramError> {
         self.ensure_same_setup(launch.program)?;
         let empty = History::default();
         let request = self.request(self.launch_spec(launch, history, again), &empty);
@@ -329,10 +329,10 @@ impl Table {
     fn last_report(
         &self,
         launch: Launch,
-        process: &mut dyn Process,
+        client: &mut dyn LiveClient,
         inputs: Vec<Input>,
     ) -> Result<RunReport, ProgramError> {
-        let (mut reports, error) = process.feed(inputs, 1);
+        let (mut reports, error) = client.feed(inputs, 1);
         self.ensure_comparable(launch.program, error.as_ref())?;
         error.map_or_else(|| Ok(reports.pop().expect("each input has a report")), Err)
     }
@@ -373,7 +373,7 @@ impl Table {
         launch: Launch,
         parent: Option<(VertexId, EdgeKey)>,
         (at, reordering): (u64, Option<Reordering>),
-        (history, process): (History, Box<dyn Process>),
+        (history, client): (History, Box<dyn LiveClient>),
         mut report: RunReport,
     ) -> Result<Edge, ProgramError> {
         if !self.tree().keeps_printed.load(Ordering::Relaxed) {
@@ -401,7 +401,7 @@ impl Table {
             growth.ends.insert((before, node), vertex);
             node
         } else {
-            growth.parked.push(Parked { vertex, history, process, _counted: Counted::new() });
+            growth.parked.push(Parked { vertex, history, client, _counted: Counted::new() });
             let place = Place { vertex, time, at: time.now, reordering: None };
             let print = FxBuildHasher
                 .hash_one((before.map(|at| self.nodes[growth.vertices[at as usize].node as usize].print), report));

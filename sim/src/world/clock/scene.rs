@@ -5,7 +5,7 @@ use smallvec::SmallVec;
 use super::{Clock, Phase, START, Selection};
 use crate::names::OwnerId;
 use crate::program::{NodeId, NodeKey, OpView};
-use crate::runner::process::LocalTime;
+use crate::runner::live_client::LocalTime;
 use crate::world::calls::caller;
 use crate::world::{Client, Services, World};
 

@@ -365,8 +365,8 @@ impl Table {
         let leaves = sample(&|vertex| !vertex.has_child);
         let verify = |parked: &Vec<&Vertex>| {
             let history = self.history_of(parked);
-            let mut process = self.spawn(parked[0].launch, &history, Replay::Exact)?;
-            process.feed(inputs(parked, &history), 0);
+            let mut client = self.spawn(parked[0].launch, &history, Replay::Exact)?;
+            client.feed(inputs(parked, &history), 0);
             leaves.iter().try_for_each(|path| {
                 let Some(Divergence { at, behaviour: second, .. }) = self.diverges(path, EXACT)? else { return Ok(()) };
                 self.blame_statics(path)?;
