@@ -1,8 +1,8 @@
-//! Counting states so that the number can be compared: with another run, another compiler, another engine, another way to tell the states
-//! of programs.
+//! Counts states in a way that does not depend on the run, the compiler, the engine or how client states are
+//! identified.
 //!
-//! A search may keep two states apart that differ only in what a program has left over in its memory. Here states are one when they look the
-//! same, and their steps lead to states that are one: the coarsest bisimulation, which has one size whatever it is computed from.
+//! A search may distinguish states that differ only in dead data in a client's memory. This module counts the classes
+//! of the coarsest bisimulation, whose number is the same for every such representation.
 
 use rustc_hash::{FxHashMap, FxHashSet, FxHasher};
 
@@ -11,14 +11,14 @@ use std::hash::{Hash, Hasher};
 use super::table::fingerprint;
 use crate::search::space::{Space, Worker};
 
-/// The size of a space as it can be seen.
+/// The size of a space up to bisimilarity.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Behaviours {
-    /// States that differ in what is there or in what can come of it.
+    /// The number of classes of bisimilar states.
     pub states: usize,
-    /// Pairs of them with a step between.
+    /// The number of pairs of classes that a step connects.
     pub transitions: usize,
-    /// Steps to the one that is farthest away.
+    /// The distance from the initial state to the farthest class.
     pub depth: usize,
 }
 
@@ -28,30 +28,31 @@ pub(super) fn hash(value: impl Hash) -> u64 {
     hasher.finish()
 }
 
-/// Tells states apart until those that are told alike look the same, and their steps (by name) lead to states that are told alike.
-pub(super) fn refine(mut looks: Vec<u64>, mut steps: impl FnMut(usize, &[u64], &mut Vec<(u64, u64)>)) -> Vec<u64> {
-    let count = |looks: &[u64]| looks.iter().collect::<FxHashSet<_>>().len();
+/// Refines a partition to a bisimulation. `classes` has a hash for each state, and `steps` lists a state's transitions
+/// as pairs of a label and the target's class.
+pub(super) fn refine(mut classes: Vec<u64>, mut steps: impl FnMut(usize, &[u64], &mut Vec<(u64, u64)>)) -> Vec<u64> {
+    let count = |classes: &[u64]| classes.iter().collect::<FxHashSet<_>>().len();
     let (mut before, mut next) = (0, Vec::new());
-    while count(&looks) > before {
-        before = count(&looks);
-        let refined = (0..looks.len()).map(|state| {
+    while count(&classes) > before {
+        before = count(&classes);
+        let refined = (0..classes.len()).map(|state| {
             next.clear();
-            steps(state, &looks, &mut next);
+            steps(state, &classes, &mut next);
             next.sort_unstable();
             next.dedup();
-            hash((looks[state], &next))
+            hash((classes[state], &next))
         });
-        looks = refined.collect();
+        classes = refined.collect();
     }
-    looks
+    classes
 }
 
-/// Counts what the space can do. `None` where there are more than `most` states.
+/// Measures the space up to bisimilarity. Returns `None` if it has more than `most` states, or an error.
 pub fn behaviours<S: Space>(space: &S, most: usize) -> Option<Behaviours> {
     let mut worker = space.worker();
     let (mut numbers, mut rows) = (FxHashMap::default(), Vec::new());
-    // How each state looks, its distance from the start, and where its steps lead.
-    let (mut looks, mut levels, mut steps): (Vec<u64>, Vec<usize>, Vec<Vec<usize>>) = Default::default();
+    // For each state: the hash of its visible part, its distance from the start, and its successors.
+    let (mut classes, mut levels, mut steps): (Vec<u64>, Vec<usize>, Vec<Vec<usize>>) = Default::default();
     for row in worker.initial() {
         numbers.insert(fingerprint(&row), rows.len());
         levels.push(0);
@@ -60,7 +61,7 @@ pub fn behaviours<S: Space>(space: &S, most: usize) -> Option<Behaviours> {
     let mut at = 0;
     while at < rows.len() {
         let row = std::mem::take(&mut rows[at]);
-        looks.push(worker.outline(&row));
+        classes.push(worker.outline(&row));
         let mut next = Vec::new();
         worker.expand(&row, |_, _, to| {
             next.push(*numbers.entry(fingerprint(to)).or_insert_with(|| {
@@ -75,11 +76,11 @@ pub fn behaviours<S: Space>(space: &S, most: usize) -> Option<Behaviours> {
             return None;
         }
     }
-    let looks = refine(looks, |state, looks, next| next.extend(steps[state].iter().map(|&to| (0, looks[to]))));
+    let classes = refine(classes, |state, classes, next| next.extend(steps[state].iter().map(|&to| (0, classes[to]))));
     let pairs = steps.iter().enumerate().flat_map(|(from, next)| next.iter().map(move |&to| (from, to)));
-    let pairs: FxHashSet<_> = pairs.map(|(from, to)| (looks[from], looks[to])).collect();
-    // States are met in the order of their distance.
+    let pairs: FxHashSet<_> = pairs.map(|(from, to)| (classes[from], classes[to])).collect();
+    // States are numbered in the order of their distance.
     let mut met = FxHashSet::default();
-    let depth = looks.iter().zip(&levels).filter(|(look, _)| met.insert(**look)).map(|(_, level)| *level).max();
+    let depth = classes.iter().zip(&levels).filter(|(class, _)| met.insert(**class)).map(|(_, level)| *level).max();
     Some(Behaviours { states: met.len(), transitions: pairs.len(), depth: depth.unwrap_or(0) })
 }

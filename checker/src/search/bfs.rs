@@ -1,4 +1,4 @@
-//! Breadth first, level by level, on all threads, with fingerprints only.
+//! Parallel breadth-first search, level by level. Visited states are kept only as fingerprints.
 
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Barrier, Mutex, RwLock};
@@ -18,10 +18,10 @@ struct Shared<'a, S: Space> {
     space: &'a S,
     watch: Watch<'a>,
     table: RwLock<Table>,
-    /// The states of this level that nobody has taken yet, in pieces, and those of the next.
+    /// The pieces of the current level that no thread has taken yet, and those of the next level.
     level: Mutex<Vec<Piece>>,
     next: Mutex<Vec<Piece>>,
-    /// Bytes of all pieces that hold states, at the moment and at most.
+    /// The current and the peak size of all pieces, in bytes.
     pieces: AtomicUsize,
     most_pieces: AtomicUsize,
     seen: Mutex<Seen>,
@@ -30,7 +30,7 @@ struct Shared<'a, S: Space> {
     panic: Mutex<Option<Unwind>>,
 }
 
-/// Visits every state once and judges the properties in it. Keeps 8 bytes a state and the frontier.
+/// Visits every state once and evaluates the properties in it. Keeps the frontier, and 8 bytes for each state.
 pub fn breadth_first<S: Space>(space: &S, limits: &Limits) -> Seen {
     let threads = limits.threads.max(1);
     let shared = Shared {
@@ -82,15 +82,15 @@ fn work<S: Space>(shared: &Shared<'_, S>) {
     let mut worker = shared.space.worker();
     let width = shared.space.width();
     loop {
-        // A panic must not leave the other threads waiting at the barrier: it ends the search, and is raised again when all
-        // have ended.
+        // A panic must not leave the other threads waiting at the barrier. It stops the search, and is resumed after
+        // all threads have ended.
         if let Err(panic) = panics::catch(|| expand_level(shared, &mut worker, width)) {
             shared.watch.stop(Stopped::Error);
             shared.panic.lock().expect("panic").get_or_insert(panic);
         }
         shared.own_bytes.fetch_add(worker.bytes(), Ordering::Relaxed);
         if shared.barrier.wait().is_leader() {
-            turn_level(shared);
+            advance_level(shared);
         }
         shared.barrier.wait();
         if shared.level.lock().expect("level").is_empty() || shared.watch.stopped().is_some() {
@@ -106,13 +106,13 @@ fn expand_level<S: Space>(shared: &Shared<'_, S>, worker: &mut S::Worker<'_>, wi
     let mut states: Vec<u32> = Vec::new();
     let mut mine = Seen::default();
     let mut rows: Vec<u32> = Vec::new();
-    let mut prints: Vec<u64> = Vec::new();
+    let mut fingerprints: Vec<u64> = Vec::new();
     'pieces: while !shared.watch.check(shared.space.error().is_some()) {
         let Some(piece) = shared.level.lock().expect("level").pop() else { break };
         piece.unpack(&mut states);
         for batch in states.chunks(BATCH * width) {
             rows.clear();
-            prints.clear();
+            fingerprints.clear();
             let stopped = shared.watch.check(shared.space.error().is_some());
             if stopped || !make_room(shared, batch.len() / width * 64) {
                 break 'pieces;
@@ -124,21 +124,21 @@ fn expand_level<S: Space>(shared: &Shared<'_, S>, worker: &mut S::Worker<'_>, wi
                     rows.extend_from_slice(next);
                     mine.notified = mine.notified.max(notified);
                 });
-                for next in rows[prints.len() * width..].chunks_exact(width) {
+                for next in rows[fingerprints.len() * width..].chunks_exact(width) {
                     let print = fingerprint(next);
                     table.touch(print);
-                    prints.push(print);
+                    fingerprints.push(print);
                 }
                 mine.violated |= expanded.violated;
                 mine.reached |= expanded.reached;
             }
-            mine.transitions += prints.len();
+            mine.transitions += fingerprints.len();
             let mut inserted = 0;
-            table.insert_all(&prints, |i| {
+            table.insert_all(&fingerprints, |i| {
                 inserted += 1;
                 next.push(&rows[i * width..(i + 1) * width]);
                 if next.is_full(width) {
-                    hand_in(shared, std::mem::replace(&mut next, Piece::reserved()));
+                    add_to_next_level(shared, std::mem::replace(&mut next, Piece::reserved()));
                 }
             });
             table.count(inserted);
@@ -149,7 +149,7 @@ fn expand_level<S: Space>(shared: &Shared<'_, S>, worker: &mut S::Worker<'_>, wi
         }
     }
     if next.rows() > 0 {
-        hand_in(shared, next);
+        add_to_next_level(shared, next);
     }
     let mut seen = shared.seen.lock().expect("seen");
     seen.transitions += mine.transitions;
@@ -158,14 +158,14 @@ fn expand_level<S: Space>(shared: &Shared<'_, S>, worker: &mut S::Worker<'_>, wi
     seen.notified = seen.notified.max(mine.notified);
 }
 
-/// Hands a piece of the next level in.
-fn hand_in<S: Space>(shared: &Shared<'_, S>, piece: Piece) {
+/// Adds a piece to the next level.
+fn add_to_next_level<S: Space>(shared: &Shared<'_, S>, piece: Piece) {
     let bytes = shared.pieces.fetch_add(piece.bytes(), Ordering::Relaxed) + piece.bytes();
     shared.most_pieces.fetch_max(bytes, Ordering::Relaxed);
     shared.next.lock().expect("next").push(piece);
 }
 
-/// Sees to it that the table takes that many more; false when memory does not allow it.
+/// Grows the table until `more` states fit. Returns false if the search must stop, as at the memory limit.
 fn make_room<S: Space>(shared: &Shared<'_, S>, more: usize) -> bool {
     let values = shared.space.bytes() + shared.pieces.load(Ordering::Relaxed);
     if values > shared.watch.limits.memory {
@@ -193,8 +193,8 @@ fn make_room<S: Space>(shared: &Shared<'_, S>, more: usize) -> bool {
     true
 }
 
-/// Between two levels, on one thread: the new states become the level.
-fn turn_level<S: Space>(shared: &Shared<'_, S>) {
+/// Makes the next level the current one. One thread runs this while the others wait.
+fn advance_level<S: Space>(shared: &Shared<'_, S>) {
     let next = std::mem::take(&mut *shared.next.lock().expect("next"));
     let new: usize = next.iter().map(Piece::rows).sum();
     *shared.level.lock().expect("level") = next;

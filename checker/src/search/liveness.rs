@@ -1,7 +1,7 @@
-//! Weak-fairness liveness: does every fair run reach the goal? The answer to "no" is a stem and a loop.
+//! Liveness under weak fairness: every fair run must reach the goal. A counterexample is a stem and a cycle.
 //!
-//! A run is fair when no class of steps is enabled from some point on for ever and never taken. Faults have no class:
-//! nothing forces them. A run that comes to rest without the goal is a loop of no steps.
+//! A run is fair if no class of steps stays enabled forever without being taken. Faults have no class, because nothing
+//! forces them. A run that becomes quiescent outside the goal has an empty cycle.
 
 use std::collections::VecDeque;
 use std::hash::Hash;
@@ -16,9 +16,9 @@ use crate::search::space::{Space, Worker};
 /// A run that never reaches the goal.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Lasso<Step> {
-    /// From the start to the loop.
+    /// The steps from the initial state to the cycle.
     pub stem: Vec<Step>,
-    /// From there back to there; nothing where the run rests.
+    /// The steps of the cycle. It is empty if the stem ends in a quiescent state.
     pub cycle: Vec<Step>,
 }
 
@@ -31,7 +31,7 @@ pub struct Liveness<Step> {
     pub states: usize,
 }
 
-/// From a state by a step to another.
+/// A source state, a step and a target state.
 type Edge<Step> = (u32, Step, u32);
 
 /// The whole graph of a space.
@@ -39,7 +39,7 @@ struct Graph<Step> {
     rows: Vec<u32>,
     width: usize,
     goal: Vec<bool>,
-    /// First edge of each state; one more at the end.
+    /// The index of each state's first edge, followed by the number of edges.
     first: Vec<u32>,
     edges: Vec<(Step, u32)>,
     from: Vec<(u32, Option<Step>)>,
@@ -54,8 +54,8 @@ impl<Step: Copy> Graph<Step> {
         &self.edges[self.first[at as usize] as usize..self.first[at as usize + 1] as usize]
     }
 
-    /// The shortest way inside the component that ends with an edge as wanted.
-    fn way(
+    /// The shortest path within the component whose last edge satisfies `is_wanted`.
+    fn path(
         &self,
         inside: &FxHashSet<u32>,
         from: u32,
@@ -67,12 +67,12 @@ impl<Step: Copy> Graph<Step> {
             for edge in self.edges(at).iter().map(|&(step, to)| (at, step, to)).filter(|edge| inside.contains(&edge.2))
             {
                 if is_wanted(&edge) {
-                    let mut way = vec![edge];
-                    while let Some(before) = came.get(&way[way.len() - 1].0) {
-                        way.push(*before);
+                    let mut path = vec![edge];
+                    while let Some(before) = came.get(&path[path.len() - 1].0) {
+                        path.push(*before);
                     }
-                    way.reverse();
-                    return Some(way);
+                    path.reverse();
+                    return Some(path);
                 }
                 if edge.2 != from && !came.contains_key(&edge.2) {
                     came.insert(edge.2, edge);
@@ -84,7 +84,7 @@ impl<Step: Copy> Graph<Step> {
     }
 
     /// The first state outside the goal in which only faults can happen.
-    fn resting(&self, space: &impl Space<Step = Step>) -> Option<u32> {
+    fn first_quiescent(&self, space: &impl Space<Step = Step>) -> Option<u32> {
         (0..self.goal.len() as u32).find(|&at| {
             !self.goal[at as usize] && self.edges(at).iter().all(|(step, _)| space.fair_class(*step).is_none())
         })
@@ -100,21 +100,20 @@ impl<Step: Copy> Graph<Step> {
         steps
     }
 
-    /// The same graph with those states as one that look and behave alike. One of them stands for all: whoever follows a path takes its
-    /// steps.
-    fn merged(&self, worker: &mut impl Worker) -> Self
+    /// The quotient of the graph by bisimilarity. Each class has the row and the steps of its first member.
+    fn quotient(&self, worker: &mut impl Worker) -> Self
     where
         Step: Hash,
     {
-        let looks = (0..self.goal.len()).map(|at| hash((worker.outline(self.row(at as u32)), self.goal[at])));
-        let looks = refine(looks.collect(), |at, looks, next| {
-            next.extend(self.edges(at as u32).iter().map(|(step, to)| (hash(step), looks[*to as usize])));
+        let classes = (0..self.goal.len()).map(|at| hash((worker.outline(self.row(at as u32)), self.goal[at])));
+        let classes = refine(classes.collect(), |at, classes, next| {
+            next.extend(self.edges(at as u32).iter().map(|(step, to)| (hash(step), classes[*to as usize])));
         });
         let (mut states, mut numbers) = (Vec::new(), FxHashMap::default());
         let mut merged =
             Self { rows: Vec::new(), goal: Vec::new(), first: vec![0], edges: Vec::new(), from: Vec::new(), ..*self };
         let mut number = |state: u32, from, states: &mut Vec<u32>, came: &mut Vec<_>| {
-            *numbers.entry(looks[state as usize]).or_insert_with(|| {
+            *numbers.entry(classes[state as usize]).or_insert_with(|| {
                 states.push(state);
                 came.push(from);
                 states.len() as u32 - 1
@@ -145,23 +144,24 @@ pub fn fair_liveness<S: Space>(
 ) -> Result<Liveness<S::Step>, Stopped> {
     let graph = build(space, goal, limits)?;
     let states = graph.goal.len();
-    if let Some(at) = graph.resting(space) {
+    if let Some(at) = graph.first_quiescent(space) {
         return Ok(Liveness { lasso: Some(Lasso { stem: graph.stem(at), cycle: Vec::new() }), states });
     }
     let lasso = |graph: &_| {
         let mut components = components(graph);
-        // The way to the first is the shortest.
+        // States are numbered breadth first, so this order gives the shortest stem.
         components.sort_by_key(|component| component.iter().min().copied());
         components.into_iter().find_map(|component| fair_cycle(space, graph, &component))
     };
-    // What programs have left over in their memory must not decide which one is shown.
-    let lasso = lasso(&graph).map(|found| lasso(&graph.merged(&mut space.worker())).unwrap_or(found));
+    // Dead data in the clients' memory must not decide which lasso is reported.
+    let lasso = lasso(&graph).map(|found| lasso(&graph.quotient(&mut space.worker())).unwrap_or(found));
     Ok(Liveness { lasso, states })
 }
 
 /// Whether every run reaches the goal, fair or not. Unlike fairness, this survives symmetry reduction.
 pub(crate) fn is_inevitable<S: Space>(space: &S, goal: &dyn Fn(&[u32]) -> bool, limits: &Limits) -> bool {
-    build(space, goal, limits).is_ok_and(|graph| graph.resting(space).is_none() && components(&graph).is_empty())
+    build(space, goal, limits)
+        .is_ok_and(|graph| graph.first_quiescent(space).is_none() && components(&graph).is_empty())
 }
 
 fn build<S: Space>(space: &S, goal: &dyn Fn(&[u32]) -> bool, limits: &Limits) -> Result<Graph<S::Step>, Stopped> {
@@ -211,7 +211,7 @@ fn build<S: Space>(space: &S, goal: &dyn Fn(&[u32]) -> bool, limits: &Limits) ->
     Ok(graph)
 }
 
-/// The strongly connected components of the states outside the goal that hold a cycle, by Tarjan without recursion.
+/// The strongly connected components outside the goal that contain a cycle, by an iterative form of Tarjan's algorithm.
 fn components<Step: Copy>(graph: &Graph<Step>) -> Vec<Vec<u32>> {
     const NEW: u32 = u32::MAX;
     let states = graph.goal.len();
@@ -274,26 +274,26 @@ fn fair_cycle<S: Space>(space: &S, graph: &Graph<S::Step>, component: &[u32]) ->
     let mut cycle = vec![];
     for class in classes {
         let idles = |at: u32| !graph.edges(at).iter().any(|(step, _)| space.fair_class(*step) == Some(class));
-        let does =
+        let satisfies =
             |edge: &Edge<S::Step>| idles(edge.2) || space.takes(class, graph.row(edge.0), edge.1, graph.row(edge.2));
-        // Most classes have their turn on the way to others.
-        if !idles(start) && !cycle.iter().any(does) {
+        // The path for an earlier class often satisfies this one too.
+        if !idles(start) && !cycle.iter().any(satisfies) {
             let at = cycle.last().map_or(start, |edge| edge.2);
-            cycle.extend(graph.way(&inside, at, does)?);
+            cycle.extend(graph.path(&inside, at, satisfies)?);
         }
     }
-    // A key with an expiration does not stay for ever when nobody renews it.
+    // A key with a TTL cannot last through the cycle unless it is renewed.
     for key in 0..space.expirations(graph.row(start)) {
-        let does =
+        let satisfies =
             |edge: &Edge<S::Step>| space.renews(graph.row(start), key, graph.row(edge.0), edge.1, graph.row(edge.2));
-        if !cycle.iter().any(does) {
+        if !cycle.iter().any(satisfies) {
             let at = cycle.last().map_or(start, |edge| edge.2);
-            cycle.extend(graph.way(&inside, at, does)?);
+            cycle.extend(graph.path(&inside, at, satisfies)?);
         }
     }
     if cycle.last().is_none_or(|edge| edge.2 != start) {
         let at = cycle.last().map_or(start, |edge| edge.2);
-        cycle.extend(graph.way(&inside, at, |edge| edge.2 == start)?);
+        cycle.extend(graph.path(&inside, at, |edge| edge.2 == start)?);
     }
     Some(Lasso { stem: graph.stem(start), cycle: cycle.into_iter().map(|edge| edge.1).collect() })
 }

@@ -24,29 +24,29 @@ pub use shortest::{Path, shortest};
 /// The name of threads that search.
 const SEARCHES: &str = "overtake searches";
 
-/// Starts one of them.
+/// Starts a search thread.
 fn start_thread<'scope>(scope: &'scope Scope<'scope, '_>, work: impl FnOnce() + Send + 'scope) {
     Builder::new().name(SEARCHES.into()).spawn_scoped(scope, work).expect("the system has room for a thread");
 }
 
-/// Calls `tell` when half a minute has passed, and then at growing distances, until the sender is gone: for those who would else look at
-/// nothing for long and think that nothing happens.
+/// Calls `tell` after 30 seconds and then at growing intervals, until the sender is dropped. This shows that a long
+/// search is still running.
 pub fn now_and_then(is_over: &Receiver<()>, tell: impl FnMut()) {
-    at_distances(is_over, Duration::from_secs(30), tell);
+    at_intervals(is_over, Duration::from_secs(30), tell);
 }
 
-fn at_distances(is_over: &Receiver<()>, mut distance: Duration, mut tell: impl FnMut()) {
-    while is_over.recv_timeout(distance) == Err(RecvTimeoutError::Timeout) {
+fn at_intervals(is_over: &Receiver<()>, mut interval: Duration, mut tell: impl FnMut()) {
+    while is_over.recv_timeout(interval) == Err(RecvTimeoutError::Timeout) {
         tell();
-        // Some servers that run tests end a job that is silent for ten minutes.
-        distance = (2 * distance).min(Duration::from_secs(300));
+        // Some CI services kill a job that prints nothing for ten minutes.
+        interval = (2 * interval).min(Duration::from_secs(300));
     }
 }
 
-/// Why a search ended before it had seen everything.
+/// Why a search ended before it was complete.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Stopped {
-    /// A violation was found and no other was wanted.
+    /// A violation was found, and the search was to stop at the first.
     Violation,
     /// The memory ceiling.
     Memory,
@@ -56,16 +56,16 @@ pub enum Stopped {
     States,
     /// Ctrl-C.
     Interrupted,
-    /// A program broke the rules; see the space's error.
+    /// The space has reported an error, such as a client that cannot be checked.
     Error,
 }
 
-/// What a search has seen.
+/// The results and statistics of a search.
 #[derive(Clone, Debug, Default)]
 pub struct Seen {
     /// Distinct states.
     pub states: usize,
-    /// Steps taken, the start not counted.
+    /// Transitions taken.
     pub transitions: usize,
     /// States on the longest of the shortest paths.
     pub depth: usize,
@@ -73,19 +73,19 @@ pub struct Seen {
     pub violated: u64,
     /// Bits of reached `sometimes` properties.
     pub reached: u64,
-    /// Most watch events that one step sent.
+    /// The maximum number of watch events that one step sent.
     pub notified: u8,
     /// Bytes of visited set and frontier at their largest.
     pub bytes: usize,
-    /// Most states waiting to be expanded.
+    /// The maximum size of the frontier.
     pub frontier: usize,
-    /// Why it ended early; `None`: everything was seen.
+    /// Why it ended early, or `None` if it is complete.
     pub stopped: Option<Stopped>,
     /// How long it took.
     pub time: Duration,
 }
 
-/// Watches over the limits; shared by the threads of a search.
+/// Enforces the limits. The threads of a search share it.
 struct Watch<'a> {
     limits: &'a Limits,
     start: Instant,
@@ -111,14 +111,14 @@ impl<'a> Watch<'a> {
         }
     }
 
-    /// Looks at the number of states.
+    /// Checks the limit on states.
     fn counts(&self, states: usize) {
         if self.limits.states.is_some_and(|most| states >= most) {
             self.stop(Stopped::States);
         }
     }
 
-    /// Looks at everything that is cheap to look at.
+    /// Checks the stop flag, the time limit and `error`. Returns whether the search must stop.
     fn check(&self, error: bool) -> bool {
         if self.limits.stop.load(Ordering::Relaxed) {
             self.stop(Stopped::Interrupted);
@@ -140,10 +140,10 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_long_is_told_and_what_is_short_is_not() {
+    fn only_a_long_search_reports_progress() {
         let (over, is_over) = channel();
         let (mut over, mut told) = (Some(over), 0);
-        at_distances(&is_over, Duration::from_millis(1), || {
+        at_intervals(&is_over, Duration::from_millis(1), || {
             told += 1;
             if told == 3 {
                 over.take();

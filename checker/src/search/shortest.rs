@@ -16,7 +16,7 @@ pub struct Path<Step> {
     pub steps: Vec<Step>,
 }
 
-/// Every state kept, with the state it was found from.
+/// All visited states, each with its predecessor.
 pub(super) struct Kept<Step> {
     pub rows: Vec<u32>,
     pub from: Vec<(u32, Option<Step>)>,
@@ -44,8 +44,8 @@ impl<Step: Copy> Kept<Step> {
 /// A path for each of some properties.
 pub type Paths<Step> = Vec<(PropertyId, Path<Step>)>;
 
-/// For each property of `wanted` (bits) a shortest path to a state that violates it. Ends when all are found or the
-/// space is done; `Err` says why it could not.
+/// Finds a shortest path to a violation of each property in the bit set `wanted`. It ends when all are found or the
+/// space is exhausted. An error names the limit that stopped it earlier.
 pub fn shortest<S: Space>(space: &S, wanted: u64, limits: &Limits) -> Result<Paths<S::Step>, Stopped> {
     let watch = Watch::new(limits);
     let mut worker = space.worker();

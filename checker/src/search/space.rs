@@ -12,12 +12,12 @@ use overtake_sim::world::{Engine, Fault, MOST_CLIENTS, Reductions, Step, StepFac
 
 use crate::property::{Kind, Property};
 
-/// A property that is violated or reached, as its place in the space's list.
+/// A property's index in the space's list.
 pub type PropertyId = usize;
 
-/// Something that can be searched. States are rows of `width` numbers; equal states are equal rows.
+/// A state space. States are rows of `width` numbers, and equal states have equal rows.
 pub trait Space: Sync {
-    /// A step, small and ordered as it is found.
+    /// The label of a transition. It should be small.
     type Step: Copy + Hash + Send + Sync + Debug;
     /// What one thread needs to expand states.
     type Worker<'a>: Worker<Step = Self::Step>
@@ -30,9 +30,9 @@ pub trait Space: Sync {
     fn worker(&self) -> Self::Worker<'_>;
     /// Number of properties.
     fn properties(&self) -> usize;
-    /// Why the space can no longer be trusted, if so (a program broke the rules).
+    /// The error that invalidates the search, such as a client that cannot be checked.
     fn error(&self) -> Option<String>;
-    /// Bytes held by what all workers share, roughly.
+    /// The approximate size in bytes of the data that all workers share.
     fn bytes(&self) -> usize {
         0
     }
@@ -40,21 +40,21 @@ pub trait Space: Sync {
     fn fair_class(&self, _step: Self::Step) -> Option<u16> {
         Some(0)
     }
-    /// Whether a step that leads from a state to another is as good as one of the class.
+    /// Whether a transition satisfies the fairness condition of this class.
     fn takes(&self, class: u16, _before: &[u32], step: Self::Step, _after: &[u32]) -> bool {
         self.fair_class(step) == Some(class)
     }
-    /// How many things in the row end by themselves unless somebody renews them.
+    /// The number of items in the state that expire unless they are renewed.
     fn expirations(&self, _row: &[u32]) -> usize {
         0
     }
-    /// Whether a step that leads from a state to another renews one of those in `start`, or it is gone then.
+    /// Whether a transition renews or removes the `nth` expiring item of `start`.
     fn renews(&self, _start: &[u32], _nth: usize, _before: &[u32], _step: Self::Step, _after: &[u32]) -> bool {
         true
     }
 }
 
-/// What expanding a state told.
+/// The results of the properties in an expanded state.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Expanded {
     /// Bits of the properties that the state violates.
@@ -67,17 +67,17 @@ pub struct Expanded {
 pub trait Worker {
     /// A step.
     type Step;
-    /// The states at the start.
+    /// The initial states.
     fn initial(&mut self) -> Vec<Vec<u32>>;
-    /// Is told which states will be expanded next.
+    /// Announces the states that will be expanded next.
     fn prepare(&mut self, _rows: &[u32]) {}
-    /// A hash of what can be seen of a state: what a program has left over in its memory is not in it.
+    /// A hash of the visible part of a state, without dead data in the clients' memory.
     fn outline(&mut self, _row: &[u32]) -> u64 {
         0
     }
-    /// Calls `emit` with every step, the number that the space measures of it, and the next state.
+    /// Calls `emit` for each transition, with its step, its number of watch events and the successor.
     fn expand(&mut self, row: &[u32], emit: impl FnMut(Self::Step, u8, &[u32])) -> Expanded;
-    /// Bytes held by tables of the thread's own.
+    /// The size in bytes of the worker's own tables.
     fn bytes(&self) -> usize;
 }
 
@@ -88,23 +88,23 @@ pub struct WorldSpace<'w> {
     reductions: Reductions,
     properties: &'w [Property],
     shared: bool,
-    /// Observations in runs of programs after which the search ends.
+    /// The number of client observations after which the search ends.
     most_observed: u64,
-    looked: Looked,
+    facts: Facts,
 }
 
-/// What a search has looked at, whichever thread it was.
+/// Facts that the threads of a search collect together.
 #[derive(Debug, Default)]
-struct Looked {
-    /// Bits of the properties for which a client carried one of the marks that they are guarded by.
+struct Facts {
+    /// Bits of the properties whose guard was met: a client had one of its marks.
     guarded: AtomicU64,
     /// Whether there was a state in which nothing but faults can happen.
     rested: AtomicBool,
-    /// Whether a release, or anything else, has woken somebody.
+    /// Whether any step has sent a watch event.
     woken: AtomicBool,
-    /// Bits of the properties that look at what a reduction in force leaves out.
-    beyond: AtomicU64,
-    /// Bits of the kinds of faults that have struck, by their places in [`Fault::ALL`].
+    /// Bits of the properties that read state that a reduction hides.
+    reads_hidden: AtomicU64,
+    /// Bits of the kinds of faults that were injected, by their indices in [`Fault::ALL`].
     struck: AtomicU32,
     /// Under a clock: bits of the `eventually` properties whose goal does not hold in a state where a run ends.
     missed: AtomicU64,
@@ -112,78 +112,78 @@ struct Looked {
     met: AtomicU64,
     /// Under a clock: whether every client has ended in some run.
     ended: AtomicBool,
-    /// What the properties have asked for by name.
+    /// The items that each property has read by name.
     named: Mutex<Vec<(PropertyId, Named)>>,
 }
 
 impl<'w> WorldSpace<'w> {
-    /// The space of the world with the properties to be judged in each state.
+    /// The space of the world, with the properties to evaluate in each state.
     pub fn new(world: &'w World, reductions: Reductions, properties: &'w [Property]) -> Self {
         assert!(properties.len() <= MOST_PROPERTIES, "more properties than a word has bits");
-        Self { world, reductions, properties, shared: false, most_observed: u64::MAX, looked: Looked::default() }
+        Self { world, reductions, properties, shared: false, most_observed: u64::MAX, facts: Facts::default() }
     }
 
-    /// Several threads will search the space, so that they share what they work out.
+    /// Lets the workers share their caches if there are several threads.
     pub fn for_threads(mut self, threads: usize) -> Self {
         self.shared = threads > 1;
         self
     }
 
-    /// The search ends when the programs have cost so much.
+    /// Ends the search after this many observations by clients.
     pub fn observing_at_most(mut self, observations: u64) -> Self {
         self.most_observed = observations;
         self
     }
 
-    /// Whether the programs have cost more than they were to.
+    /// Whether the limit of [`observing_at_most`](Self::observing_at_most) is exceeded.
     pub fn is_too_dear(&self) -> bool {
         self.world.automaton().observed() > self.most_observed
     }
 
     /// Whether a client carried one of the marks that guard the property, in a state that was expanded.
     pub fn was_guard_met(&self, id: PropertyId) -> bool {
-        self.looked.guarded.load(Relaxed) >> id & 1 == 1
+        self.facts.guarded.load(Relaxed) >> id & 1 == 1
     }
 
-    /// Whether faults of that kind have struck in the states that were expanded.
+    /// Whether a fault of this kind was injected in an expanded state.
     pub fn has_struck(&self, fault: Fault) -> bool {
-        self.looked.struck.load(Relaxed) >> fault as u32 & 1 == 1
+        self.facts.struck.load(Relaxed) >> fault as u32 & 1 == 1
     }
 
     /// Whether there was a state in which nothing but faults can happen.
     pub fn has_rested(&self) -> bool {
-        self.looked.rested.load(Relaxed)
+        self.facts.rested.load(Relaxed)
     }
 
     /// Under a clock: whether a run came to rest, or was cut, without the goal of that `eventually` property.
     pub(crate) fn has_ended_without_goal(&self, id: PropertyId) -> bool {
-        self.looked.missed.load(Relaxed) >> id & 1 == 1
+        self.facts.missed.load(Relaxed) >> id & 1 == 1
     }
 
     /// Under a clock: whether any run has reached the goal of that `eventually` property.
     pub(crate) fn has_met_goal(&self, id: PropertyId) -> bool {
-        self.looked.met.load(Relaxed) >> id & 1 == 1
+        self.facts.met.load(Relaxed) >> id & 1 == 1
     }
 
     /// Under a clock: whether every client has ended in some run.
     pub(crate) fn has_complete_run(&self) -> bool {
-        self.looked.ended.load(Relaxed)
+        self.facts.ended.load(Relaxed)
     }
 
-    /// Whether anybody was woken by anything.
+    /// Whether any step has sent a watch event.
     pub fn was_woken(&self) -> bool {
-        self.looked.woken.load(Relaxed)
+        self.facts.woken.load(Relaxed)
     }
 
-    /// What the properties have asked for by name, once no thread searches any more.
+    /// The items that each property has read by name. The list is complete once all workers are dropped.
     pub fn named(&self) -> Vec<(PropertyId, Named)> {
-        self.looked.named.lock().expect("names").clone()
+        self.facts.named.lock().expect("names").clone()
     }
 
-    /// Whether a property looks at what a reduction in force leaves out, so that what was seen decides nothing: all but a `sometimes`
-    /// that was reached all the same.
+    /// Whether a property reads state that a reduction hides, which makes the search inconclusive. The `sometimes`
+    /// properties in `reached` do not count.
     pub fn leaves_out(&self, reached: u64) -> bool {
-        self.looked.beyond.load(Relaxed) & !reached != 0
+        self.facts.reads_hidden.load(Relaxed) & !reached != 0
     }
 }
 
@@ -212,8 +212,8 @@ impl Space for WorldSpace<'_> {
         let budget = self.world.setup().budget.iter();
         let open = budget.filter(|(_, n)| *n > 0).fold(0, |open, (fault, _)| open | 1 << fault as u32);
         let arrangements = (1..=self.world.setup().clients.len() as u64).product();
-        let (looked, outlines) = (&self.looked, Outlines::default());
-        WorldWorker { engine, judged, reached: 0, states: 0, arrangements, open, looked, outlines }
+        let (facts, outlines) = (&self.facts, Outlines::default());
+        WorldWorker { engine, judged, reached: 0, states: 0, arrangements, open, facts, outlines }
     }
 
     fn properties(&self) -> usize {
@@ -228,9 +228,9 @@ impl Space for WorldSpace<'_> {
             return Some("the programs never come back to what they were".into());
         }
         // A `sometimes` may still be reached.
-        let beyond = self.looked.beyond.load(Relaxed);
-        let is_beyond = |(id, p): &(usize, &Property)| beyond >> id & 1 == 1 && !p.is_sometimes();
-        let (_, property) = self.properties.iter().enumerate().filter(|_| beyond != 0).find(is_beyond)?;
+        let reads_hidden = self.facts.reads_hidden.load(Relaxed);
+        let is_undecided = |(id, p): &(usize, &Property)| reads_hidden >> id & 1 == 1 && !p.is_sometimes();
+        let (_, property) = self.properties.iter().enumerate().filter(|_| reads_hidden != 0).find(is_undecided)?;
         Some(format!("{:?} looks at what deliveries that go first leave out", property.name))
     }
 
@@ -255,13 +255,13 @@ impl Space for WorldSpace<'_> {
     }
 }
 
-/// Properties that a search can judge.
+/// The maximum number of properties in a search.
 pub const MOST_PROPERTIES: usize = 64;
 
-/// In so many arrangements it is tried at first whether a property is symmetric that says so.
-const TRIED: u64 = 20_000;
+/// The number of client permutations on which a property's declared symmetry is tested before it is only sampled.
+const SYMMETRY_TRIALS: u64 = 20_000;
 
-/// A property and what a thread knows of it.
+/// A property with one worker's state for it.
 #[derive(Debug)]
 struct Judged<'w> {
     id: PropertyId,
@@ -282,13 +282,13 @@ pub struct WorldWorker<'w> {
     states: u64,
     /// The number of orders of the clients.
     arrangements: u64,
-    /// Bits of the kinds of faults that have not struck yet.
+    /// Bits of the kinds of faults that this worker has not injected yet.
     open: u32,
-    looked: &'w Looked,
+    facts: &'w Facts,
     outlines: Outlines,
 }
 
-/// Hashes of what can be seen of services and clients, by their numbers.
+/// Cached hashes of the visible parts of services and clients, by their interned ids.
 #[derive(Debug, Default)]
 struct Outlines {
     services: FxHashMap<u32, u64>,
@@ -310,18 +310,18 @@ impl Outlines {
 impl WorldWorker<'_> {
     /// Records the goals that a state under a clock meets. A cut run meets none, and violates none either.
     fn note_goals(&mut self, row: &[u32]) {
-        let (world, looked) = (self.engine.world(), self.looked);
+        let (world, facts) = (self.engine.world(), self.facts);
         let view = world.view(row);
         let crashed = view.clients().filter(|client| client.is_crashed()).count();
         if crashed == 0 && view.everybody_is_done() {
-            looked.ended.store(true, Relaxed);
+            facts.ended.store(true, Relaxed);
         }
-        let open = !looked.met.load(Relaxed);
+        let open = !facts.met.load(Relaxed);
         for Judged { id, property, .. } in self.judged.iter().filter(|it| open >> it.id & 1 == 1) {
             let Kind::Eventually(goal) = &property.kind else { continue };
             let is_met = crashed < world.setup().clients.len()
                 && Looks::default().note(|| self.engine.any_arrangement(row, |row| goal(&world.view(row))));
-            looked.met.fetch_or(u64::from(is_met) << *id, Relaxed);
+            facts.met.fetch_or(u64::from(is_met) << *id, Relaxed);
         }
     }
 }
@@ -343,7 +343,7 @@ impl Worker for WorldWorker<'_> {
     }
 
     fn expand(&mut self, row: &[u32], mut emit: impl FnMut(Step, u8, &[u32])) -> Expanded {
-        let (world, looked) = (self.engine.world(), self.looked);
+        let (world, facts) = (self.engine.world(), self.facts);
         let (mut violated, mut most_notified, open) = (0, 0, &mut self.open);
         let forced = self.engine.successors(row, |_, StepFacts { step, notified }, next| {
             most_notified = most_notified.max(notified);
@@ -352,16 +352,16 @@ impl Worker for WorldWorker<'_> {
                 && let Some(fault) = world.struck(row, next)
             {
                 *open &= !(1 << fault as u32);
-                looked.struck.fetch_or(1 << fault as u32, Relaxed);
+                facts.struck.fetch_or(1 << fault as u32, Relaxed);
             }
             emit(step, notified, next);
         });
-        if most_notified > 0 && !looked.woken.load(Relaxed) {
-            looked.woken.store(true, Relaxed);
+        if most_notified > 0 && !facts.woken.load(Relaxed) {
+            facts.woken.store(true, Relaxed);
         }
-        // The dead rest as well, but nobody wants to know.
-        if forced == 0 && !looked.rested.load(Relaxed) && world.view(row).clients().any(|client| !client.is_crashed()) {
-            looked.rested.store(true, Relaxed);
+        // A state in which every client has crashed does not count as quiescent.
+        if forced == 0 && !facts.rested.load(Relaxed) && world.view(row).clients().any(|client| !client.is_crashed()) {
+            facts.rested.store(true, Relaxed);
         }
         if world.has_clock() {
             self.note_goals(row);
@@ -369,8 +369,8 @@ impl Worker for WorldWorker<'_> {
         self.states += 1;
         let (engine, arrangements) = (&mut self.engine, self.arrangements);
         let ends_timed_run = world.has_clock() && (forced == 0 || engine.was_cut());
-        // Afterwards in a few states, the fewer the more arrangements each has.
-        let (is_past_trial, mut is_sampled) = (self.states > TRIED / arrangements, None);
+        // After the trial, symmetry is tested in a sample of states. More permutations make the sample smaller.
+        let (is_past_trial, mut is_sampled) = (self.states > SYMMETRY_TRIALS / arrangements, None);
         let mut is_trusted = || {
             let sample = || self.outlines.of(world, row).is_multiple_of(16 * arrangements);
             is_past_trial && !*is_sampled.get_or_insert_with(sample)
@@ -379,12 +379,12 @@ impl Worker for WorldWorker<'_> {
             match &property.kind {
                 Kind::Sometimes(_) if self.reached >> *id & 1 == 1 => continue,
                 Kind::AtMostNotified(most) if usize::from(most_notified) > *most => violated |= 1 << *id,
-                Kind::Eventually(goal) if ends_timed_run && looked.missed.load(Relaxed) >> *id & 1 == 0 => {
+                Kind::Eventually(goal) if ends_timed_run && facts.missed.load(Relaxed) >> *id & 1 == 0 => {
                     let mut reads = Looks::default();
                     let is_missed = reads.note(|| engine.any_arrangement(row, |row| !goal(&world.view(row))));
-                    looked.missed.fetch_or(u64::from(is_missed) << *id, Relaxed);
+                    facts.missed.fetch_or(u64::from(is_missed) << *id, Relaxed);
                     if reads.details && forced != 0 && engine.reductions().deliver_first {
-                        looked.beyond.fetch_or(1 << *id, Relaxed);
+                        facts.reads_hidden.fetch_or(1 << *id, Relaxed);
                     }
                 }
                 _ => {}
@@ -393,7 +393,7 @@ impl Worker for WorldWorker<'_> {
                 let carried = engine.marked(row, *marks);
                 if carried > 0 && !*guarded {
                     *guarded = true;
-                    looked.guarded.fetch_or(1 << *id, Relaxed);
+                    facts.guarded.fetch_or(1 << *id, Relaxed);
                 }
                 if carried < guard.at_least {
                     continue;
@@ -419,7 +419,7 @@ impl Worker for WorldWorker<'_> {
                 (true, None) => violated |= 1 << *id,
                 // The reduction keeps every quiescent state, but one of them also stands for states that it skips.
                 (false, _) if looks.details && !is_at_rest && engine.reductions().deliver_first => {
-                    looked.beyond.fetch_or(1 << *id, Relaxed);
+                    facts.reads_hidden.fetch_or(1 << *id, Relaxed);
                 }
                 (false, _) => {}
             }
@@ -434,7 +434,7 @@ impl Worker for WorldWorker<'_> {
 
 impl Drop for WorldWorker<'_> {
     fn drop(&mut self) {
-        let Ok(mut named) = self.looked.named.lock() else { return };
+        let Ok(mut named) = self.facts.named.lock() else { return };
         for Judged { id, looks, .. } in &mut self.judged {
             for name in looks.named.drain(..) {
                 if !named.contains(&(*id, name.clone())) {

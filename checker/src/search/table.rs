@@ -14,7 +14,7 @@ use overtake_platform::memory::{AtomicWords, prefetch};
 
 use super::start_thread;
 
-/// Fingerprints of states, 8 bytes each. Grows between batches, when nobody else looks.
+/// Fingerprints of states, 8 bytes each. It grows between batches, under exclusive access.
 #[derive(Debug)]
 pub struct Table {
     /// All have the same number of slots, which is a power of two.
@@ -88,14 +88,14 @@ impl Table {
         (slots, first_slot(fingerprint, slots))
     }
 
-    /// Asks for the place of a fingerprint, so that a later [`insert`](Self::insert) does not wait for memory.
+    /// Prefetches a fingerprint's slot, so that a later [`insert`](Self::insert) does not wait for memory.
     #[inline]
     pub fn touch(&self, fingerprint: u64) {
         let (slots, at) = self.place(fingerprint);
         prefetch(&slots[at]);
     }
 
-    /// Adds a fingerprint (not 0); false when it was there.
+    /// Adds a non-zero fingerprint. Returns whether it is new.
     #[inline]
     pub fn insert(&self, fingerprint: u64) -> bool {
         let (slots, at) = self.place(fingerprint);
@@ -127,7 +127,7 @@ impl Table {
         }
     }
 
-    /// Adds to the count what a thread has inserted.
+    /// Adds a thread's insertions to the number of states.
     pub fn count(&self, inserted: usize) {
         self.len.fetch_add(inserted, Ordering::Relaxed);
     }
@@ -147,7 +147,7 @@ impl Table {
         if slots <= SEGMENT { 2 * slots } else { slots + (1 << slots.ilog2()) / 2 }
     }
 
-    /// Whether that many more might fill it too far.
+    /// Whether `more` insertions could exceed the maximum load.
     pub fn must_grow(&self, more: usize) -> bool {
         (self.states() + more) * FULL.1 > self.slots() * FULL.0
     }
@@ -157,7 +157,7 @@ impl Table {
         self.slots() * 8
     }
 
-    /// Bytes held at the worst moment of growing.
+    /// The peak size in bytes while the table grows.
     pub fn bytes_to_grow(&self) -> usize {
         self.bytes_to_grow_on(1)
     }
@@ -208,8 +208,8 @@ impl Table {
     }
 }
 
-/// The fingerprint of a row: 64 bits of two folded multiplications a pair of words, never 0. No bit is thrown away:
-/// 0, of which there is one in 2^64, becomes 1.
+/// The 64-bit fingerprint of a row, with two folded multiplications for each pair of words. 0 marks an empty slot, so
+/// it is mapped to 1.
 #[inline]
 pub fn fingerprint(row: &[u32]) -> u64 {
     #[inline]
@@ -236,7 +236,7 @@ pub fn fingerprint(row: &[u32]) -> u64 {
     if hash == 0 { 1 } else { hash }
 }
 
-/// The odds that two of `states` states had one fingerprint, so that one of them was not looked at: n²/2⁶⁵.
+/// The probability that two of `states` states share a fingerprint, so that one was skipped: n²/2⁶⁵.
 pub fn collision_odds(states: usize) -> f64 {
     let n = states as f64;
     n * n / 2f64.powi(65)

@@ -9,10 +9,10 @@ use overtake_sim::world::{ClientView, Frame, StepKind, View};
 use super::moment::{Moment, named};
 use super::steps::{answer, event, learns};
 
-/// How the run starts.
+/// Describes each client's initial marks and requests.
 pub(super) fn start(view: &View<'_>) -> String {
     let each = view.clients().map(|c| {
-        let mut does: Vec<String> = c.marks().map(|mark| carries(&c, mark)).collect();
+        let mut does: Vec<String> = c.marks().map(|mark| describe_mark(&c, mark)).collect();
         does.extend(c.outgoing().iter().map(|request| format!("sends {request}")));
         does.extend(c.calls().iter().map(|call| format!("calls {call}")));
         if does.is_empty() {
@@ -23,25 +23,25 @@ pub(super) fn start(view: &View<'_>) -> String {
     format!("at the start {}", each.collect::<Vec<_>>().join("; "))
 }
 
-/// The changes, a sentence without full stop each.
+/// The effects of a step, each as a sentence without a full stop.
 pub(super) fn changes(moment: &Moment<'_>) -> Vec<String> {
     let mut changes = lost(moment);
     changes.extend(stored(moment));
     changes.extend(tree(moment));
     changes.extend(watch(moment));
-    changes.extend(on_their_way(moment));
+    changes.extend(sent_notifications(moment));
     for was in moment.before.clients() {
         let is = moment.after.client(was.slot());
         changes.extend(marks(&was, &is));
         let name = named(is.name());
         changes.extend(moment.new_requests(is.slot()).iter().map(|request| format!("{name} sends {request}")));
         changes.extend(moment.new_calls(is.slot()).iter().map(|call| format!("{name} calls {call}")));
-        changes.extend(turns(&was, &is, &moment.after));
+        changes.extend(activity_changes(&was, &is, &moment.after));
     }
     changes
 }
 
-/// What a broken connection takes with it.
+/// The requests, replies and events that are lost when a connection breaks.
 fn lost(moment: &Moment<'_>) -> Vec<String> {
     if moment.kind() != StepKind::Cut {
         return Vec::new();
@@ -60,20 +60,20 @@ fn lost(moment: &Moment<'_>) -> Vec<String> {
     requests.chain(frames).collect()
 }
 
-/// Name of the client behind a session.
+/// The name of the client that owns a session.
 pub(super) fn owner_name(view: &View<'_>, owner: OwnerId) -> String {
     view.clients().nth(slot_of(owner)).map_or("nobody".into(), |c| named(c.name()))
 }
 
-/// Paths of the tree, with the owner and the data.
+/// The owner and data of each node, by path.
 fn nodes(view: &View<'_>) -> BTreeMap<String, (Option<OwnerId>, Option<Text>)> {
     let zookeeper = view.zookeeper();
     let node = |path: Text| (zookeeper.owner(path), zookeeper.data(path).flatten());
     zookeeper.nodes().map(|(path, _)| (path.short(), node(path))).collect()
 }
 
-/// The path of which the sentence of the step says already that it was created or deleted.
-fn said(moment: &Moment<'_>) -> Option<String> {
+/// The node whose creation or deletion the step's own sentence already mentions.
+fn mentioned_path(moment: &Moment<'_>) -> Option<String> {
     if moment.kind() != StepKind::Serve || moment.calls_are_steps() {
         return None;
     }
@@ -88,7 +88,7 @@ fn said(moment: &Moment<'_>) -> Option<String> {
     }
 }
 
-/// What is in the stores now.
+/// The records that the step has changed or removed.
 fn stored(moment: &Moment<'_>) -> Vec<String> {
     let [was, is] = [&moment.before, &moment.after].map(|view| view.stores().contents());
     let changed = is.iter().filter(|item| !was.contains(item)).map(|(name, what)| format!("`{name}` is now {what}"));
@@ -98,7 +98,7 @@ fn stored(moment: &Moment<'_>) -> Vec<String> {
 
 fn tree(moment: &Moment<'_>) -> Vec<String> {
     let (mut was, mut is) = (nodes(&moment.before), nodes(&moment.after));
-    if let Some(path) = said(moment) {
+    if let Some(path) = mentioned_path(moment) {
         was.remove(&path);
         is.remove(&path);
     }
@@ -127,7 +127,7 @@ fn tree(moment: &Moment<'_>) -> Vec<String> {
     changes
 }
 
-/// What became of the watch that a request asked for, where it is not what one expects.
+/// Describes the outcome of a request for a watch on a node that does not exist.
 fn watch(moment: &Moment<'_>) -> Option<String> {
     if moment.kind() != StepKind::Serve {
         return None;
@@ -139,7 +139,7 @@ fn watch(moment: &Moment<'_>) -> Option<String> {
     }
     let path = request.strip_suffix(" and watch")?.split_once(' ')?.1;
     let set = moment.after.zookeeper().watches().any(|(who, _, p)| slot_of(who) == was.slot() && p.short() == path);
-    let there = is_there(&moment.after, path);
+    let there = node_exists(&moment.after, path);
     match (set, there) {
         (true, false) => Some(format!("the watch waits for the creation of {path}, which does not exist")),
         (false, false) => Some(format!("no watch is set, since {path} does not exist")),
@@ -147,12 +147,12 @@ fn watch(moment: &Moment<'_>) -> Option<String> {
     }
 }
 
-/// Whether a path, as people read it, is in the tree.
-pub(super) fn is_there(view: &View<'_>, path: &str) -> bool {
+/// Whether the tree has a node with this short path.
+pub(super) fn node_exists(view: &View<'_>, path: &str) -> bool {
     view.zookeeper().nodes().any(|(p, _)| p.short() == path)
 }
 
-fn on_their_way(moment: &Moment<'_>) -> Vec<String> {
+fn sent_notifications(moment: &Moment<'_>) -> Vec<String> {
     let mut changes = Vec::new();
     for to in moment.after.clients() {
         let name = named(to.name());
@@ -171,8 +171,8 @@ fn on_their_way(moment: &Moment<'_>) -> Vec<String> {
     changes
 }
 
-/// A mark that a client carries, as what the client does.
-pub(super) fn carries(client: &ClientView<'_>, mark: &str) -> String {
+/// Describes a client's mark as a verb phrase.
+pub(super) fn describe_mark(client: &ClientView<'_>, mark: &str) -> String {
     let value = client.mark(mark).flatten().map(Text::short);
     match (mark, value) {
         ("holds", Some(path)) => format!("holds the lock ({path})"),
@@ -185,7 +185,7 @@ pub(super) fn carries(client: &ClientView<'_>, mark: &str) -> String {
     }
 }
 
-/// `holds` has begun: `now holds`, `is now`, `has now`.
+/// Inserts "now" into a verb phrase: `now holds`, `is now`, `has now`.
 fn now(verb: &str) -> String {
     match verb.split_once(' ') {
         Some((auxiliary @ ("is" | "has"), rest)) => format!("{auxiliary} now {rest}"),
@@ -200,7 +200,7 @@ fn marks(was: &ClientView<'_>, is: &ClientView<'_>) -> Vec<String> {
     let name = named(is.name());
     let is_new = |mark: &&str| was.mark(mark) != is.mark(mark);
     let mut changes: Vec<String> =
-        is.marks().filter(is_new).map(|mark| format!("{name} {}", now(&carries(is, mark)))).collect();
+        is.marks().filter(is_new).map(|mark| format!("{name} {}", now(&describe_mark(is, mark)))).collect();
     let holds_now = is.is_marked("holds") && !was.is_marked("holds");
     for mark in was.marks().filter(|mark| !is.is_marked(mark)) {
         match mark {
@@ -228,7 +228,7 @@ pub(super) fn blocked_on(client: &ClientView<'_>) -> Vec<String> {
     paths
 }
 
-/// What the client is at, when it takes time of its own.
+/// The label of the client's pending `work()`.
 fn working(client: &ClientView<'_>) -> Option<&'static str> {
     client.key()?.ops.iter().find_map(|op| match op {
         OpView::Work(label) => Some(*label),
@@ -236,13 +236,13 @@ fn working(client: &ClientView<'_>) -> Option<&'static str> {
     })
 }
 
-/// The client begins to wait or to work, or is over.
-fn turns(was: &ClientView<'_>, is: &ClientView<'_>, after: &View<'_>) -> Vec<String> {
+/// Describes a client that starts to wait, starts to work, or ends.
+fn activity_changes(was: &ClientView<'_>, is: &ClientView<'_>, after: &View<'_>) -> Vec<String> {
     let name = named(is.name());
     let mut changes = Vec::new();
     let waits = blocked_on(is);
     if !waits.is_empty() && waits != blocked_on(was) {
-        let each = waits.iter().map(|path| match is_there(after, path) {
+        let each = waits.iter().map(|path| match node_exists(after, path) {
             true => path.clone(),
             false => format!("{path}, which does not exist"),
         });

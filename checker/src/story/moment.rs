@@ -29,7 +29,7 @@ pub(super) fn moments<'a>(world: &'a World, taken: &'a [Taken]) -> Vec<Moment<'a
     moments
 }
 
-/// A client as sentences call it. A name that a scenario gives is quoted, so that no sentence changes it.
+/// A client's name in a sentence. A custom name is quoted, so that it is never capitalised.
 pub(super) fn named(client: &str) -> String {
     if client.starts_with("client ") { client.into() } else { format!("`{client}`") }
 }
@@ -84,7 +84,7 @@ impl<'a> Moment<'a> {
         is.get(kept..).unwrap_or_default().to_vec()
     }
 
-    /// The calls to stores that the step made a client send, in words. Where calls are steps, sending is no event.
+    /// Describes the store calls that a client sent in this step. There are none if each call is a single step.
     pub fn new_calls(&self, slot: usize) -> Vec<String> {
         if self.calls_are_steps() {
             return Vec::new();
@@ -99,7 +99,7 @@ impl<'a> Moment<'a> {
         is.get(kept..).unwrap_or_default().to_vec()
     }
 
-    /// The requests that the step made a client send, in words.
+    /// Describes the ZooKeeper requests that a client sent in this step.
     pub fn new_requests(&self, slot: usize) -> Vec<String> {
         let (was, is) = (self.before.client(slot).outgoing(), self.after.client(slot).outgoing());
         let own = self.slot() == Some(slot);

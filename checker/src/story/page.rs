@@ -9,7 +9,7 @@ use crate::finding::replay::{Taken, enabled};
 use crate::finding::trace::Trace;
 use crate::output::escape::{markup as escaped, shell};
 
-/// The picture stays where it is; steps and what belongs to one scroll beneath it, each for itself.
+/// The timeline is fixed at the top. The list of steps and the details scroll independently below it.
 const STYLE: &str = "
 :root{color-scheme:light dark;--line:#d1d9e0;--faint:#59636e;--now:#ddf4ff;--bad:#cf222e}
 @media(prefers-color-scheme:dark){:root{--line:#3d444d;--faint:#9198a1;--now:#0c2d6b;--bad:#ff7b72}}
@@ -24,7 +24,7 @@ nav{border-bottom:1px solid var(--line);padding:6px 32px}nav code{user-select:al
 nav>span{margin-right:2em}li.property{list-style:none;margin-left:-1.4em}
 ";
 
-/// Arrow keys move the step, and a line in the picture with it.
+/// The arrow keys select a step and move the cursor in the timeline.
 const SCRIPT: &str = "
 const all=q=>[...document.querySelectorAll(q)],steps=all('li[data-at]'),parts=all('section'),marks=all('svg text[text-anchor]');
 const line=document.createElementNS('http://www.w3.org/2000/svg','line');
@@ -50,8 +50,8 @@ pub fn page_with_command(world: &World, taken: &[Taken], trace: &Trace, command:
     write(world, taken, trace, Some(command), None)
 }
 
-/// The same for the explorer: with notes on the run, each with whether it is bad news, and with links to the runs
-/// beside it. The address of a run is made of the numbers of its steps among those that were possible.
+/// The explorer's page, with links to alternative runs. Each note has a flag that marks it as a failure. A run's URL
+/// lists the index of each step among the enabled ones.
 pub(crate) fn linked_page(world: &World, taken: &[Taken], trace: &Trace, notes: &[(bool, String)]) -> String {
     write(world, taken, trace, None, Some(notes))
 }
@@ -70,7 +70,7 @@ fn write(
     };
     timeline.repair = Some(trace.fixed_by.clone()).filter(|repair| !repair.is_empty());
     let mut engine = Engine::new(world, Reductions::NONE);
-    // The steps that are possible in a state, as items, but for the one at `but`; and the address of the run that leads there.
+    // Lists the enabled steps other than `but`, and appends the index of `but` to the URL in `run`.
     let mut possible = |state: &[u32], but: Option<&str>, run: &mut String| {
         let mut here = None;
         let mut items = String::new();
@@ -136,7 +136,7 @@ fn write(
     )
 }
 
-/// A page with a heading and text as it is.
+/// A page with a heading and preformatted text.
 pub fn text_page(title: &str, text: &str) -> String {
     let (title, text) = (escaped(title), escaped(text));
     format!(
@@ -154,7 +154,7 @@ fn bounds(trace: &Trace) -> String {
     std::iter::once(clients).chain(faults).collect::<Vec<_>>().join(", ")
 }
 
-/// A step as HTML. What traces call the resource is the storage everywhere on the page.
+/// A step as HTML. The page says "storage" where traces say "resource".
 fn step_text(step: &Taken) -> String {
     match step.detail.action {
         Action::Write { .. } | Action::Receipt { .. } => escaped(&step.text.replacen(" resource:", " storage:", 1)),

@@ -6,7 +6,7 @@ use overtake_sim::world::{Action, Frame, Unanswered, server_name};
 use super::moment::Moment;
 use super::wording::of_client;
 
-/// What happens, without a full stop.
+/// Describes the step, without a full stop.
 pub(super) fn step(moment: &Moment<'_>) -> String {
     let name = moment.name();
     let detail = &moment.taken.detail;
@@ -127,7 +127,7 @@ fn unanswered(why: Unanswered) -> &'static str {
     }
 }
 
-/// What a server does with a request.
+/// Describes how a ZooKeeper server handles a request.
 fn served(moment: &Moment<'_>, server: u8, request: &str) -> String {
     let name = moment.name();
     if moment.calls_are_steps() {
@@ -145,7 +145,7 @@ fn served(moment: &Moment<'_>, server: u8, request: &str) -> String {
     }
 }
 
-/// The answer among what a request has put on the wire; `None` when it was refused.
+/// The reply among the frames that a request caused; `None` if the request was refused.
 pub(super) fn answer(frames: &[Frame]) -> Option<&Frame> {
     frames.iter().find(|frame| matches!(frame, Frame::Reply(_)))
 }
@@ -160,7 +160,7 @@ pub(super) fn event(path: &str, kind: EventKind) -> String {
     }
 }
 
-/// What a client learns of its connection.
+/// A change of the session's state, as a verb phrase.
 pub(super) fn learns(state: SessionState) -> &'static str {
     match state {
         SessionState::Connected => "learns that it is connected again",
@@ -169,7 +169,7 @@ pub(super) fn learns(state: SessionState) -> &'static str {
     }
 }
 
-/// With a capital letter, unless it begins with a name that somebody has given, and a full stop, unless it has one.
+/// Capitalises the text and adds a full stop if it has none. A quoted name at the start is unchanged.
 pub(super) fn sentence(text: &str) -> String {
     let stop = if text.ends_with(['.', '!', '?']) { "" } else { "." };
     let mut letters = text.chars();

@@ -16,7 +16,7 @@ pub(super) fn time_lane(moments: &[Moment<'_>]) -> Option<Lane> {
     (!notes.is_empty()).then(|| Lane { notes, ..Lane::new("time") })
 }
 
-/// What the clock's step says about this client.
+/// The note for this client's lane, if the step is one of the clock and concerns it.
 pub(super) fn note(moment: &Moment<'_>, slot: usize) -> Option<Note> {
     let step = moment.taken.step;
     let Action::Store(what) = &moment.taken.detail.action else { return None };

@@ -11,8 +11,7 @@ use super::super::changes::{blocked_on, owner_name};
 use super::super::moment::Moment;
 use super::{Bar, Lane, Note, Tone, ZOOKEEPER, clock};
 
-/// From when to when something stays the same, where there is something. The second is the first moment at which it is
-/// no longer so.
+/// The maximal runs of equal values, each as its start, its exclusive end and the value. `None` belongs to no run.
 pub(super) fn spans<T: PartialEq>(values: impl Iterator<Item = Option<T>>) -> Vec<(usize, usize, T)> {
     let mut spans: Vec<(usize, usize, T)> = Vec::new();
     for (at, value) in values.enumerate() {
@@ -30,7 +29,7 @@ fn has_lock(views: &[View<'_>]) -> bool {
     views.iter().any(|view| view.clients().any(|client| client.is_marked("holds")))
 }
 
-/// What a client believes or shows in each state: the lock first, or else what it has shown last.
+/// The label of a client's bar in each state: the lock if it holds one, and otherwise its newest mark.
 fn beliefs(views: &[View<'_>], slot: usize) -> impl Iterator<Item = Option<String>> {
     let mut shown: Vec<(&str, Option<Text>)> = Vec::new();
     // Beside a lock, a mark that never changes only identifies the client to a property.
@@ -57,7 +56,7 @@ fn beliefs(views: &[View<'_>], slot: usize) -> impl Iterator<Item = Option<Strin
     })
 }
 
-/// What a client believes, and what befalls it.
+/// A client's lane, with its marks, faults, pauses and errors.
 pub(super) fn client_lane(views: &[View<'_>], moments: &[Moment<'_>], slot: usize) -> Lane {
     let mut lane = Lane::new(views[0].client(slot).name());
     lane.bars.extend(spans(beliefs(views, slot)).into_iter().map(|(from, to, text)| Bar {
@@ -99,17 +98,17 @@ pub(super) fn client_lane(views: &[View<'_>], moments: &[Moment<'_>], slot: usiz
     }
     lane.pauses = pauses(moments, slot);
     for &(from, _) in &lane.pauses {
-        // A session ends only when nothing is heard of the client.
+        // A session expires only if the client is silent.
         let or = if moments[from - 1].kind() == StepKind::Expire { "cut off" } else { "still at work" };
         lane.notes.push(Note { at: from, text: format!("paused, or {or}"), tone: Tone::Quiet });
     }
     lane.pauses.extend(clock::pauses(moments, slot));
-    // A wait matters where it does not end.
+    // Only a wait that never ends is shown.
     let waits = |view: &View<'_>| Some(blocked_on(&view.client(slot))).filter(|paths| !paths.is_empty());
     if let Some((at, _, paths)) = spans(views.iter().map(waits)).pop().filter(|(_, to, _)| *to > moments.len()) {
         lane.notes.push(Note { at, text: format!("waits for {}", paths.join(" and ")), tone: Tone::Quiet });
     }
-    // Who else is woken matters where the last step is about it.
+    // Woken clients are shown only if the last step wakes several.
     let woken = |moment: &&Moment<'_>| {
         let frames = moment.new_frames(slot);
         moment.slot() != Some(slot) && frames.iter().any(|frame| matches!(frame, Frame::Event(..)))
@@ -120,7 +119,7 @@ pub(super) fn client_lane(views: &[View<'_>], moments: &[Moment<'_>], slot: usiz
     lane
 }
 
-/// While the client holds a lock, does nothing, and its session or a key expires.
+/// The intervals in which a holder takes no step after its session has expired or a store has had a fault.
 fn pauses(moments: &[Moment<'_>], slot: usize) -> Vec<(usize, usize)> {
     use StepKind::{Answer, Deliver, GiveUp, Interrupt, Local, NoAnswer, Reconnect, Ring};
     let acts = |moment: &&Moment<'_>| {
@@ -138,14 +137,14 @@ fn pauses(moments: &[Moment<'_>], slot: usize) -> Vec<(usize, usize)> {
     };
     let until = |at: usize| moments[at..].iter().find(acts).map_or(moments.len() + 1, |next| next.number);
     let pauses = moments.iter().filter(expires).map(|moment| (moment.number, until(moment.number)));
-    // What was on its way, and arrives meanwhile, is drawn as that.
+    // If a request of the client arrives in the interval, it is drawn as delayed instead.
     let arrives = |moment: &Moment<'_>| {
         moment.slot() == Some(slot) && matches!(moment.kind(), StepKind::Write | StepKind::Call | StepKind::Serve)
     };
     pauses.filter(|(from, to)| to - from > 1 && !moments[*from..to - 1].iter().any(arrives)).collect()
 }
 
-/// The parents of the nodes by which clients say that they hold a lock.
+/// The parents of the nodes that clients name in the mark `holds`.
 pub(super) fn lock_parents(views: &[View<'_>]) -> Vec<Text> {
     let clients = views.iter().flat_map(View::clients);
     let mut parents: Vec<Text> = Vec::new();
@@ -161,7 +160,7 @@ pub(super) fn lock_parents(views: &[View<'_>]) -> Vec<Text> {
     parents
 }
 
-/// The client whose node is the first in the queue under the parent: the lock is its.
+/// The owner of the lock: the client with the first ephemeral node under the parent.
 pub(super) fn lock_owner(view: &View<'_>, parent: Text) -> Option<usize> {
     let zookeeper = view.zookeeper();
     let prefix = parent.full() + "/";
@@ -170,9 +169,9 @@ pub(super) fn lock_owner(view: &View<'_>, parent: Text) -> Option<usize> {
     first.1.owner.map(slot_of)
 }
 
-/// Whose the lock is, and what befalls sessions and servers.
+/// ZooKeeper's lane, with the lock's owner and the faults of sessions and servers.
 pub(super) fn zookeeper_lane(views: &[View<'_>], moments: &[Moment<'_>]) -> Lane {
-    let mut lane = Lane { otherwise: "nobody's lock", ..Lane::new(ZOOKEEPER) };
+    let mut lane = Lane { label_after_bar: "nobody's lock", ..Lane::new(ZOOKEEPER) };
     if let [parent] = lock_parents(views)[..] {
         for (from, to, slot) in spans(views.iter().map(|view| lock_owner(view, parent))) {
             let text = format!("{}'s lock", views[0].client(slot).name());
@@ -181,12 +180,12 @@ pub(super) fn zookeeper_lane(views: &[View<'_>], moments: &[Moment<'_>]) -> Lane
     }
     for moment in moments {
         let name = moment.name();
-        let is_said = |at| lane.bars.iter().any(|bar| bar.from == at || bar.to == at);
+        let owner_changes = |at| lane.bars.iter().any(|bar| bar.from == at || bar.to == at);
         let (text, tone) = match moment.kind() {
             StepKind::Lapse if moment.before.world().has_clock() => (format!("{name}'s session times out"), Tone::Bad),
             StepKind::Expire | StepKind::Lapse => (format!("✕ expires {name}'s session"), Tone::Bad),
-            // Whose lock it is then says it.
-            StepKind::Apply if !is_said(moment.number) => (format!("deletes {name}'s nodes"), Tone::Quiet),
+            // A change of the lock's owner already shows this.
+            StepKind::Apply if !owner_changes(moment.number) => (format!("deletes {name}'s nodes"), Tone::Quiet),
             StepKind::Elect if moment.before.ensemble().servers() == 1 => ("✕ restarts".into(), Tone::Bad),
             StepKind::Elect => ("✕ elects a new leader".into(), Tone::Bad),
             StepKind::Resync => ("✕ a follower falls out".into(), Tone::Bad),
@@ -198,7 +197,7 @@ pub(super) fn zookeeper_lane(views: &[View<'_>], moments: &[Moment<'_>]) -> Lane
     lane
 }
 
-/// What each node holds in each state, or else whose it is.
+/// For each state, the data of each node, or else its owner.
 pub(super) fn trees(views: &[View<'_>]) -> Vec<BTreeMap<String, String>> {
     let data = |view: &View<'_>, path| view.zookeeper().data(path).flatten().map(Text::short).filter(|d| !d.is_empty());
     let tree = |view: &View<'_>| {
@@ -212,8 +211,8 @@ pub(super) fn trees(views: &[View<'_>]) -> Vec<BTreeMap<String, String>> {
     views.iter().map(tree).collect()
 }
 
-/// Lanes that say what is stored: one for each thing that changes, so many at most. What the finding speaks of comes
-/// first, then what changes most.
+/// One lane for each record that changes, up to `most`. Records that `because` names are preferred, and then those that
+/// change most often.
 pub(super) fn content_lanes(contents: &[BTreeMap<String, String>], because: &str, most: usize) -> Vec<Lane> {
     let mut names: Vec<&String> = contents.iter().flat_map(BTreeMap::keys).collect();
     names.sort();
@@ -226,7 +225,7 @@ pub(super) fn content_lanes(contents: &[BTreeMap<String, String>], because: &str
             let bar = |(from, to, text)| Bar { from, to, text, tone: Tone::Quiet };
             changes.then(|| Lane {
                 bars: spans.into_iter().map(bar).collect(),
-                otherwise: "gone",
+                label_after_bar: "gone",
                 ..Lane::new(name.clone())
             })
         })
@@ -237,7 +236,7 @@ pub(super) fn content_lanes(contents: &[BTreeMap<String, String>], because: &str
     lanes
 }
 
-/// Lanes that say what the stores hold.
+/// The lanes for the records in the stores.
 pub(super) fn stores_lanes(views: &[View<'_>], moments: &[Moment<'_>], because: &str) -> Vec<Lane> {
     let contents: Vec<_> = views.iter().map(|view| view.stores().contents().into_iter().collect()).collect();
     let most = 5_usize.saturating_sub(views[0].clients().count()).clamp(1, 3);
@@ -245,12 +244,12 @@ pub(super) fn stores_lanes(views: &[View<'_>], moments: &[Moment<'_>], because: 
     if lanes.is_empty() {
         lanes.push(Lane::new("stores"));
     }
-    // What befalls a store is a note where it takes something away, or changes nothing that is stored: a bar says the rest.
-    let is_told = |moment: &&Moment<'_>| {
+    // A store's own step gets a note if it removes a record or changes none. Otherwise a bar shows it.
+    let needs_note = |moment: &&Moment<'_>| {
         let (before, after) = (&contents[moment.number - 1], &contents[moment.number]);
         before == after || before.keys().any(|name| !after.contains_key(name))
     };
-    for moment in moments.iter().filter(is_told) {
+    for moment in moments.iter().filter(needs_note) {
         let step = moment.taken.step;
         let is_at_store = step.client().is_none() && !step.passes_time() || !step.is_of_clock();
         if let (true, Action::Store(what)) = (is_at_store, &moment.taken.detail.action) {

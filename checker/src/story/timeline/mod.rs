@@ -18,8 +18,8 @@ use crate::finding::replay::Taken;
 use lanes::{client_lane, content_lanes, lock_owner, lock_parents, spans, stores_lanes, trees, zookeeper_lane};
 
 const ZOOKEEPER: &str = "ZooKeeper";
-/// Lanes of clients and of nodes in a drawing, if there are not more clients.
-const WIDEST: usize = 4;
+/// The maximum number of lanes for clients and nodes together. Every client and one node always get a lane.
+const MAX_LANES: usize = 4;
 
 /// The timeline of a run. Its time axis counts steps, and 0 is the initial state.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -34,15 +34,15 @@ pub struct Timeline {
     /// How many of the lanes are those of clients.
     clients: usize,
     arrows: Vec<Arrow>,
-    /// While a client believes that it holds a lock that is not its own, and who does.
-    wrong: Option<(usize, usize, String)>,
+    /// The steps during which a client wrongly believes that it holds the lock, and its name.
+    false_holder: Option<(usize, usize, String)>,
     /// The last step.
     last: usize,
     /// From this step on the steps repeat forever.
     cycle: Option<usize>,
 }
 
-/// Whose colour something has.
+/// The colour of an element.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Tone {
     Client(usize),
@@ -55,25 +55,25 @@ struct Lane {
     name: String,
     bars: Vec<Bar>,
     notes: Vec<Note>,
-    /// While the client is not connected.
+    /// The intervals in which the client is disconnected.
     gaps: Vec<(usize, usize)>,
-    /// While the client is paused and loses what it holds.
+    /// The intervals in which the client is paused.
     pauses: Vec<(usize, usize)>,
-    /// What is so where a bar has ended and none follows; nothing: the bar's text is no longer so.
-    otherwise: &'static str,
+    /// The label where a bar ends and no other begins. If it is empty, the bar's text is negated.
+    label_after_bar: &'static str,
 }
 
-/// Something that is so for a while.
+/// A fact that holds during an interval of steps.
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct Bar {
     from: usize,
-    /// The step in which it ends; one behind the last if it does not.
+    /// The step at which it ends, or one past the last step if it never does.
     to: usize,
     text: String,
     tone: Tone,
 }
 
-/// Something that happens at a moment.
+/// An event at a single step.
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct Note {
     at: usize,
@@ -81,20 +81,20 @@ struct Note {
     tone: Tone,
 }
 
-/// What is sent at one moment and takes effect at another. Both ends are a step and a lane.
+/// A request, from its sending to its effect. Each end is a step and a lane.
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct Arrow {
     from: (usize, usize),
     to: (usize, usize),
-    /// What is sent, in a word or two.
+    /// The request, in a word or two.
     what: String,
-    /// What becomes of it, and the lane that says so.
+    /// The lane that shows the effect, and its text.
     effect: (usize, String),
     tone: Tone,
 }
 
 impl Arrow {
-    /// Whether something else happens between the two. What is sent at the start is not: everybody begins then.
+    /// Whether other steps lie between the two ends. A request at step 0 never counts as delayed.
     fn is_late(&self) -> bool {
         self.from.0 > 0 && self.to.0 > self.from.0 + 1
     }
@@ -115,9 +115,9 @@ impl Timeline {
         } else if views[0].resource().is_some() {
             timeline.lanes.push(Lane::new("storage"));
         } else if lock_parents(&views).len() != 1 {
-            // No lane says whose the lock is: what is in the tree does.
+            // Without a single lock whose owner could be shown, show the nodes instead.
             let zookeeper = timeline.lanes.pop();
-            let most = WIDEST.saturating_sub(timeline.clients).max(1);
+            let most = MAX_LANES.saturating_sub(timeline.clients).max(1);
             timeline.lanes.extend(content_lanes(&trees(&views), because, most));
             timeline.lanes.extend(zookeeper);
         }
@@ -127,17 +127,17 @@ impl Timeline {
         timeline
             .lanes
             .pop_if(|lane| lane.name == ZOOKEEPER && !has_arrow && lane.bars.is_empty() && lane.notes.is_empty());
-        timeline.tell_the_end(&moments);
+        timeline.label_last_step(&moments);
         timeline.lanes[timeline.clients..].iter_mut().for_each(Lane::show_changes);
         timeline.lanes.extend(clock::time_lane(&moments));
-        timeline.wrong = wrong(&views);
+        timeline.false_holder = false_holder(&views);
         timeline
     }
 
-    /// Where no lane has anything to say of the last step, the client says what it does.
-    fn tell_the_end(&mut self, moments: &[Moment<'_>]) {
+    /// If no lane shows the last step, adds a note on it to the lane of its client.
+    fn label_last_step(&mut self, moments: &[Moment<'_>]) {
         let Some((last, slot)) = moments.last().and_then(|last| Some((last, last.slot()?))) else { return };
-        if self.cycle.is_some() || (0..self.lanes.len()).any(|lane| !self.said(self.last, lane).is_empty()) {
+        if self.cycle.is_some() || (0..self.lanes.len()).any(|lane| !self.labels(self.last, lane).is_empty()) {
             return;
         }
         let name = last.name() + " ";
@@ -152,7 +152,7 @@ impl Timeline {
         self.lanes[slot].notes.extend(note);
     }
 
-    /// A document that its own lane shows at that step is not told twice.
+    /// Abbreviates each document that a data lane already shows at this step.
     fn without_documents(&self, at: usize, text: String) -> String {
         let bars = self.lanes[self.clients..].iter().flat_map(|lane| &lane.bars);
         let documents = bars.filter(|bar| bar.from <= at && at <= bar.to).filter_map(|bar| {
@@ -179,7 +179,7 @@ impl Timeline {
         timeline
     }
 
-    /// The steps that are drawn; what does not matter to any lane is folded.
+    /// The steps that are drawn: those that appear in a lane or an arrow, the last one, and the start of the cycle.
     fn steps(&self) -> Vec<usize> {
         let lanes = self.lanes.iter().flat_map(|lane| {
             let bars = lane.bars.iter().flat_map(|bar| [bar.from, bar.to]);
@@ -194,7 +194,7 @@ impl Timeline {
         steps
     }
 
-    /// What a name like `<1.0>` stands for, if there is one in the drawing: the first of them is explained.
+    /// The legend for the first id such as `<1.0>` in the drawing, if there is one.
     fn ids(&self) -> Option<String> {
         let bars = self.lanes.iter().flat_map(|lane| lane.bars.iter().map(|bar| &bar.text));
         let notes = self.lanes.iter().flat_map(|lane| lane.notes.iter().map(|note| &note.text));
@@ -209,8 +209,8 @@ impl Timeline {
         })
     }
 
-    /// Among the lanes of what is stored, the one that the step changes, or else the one that is spoken of.
-    fn stored(&self, at: usize, words: &str) -> Option<usize> {
+    /// The data lane that changes at this step, or else the one that `words` names.
+    fn data_lane(&self, at: usize, words: &str) -> Option<usize> {
         let changes = |lane: &usize| self.lanes[*lane].bars.iter().any(|bar| bar.from == at || bar.to == at);
         let holds = |name: &str| {
             let goes_on = |rest: &str| rest.starts_with(|c: char| c.is_alphanumeric() || "/-_".contains(c));
@@ -224,7 +224,7 @@ impl Timeline {
         lanes.clone().find(changes).or_else(|| lanes.find(is_named))
     }
 
-    /// The lane of the parent, if the request fails to create a node because that has been deleted.
+    /// The lane of the parent node, if a `create` fails because the parent was deleted.
     fn lost_parent(&self, moment: &Moment<'_>, slot: usize, request: &str) -> Option<usize> {
         let (parent, _) = request.strip_prefix("create ")?.split(' ').next()?.rsplit_once('/')?;
         let was_deleted = |lane: &Lane| lane.name == parent && lane.bars.iter().any(|bar| bar.to < moment.number);
@@ -232,14 +232,14 @@ impl Timeline {
         self.lanes.iter().position(was_deleted).filter(|_| has_failed)
     }
 
-    /// What is sent, from when to when. Requests to ZooKeeper are drawn where they are about a node that has a lane,
-    /// and where something else happens in between.
+    /// Adds the arrows. A ZooKeeper request gets one if it concerns the client's lock or a node with a lane, or if it
+    /// is a delayed write.
     fn arrows(&mut self, moments: &[Moment<'_>]) {
         let zookeeper = self.lanes.iter().position(|lane| lane.name == ZOOKEEPER).unwrap_or_default();
         let store = (self.clients..self.lanes.len()).find(|lane| *lane != zookeeper).unwrap_or_default();
         let Some(first) = moments.first() else { return };
         let clients = first.before.clients().count();
-        // By client: what it has sent and nobody has taken yet.
+        // For each client, its requests in flight and the steps at which they were sent.
         let mut sent: Vec<Vec<(String, usize)>> = vec![Vec::new(); clients];
         for (slot, sent) in sent.iter_mut().enumerate() {
             let client = first.before.client(slot);
@@ -256,11 +256,11 @@ impl Timeline {
                 match &moment.taken.detail.action {
                     Action::Request { request, .. } => {
                         let from = take(request);
-                        if let Some(effect) = looks_at_its_lock(moment, slot, request) {
+                        if let Some(effect) = lock_check(moment, slot, request) {
                             let (end, what) = ((at, slot), first_word(request));
                             self.arrows.push(Arrow { from: end, to: end, what, effect: (slot, effect), tone });
                         } else if let Some(lane) =
-                            self.stored(at, request).or_else(|| self.lost_parent(moment, slot, request))
+                            self.data_lane(at, request).or_else(|| self.lost_parent(moment, slot, request))
                         {
                             let answer = answer(&moment.new_frames(slot)).map_or(String::new(), ToString::to_string);
                             let (from, to, what) = ((from.unwrap_or(at), slot), (at, lane), first_word(request));
@@ -277,7 +277,7 @@ impl Timeline {
                             self.arrows.push(Arrow { from: (from, slot), to: (at, zookeeper), what, effect, tone });
                         }
                     }
-                    // How a library brings a script to the server tells nobody anything.
+                    // Loading a script is a detail of the client library.
                     Action::Call { call, outcome, .. }
                         if call.starts_with("SCRIPT LOAD")
                             || outcome.as_ref().is_some_and(|outcome| outcome.starts_with("NOSCRIPT")) =>
@@ -290,7 +290,7 @@ impl Timeline {
                         let text = self.without_documents(at, without_info(&text));
                         self.arrows.push(Arrow {
                             from: (from, slot),
-                            to: (at, self.stored(at, call).unwrap_or(store)),
+                            to: (at, self.data_lane(at, call).unwrap_or(store)),
                             what: first_word(call),
                             effect: (slot, text),
                             tone,
@@ -325,7 +325,7 @@ impl Lane {
         Self { name: name.into(), ..Self::default() }
     }
 
-    /// Of a document that changes, only the fields that do are told.
+    /// Reduces the bars of a document or a list to their differences from the previous bar.
     fn show_changes(&mut self) {
         for at in (1..self.bars.len()).rev() {
             let (before, now) = (&self.bars[at - 1], &self.bars[at]);
@@ -336,8 +336,8 @@ impl Lane {
     }
 }
 
-/// `{…, amount: 2}`: the fields of a document that are new, if it has the same fields as before, and some are as they
-/// were. `+ b − a`: what has come into a list, and gone from it.
+/// The difference between two values. A document that keeps its keys and some of its values gives the changed fields,
+/// as in `{…, amount: 2}`. A list gives the added and removed items, as in `+ b − a`.
 fn changed(before: &str, now: &str) -> Option<String> {
     fn items(list: &str) -> Option<(Vec<&str>, &str)> {
         let (items, rest) = list.strip_prefix('[')?.split_once(']')?;
@@ -366,13 +366,13 @@ fn changed(before: &str, now: &str) -> Option<String> {
     is_alike.then(|| format!("{{…, {}}}", new.join(", ")))
 }
 
-/// The states of a run, the first before any step.
+/// The states of a run, including the initial one.
 fn states<'a>(world: &'a World, taken: &'a [Taken]) -> Vec<View<'a>> {
     let states = taken.iter().map(|taken| taken.state.as_slice());
     std::iter::once(world.initial()).chain(states).map(|state| world.view(state)).collect()
 }
 
-/// A request with its answer, without what matters to few; `None` where it has found what was to be expected.
+/// Abbreviates a request and its reply. Returns `None` for a read that simply found its node.
 fn answered(request: &str, answer: &str) -> Option<String> {
     let is_version = |rest: &str| rest.bytes().all(|digit| digit.is_ascii_digit());
     let answer =
@@ -387,8 +387,8 @@ fn answered(request: &str, answer: &str) -> Option<String> {
     }
 }
 
-/// What a holder sees that makes sure of its lock before it goes on.
-fn looks_at_its_lock(moment: &Moment<'_>, slot: usize, request: &str) -> Option<String> {
+/// Describes the result of a request by which a holder checks its own lock node.
+fn lock_check(moment: &Moment<'_>, slot: usize, request: &str) -> Option<String> {
     let path = request.strip_prefix("exists ").or_else(|| request.strip_prefix("getData "))?;
     let lock = moment.before.client(slot).mark("holds")??;
     let answer = answer(&moment.new_frames(slot))?.to_string();
@@ -396,15 +396,15 @@ fn looks_at_its_lock(moment: &Moment<'_>, slot: usize, request: &str) -> Option<
     (lock.short() == path).then(|| format!("sees that its node is {}", if is_there { "there" } else { "gone" }))
 }
 
-/// Since when the client has had its write to the resource on its way.
+/// The step at which the client sent its pending write to the resource.
 fn writes_since(moments: &[Moment<'_>], slot: usize, at: usize) -> usize {
     let waits = |moment: &&Moment<'_>| moment.after.client(slot).has_pending_write();
     let earlier = moments[..at - 1].iter().rev().take_while(waits);
     earlier.last().map_or(at, |moment| moment.number)
 }
 
-/// The last time in which some client holds a lock that ZooKeeper gives to nobody or to another, and that client.
-fn wrong(views: &[View<'_>]) -> Option<(usize, usize, String)> {
+/// The last interval in which a client has the mark `holds` without owning the lock in ZooKeeper, and its name.
+fn false_holder(views: &[View<'_>]) -> Option<(usize, usize, String)> {
     let [parent] = lock_parents(views)[..] else { return None };
     let is_wrong = |view: &View<'_>| {
         let owner = lock_owner(view, parent);
@@ -418,7 +418,7 @@ fn first_word(text: &str) -> String {
     text.split(' ').next().unwrap_or_default().into()
 }
 
-/// A lane as its head names it.
+/// The heading of a lane.
 fn head(lane: &Lane) -> String {
     named(&lane.name).replace('`', "")
 }
@@ -444,10 +444,10 @@ mod tests {
             ("delete /tx at version 2", Some(3)),
             ("delete /tx/a", None),
         ] {
-            assert_eq!(timeline.stored(5, call), lane, "{call}");
+            assert_eq!(timeline.data_lane(5, call), lane, "{call}");
         }
         timeline.lanes[2].bars.push(Bar { from: 5, to: 9, text: "new".into(), tone: Tone::Quiet });
-        assert_eq!(timeline.stored(5, "multi"), Some(2), "what changes is what it is about");
+        assert_eq!(timeline.data_lane(5, "multi"), Some(2), "what changes is what it is about");
     }
 
     #[test]

@@ -7,15 +7,15 @@ use textwrap::wrap;
 use super::{Timeline, Tone, head};
 use crate::output::escape::markup as escaped;
 
-/// Room for the names of the lanes, and for what the last bars say.
+/// The minimum and maximum margins in pixels: left for the headings, right for the labels of the last bars.
 const LEFT: (usize, usize) = (130, 240);
 const RIGHT: (usize, usize) = (150, 300);
 const LANE: usize = 64;
-/// The first lane begins there, where what goes wrong takes one line.
+/// The top of the first lane, if the violation fits on one line.
 const TOP: usize = 84;
 /// The narrowest drawing.
 const NARROW: usize = 640;
-/// Between two steps that are drawn, by how many there are.
+/// The minimum and maximum distance between drawn steps.
 const STEP: (usize, usize) = (46, 96);
 
 const STYLE: &str = "<style>
@@ -67,7 +67,7 @@ impl Timeline {
             "<line x1=\"{end}\" x2=\"{end}\" y1=\"{}\" y2=\"{bottom}\" stroke=\"#cf222e\" stroke-dasharray=\"2 3\"/>",
             top - 16
         );
-        if let Some((from, to, who)) = &self.wrong {
+        if let Some((from, to, who)) = &self.false_holder {
             let (from, to) = (x(*from), until(*to));
             let _ = write!(
                 out,
@@ -123,7 +123,7 @@ impl Timeline {
         }
         for arrow in &self.arrows {
             let (from, to) = ((x(arrow.from.0), y(arrow.from.1)), (x(arrow.to.0), y(arrow.to.1)));
-            // On the edge of a bar, so that its text can be read.
+            // An arrow ends at the edge of a bar, so that the label stays readable.
             let edge = |(at, lane): (usize, usize)| {
                 let is_there = self.lanes[lane].bars.iter().any(|bar| (bar.from..=bar.to).contains(&at));
                 if is_there { 12 } else { 0 }
@@ -177,7 +177,7 @@ fn text(out: &mut String, at: (usize, usize), class: &str, more: &str, text: &st
     let _ = write!(out, "<text x=\"{}\" y=\"{}\" class=\"{class} x\" {more}>{}</text>", at.0, at.1, escaped(text));
 }
 
-/// About how long a text is on the screen.
+/// The approximate width of a text in pixels.
 fn length(text: &str) -> usize {
     let tenths = |c: char| match c {
         'f' | 'i' | 'j' | 'l' | 'r' | 't' | '.' | ',' | ':' | '(' | ')' | '[' | ']' | '/' | '-' | '\'' | ' ' => 43,
@@ -187,7 +187,7 @@ fn length(text: &str) -> usize {
     text.chars().map(tenths).sum::<usize>() / 10
 }
 
-/// As much of it as there is room for, in whole words if there is room for one.
+/// Truncates the text to `room` pixels, at a word boundary if possible.
 fn cut(text: &str, room: usize) -> String {
     if length(text) <= room {
         return text.into();

@@ -22,15 +22,15 @@ impl Timeline {
             out += &format!("{:MARGIN$}{}\n", "", row.trim_end());
         }
         for at in self.steps() {
-            let said: Vec<Vec<String>> = (0..self.lanes.len()).map(|lane| self.said(at, lane)).collect();
-            let is_free = |lane: usize| said[lane].is_empty() && self.bar(at, lane) == ' ';
-            let cells: Vec<Vec<String>> = (0..said.len())
+            let labels: Vec<Vec<String>> = (0..self.lanes.len()).map(|lane| self.labels(at, lane)).collect();
+            let is_free = |lane: usize| labels[lane].is_empty() && self.bar(at, lane) == ' ';
+            let cells: Vec<Vec<String>> = (0..labels.len())
                 .map(|lane| {
-                    // What is said may go on over lanes in which there is nothing.
-                    let next = (lane + 1..said.len()).find(|next| !is_free(*next));
-                    let room = next.map_or(width.max(MARGIN + said.len() * each) - MARGIN + 1, |next| next * each)
+                    // A cell may extend over empty lanes to its right.
+                    let next = (lane + 1..labels.len()).find(|next| !is_free(*next));
+                    let room = next.map_or(width.max(MARGIN + labels.len() * each) - MARGIN + 1, |next| next * each)
                         - lane * each;
-                    said[lane].iter().flat_map(|text| wrap(text, room - 3)).map(String::from).collect()
+                    labels[lane].iter().flat_map(|text| wrap(text, room - 3)).map(String::from).collect()
                 })
                 .collect();
             let lines = cells.iter().map(Vec::len).max().unwrap_or(0).max(1);
@@ -68,7 +68,7 @@ impl Timeline {
         if signs.is_empty() { out } else { format!("{out}\n{signs}\n") }
     }
 
-    /// The number of the step; the violation has a mark.
+    /// The step's number, with a sign for the violation or the start of the cycle.
     fn margin(&self, at: usize) -> String {
         match at {
             0 => "start ".into(),
@@ -78,7 +78,7 @@ impl Timeline {
         }
     }
 
-    /// What stands at the left of a lane: whether something goes on there.
+    /// The character at the left edge of a lane: a pause, a bar, a disconnection or a space.
     fn bar(&self, at: usize, lane: usize) -> char {
         let goes_on = |from: usize, to: usize| from <= at && at < to;
         let lane = &self.lanes[lane];
@@ -93,28 +93,28 @@ impl Timeline {
         }
     }
 
-    /// What there is to say at the step in the lane.
-    pub(super) fn said(&self, at: usize, lane: usize) -> Vec<String> {
+    /// The labels of a lane at this step.
+    pub(super) fn labels(&self, at: usize, lane: usize) -> Vec<String> {
         let of = &self.lanes[lane];
-        let mut said: Vec<String> =
+        let mut labels: Vec<String> =
             of.notes.iter().filter(|note| note.at == at).map(|note| note.text.clone()).collect();
-        said.extend(of.bars.iter().filter(|bar| bar.from == at).map(|bar| bar.text.clone()));
+        labels.extend(of.bars.iter().filter(|bar| bar.from == at).map(|bar| bar.text.clone()));
         let ends = |bar: &&Bar| bar.to == at && !of.bars.iter().any(|next| next.from == at);
-        // What took it away is said already.
-        let is_told = !said.is_empty() && !of.otherwise.is_empty();
-        said.extend(of.bars.iter().filter(|bar| !is_told && ends(bar)).map(|bar| match of.otherwise {
+        // Another label already explains why the bar ends.
+        let is_explained = !labels.is_empty() && !of.label_after_bar.is_empty();
+        labels.extend(of.bars.iter().filter(|bar| !is_explained && ends(bar)).map(|bar| match of.label_after_bar {
             "" => format!("no longer {}", bar.text),
-            otherwise => otherwise.into(),
+            label_after_bar => label_after_bar.into(),
         }));
         for arrow in &self.arrows {
             if arrow.is_late() && arrow.from == (at, lane) {
-                said.push(format!("sends {}", arrow.what.replace(&format!("{}'s", head(of)), "its")));
+                labels.push(format!("sends {}", arrow.what.replace(&format!("{}'s", head(of)), "its")));
             }
             if (arrow.to.0, arrow.effect.0) == (at, lane) {
                 let late = if arrow.is_late() { format!(" (sent in step {})", arrow.from.0) } else { String::new() };
-                said.push(format!("{}{late}", arrow.effect.1));
+                labels.push(format!("{}{late}", arrow.effect.1));
             }
         }
-        said
+        labels
     }
 }
