@@ -152,6 +152,10 @@ impl<T: VisitIds> VisitIds for (T, T) {
     }
 }
 
+impl VisitIds for std::convert::Infallible {
+    fn names(&mut self, _: &mut dyn FnMut(Id<'_>)) {}
+}
+
 impl VisitIds for i64 {
     fn names(&mut self, _: &mut dyn FnMut(Id<'_>)) {}
 }

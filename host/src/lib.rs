@@ -9,6 +9,8 @@
 #[cfg(test)]
 mod proptests;
 mod protocol;
+#[doc(hidden)]
+pub mod registry;
 mod runtime;
 mod serve;
 mod transport;
@@ -21,3 +23,5 @@ pub use runtime::machine;
 #[doc(hidden)]
 pub use runtime::{forked, network::Network};
 pub use serve::Ports;
+#[doc(hidden)]
+pub use transport::{peer, sequential};

@@ -6,7 +6,7 @@ use std::convert::Infallible;
 use std::io;
 use std::net::{Ipv4Addr, SocketAddr, TcpListener};
 
-use crate::protocol::PROTOCOLS;
+use crate::registry;
 use crate::transport::event_loop::Listeners;
 
 /// Two ports on `127.0.0.1`: one for clients, and one for fault commands.
@@ -52,7 +52,10 @@ impl Ports {
 
     /// The names of the servers.
     pub fn servers() -> impl Iterator<Item = &'static str> {
-        PROTOCOLS.iter().map(|protocol| protocol.name)
+        let mut names: Vec<_> =
+            registry::entries().filter_map(|entry| entry.serve.and(Some(entry.kind.name))).collect();
+        names.sort_unstable();
+        names.into_iter()
     }
 
     /// Runs the named server until the process ends. The seed determines its random choices.
@@ -60,11 +63,11 @@ impl Ports {
     /// # Errors
     /// When there is no server of that name, or the operating system refuses something.
     pub fn serve(self, name: &str, seed: u64) -> io::Result<Infallible> {
-        let Some(protocol) = PROTOCOLS.iter().find(|protocol| protocol.name == name) else {
+        let Some(serve) = registry::find(name).and_then(|entry| entry.serve) else {
             let known: Vec<&str> = Self::servers().collect();
             let why = format!("there is no server {name:?}; there are: {}", known.join(", "));
             return Err(io::Error::new(io::ErrorKind::NotFound, why));
         };
-        (protocol.serve)(Listeners { server: self.server, control: self.control }, seed)
+        serve(Listeners { server: self.server, control: self.control }, seed)
     }
 }

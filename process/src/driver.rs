@@ -12,11 +12,11 @@ use std::time::Duration;
 use futures_util::FutureExt;
 use overtake_host::Network;
 use overtake_host::forked::STEP_PORT;
+use overtake_host::registry;
 use overtake_platform::{Refusal, environment, fork, sandbox};
 use overtake_recipes::Environment;
 use overtake_sim::program::Context;
 use overtake_sim::program::machine::{inside, log, outside, print, report_uncaught};
-use overtake_sim::stores::deployment::Endpoint;
 
 use crate::cache::{Cache, Cursor};
 use crate::instance::{Launch, refusals};
@@ -50,15 +50,13 @@ pub struct Driver {
 
 /// The variables that tell a client where the servers are.
 fn addresses(ctx: &Context) -> Vec<(&'static str, String)> {
-    let redis: Vec<_> = (0..ctx.servers_at(&Endpoint::REDIS) as u16).map(|at| ctx.redis_url_of(at)).collect();
-    let all = [
-        ("REDIS_URL", redis.first().cloned()),
-        ("REDIS_URLS", (!redis.is_empty()).then(|| redis.join(","))),
-        ("MONGODB_URI", ctx.has_documents().then(|| ctx.mongodb_url())),
-        ("ZOOKEEPER", ctx.has_zookeeper().then(|| ctx.zookeeper_address())),
-        ("MEMCACHED", (ctx.hash_table_nodes() > 0).then(|| ctx.memcached_addresses().join(","))),
-    ];
-    all.into_iter().filter_map(|(name, value)| Some((name, value?))).collect()
+    let mut variables = Vec::new();
+    for entry in registry::entries().filter(|entry| ctx.instances(entry.kind) > 0) {
+        let (endpoint, all) = (entry.endpoint(), ctx.addresses(entry.kind));
+        variables.extend(endpoint.first_variable.map(|name| (name, all[0].clone())));
+        variables.push((endpoint.variable, all.join(",")));
+    }
+    variables
 }
 
 impl Driver {

@@ -4,6 +4,8 @@ mod client;
 mod fenced_write;
 pub mod heap;
 pub mod program;
+mod redis;
+mod released;
 #[doc(hidden)]
 pub mod runner;
 pub mod stores;

@@ -6,29 +6,38 @@
 
 pub use crate::automaton::bind::{Bind, OWN};
 pub use crate::automaton::classes::Effort;
+#[doc(hidden)]
+pub use crate::automaton::local_operations;
 pub use crate::automaton::table::{End, Faults, NodeId};
-pub use crate::automaton::{Automaton, Step, local_ops};
+pub use crate::automaton::{Automaton, Step};
 pub use crate::client::context::{Context, JoinHandle, SimResource};
 #[doc(hidden)]
 pub use crate::client::holders::HOLDER_MARKS;
-pub use crate::client::observation::{Obs, OpView, Unread};
+pub use crate::client::observation::Unread;
+#[doc(hidden)]
+pub use crate::client::observation::{Observation, Operation};
 #[doc(hidden)]
 pub use crate::client::output::Output;
 pub use crate::client::stores::{SimDocuments, SimHashTable, SimQueues, SimSearch};
 pub use crate::client::zookeeper::{SimWatch, SimZooKeeper};
+pub use crate::released::{NodeKey, Obs, OpView, local_ops};
 pub use crate::runner::error::ProgramError;
 pub use crate::runner::history::Naming;
 pub use crate::runner::program::{Program, ProgramResult};
-pub use crate::runner::state::{Mark, NodeKey, Outcome};
+#[doc(hidden)]
+pub use crate::runner::state::ProgramState;
+pub use crate::runner::state::{Mark, Outcome};
 
 /// What a host runtime, such as the one in `overtake-host`, needs from the simulator.
 pub mod machine {
+    #[doc(hidden)]
+    pub use crate::client::addresses::Addresses;
     pub use crate::client::current::{inside, log, outside};
     #[doc(hidden)]
     pub use crate::client::current::{print, report_uncaught};
-    pub use crate::client::real_servers::RealServers;
     #[doc(hidden)]
     pub use crate::client::remote::{LocalStep, Remote};
     pub use crate::heap::{STILL, Variables, days_ahead, is_on_machine, other_start, pass};
+    pub use crate::released::RealServers;
     pub use crate::runner::hosted::{Code, Ends, Machine, take_panic};
 }

@@ -3,7 +3,6 @@
 use std::collections::BTreeSet;
 use std::hash::{Hash, Hasher};
 
-use super::Stores;
 use overtake_base::names::Data;
 use overtake_base::record::Ignored;
 
@@ -41,21 +40,5 @@ impl Locks {
 
     pub fn contains(&self, key: &Data) -> bool {
         self.0.as_ref().is_some_and(|names| names.contains(&name(key)))
-    }
-}
-
-#[doc(hidden)]
-impl Stores {
-    /// Makes the keys that clients use as locks part of the state. A hash table must track holders already.
-    pub fn track_locks(&mut self) {
-        self.redis.iter_mut().for_each(|redis| redis.locks.track());
-        self.dht.iter_mut().flat_map(|table| table.locks_mut()).for_each(Locks::track);
-    }
-
-    /// Whether a client has created the key, earlier in this run, with a request that fails while the key exists. A key
-    /// that was changed in place since then is a counter, and no lock.
-    pub fn is_lock(&self, key: &Data) -> bool {
-        let locks = self.redis.iter().map(|redis| &redis.locks).chain(self.dht.iter().flat_map(|table| table.locks()));
-        locks.into_iter().any(|locks| locks.contains(key))
     }
 }

@@ -4,7 +4,7 @@ use overtake_platform::Refusal;
 use overtake_platform::panics::{self, Unwind};
 use overtake_platform::refusal::Cause;
 use overtake_sim::program::{End, Outcome, ProgramError};
-use overtake_sim::world::{Ending, ServerData, Setup, Solo, SoloRun};
+use overtake_sim::world::{Config, Ending, ServerData, Solo, SoloRun};
 use rustc_hash::FxHashMap;
 
 use crate::property::final_data::with_log;
@@ -28,7 +28,7 @@ pub(super) struct Alone {
 
 impl Alone {
     /// Runs each group of clients on the initial data, and again after all other clients.
-    pub fn follow(scenario: &Scenario, setup: &Setup, end: End) -> Self {
+    pub fn follow(scenario: &Scenario, setup: &Config, end: End) -> Self {
         let solo = Solo::measuring(setup.clone(), scenario.policy().max_growth);
         let mut runs = Runs { solo: solo.with_patience(PATIENCE).until(Some(end)), known: FxHashMap::default() };
         let mut alone = Self { lengths: vec![None; setup.clients.len()], ..Self::default() };
@@ -37,7 +37,7 @@ impl Alone {
     }
 
     /// `leaders` has, by slot, the first slot of the client's group.
-    fn measure(&mut self, leaders: &[usize], setup: &Setup, runs: &mut Runs) -> Result<(), ProgramError> {
+    fn measure(&mut self, leaders: &[usize], setup: &Config, runs: &mut Runs) -> Result<(), ProgramError> {
         let initial = ServerData::initial(setup.zookeeper.clone(), setup.stores.clone());
         let mut groups = leaders.to_vec();
         groups.dedup();
@@ -111,7 +111,7 @@ fn is_exhaustion(error: &ProgramError) -> bool {
     }
 }
 
-fn failure(setup: &Setup, slot: usize, run: &SoloRun) -> Option<String> {
+fn failure(setup: &Config, slot: usize, run: &SoloRun) -> Option<String> {
     let client = &setup.clients[slot];
     let how = match &run.ending {
         Ending::Ended(Outcome::Failed(error)) if !client.may_fail => format!("ends with the error “{error}”"),

@@ -118,7 +118,7 @@ fn follow_alone(scenario: &Scenario, options: &Options) -> Result<Alone, CheckEr
 
 fn has_results(checked: &Checked) -> bool {
     let automaton = checked.world.automaton();
-    (0..automaton.len() as NodeId).any(|id| !automaton.node(id).output().results.is_empty())
+    (0..automaton.len() as NodeId).any(|id| !automaton.state(id).output().results.is_empty())
 }
 
 fn search_each_random_stream(scenario: &Scenario, options: &Options, alone: &Alone) -> Result<Checked, CheckError> {

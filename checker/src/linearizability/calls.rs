@@ -8,14 +8,15 @@ use overtake_recipes::client::stores::dht::{Request, Response, Updated};
 use overtake_recipes::client::stores::{Expiration, Item, Texts, Version};
 use overtake_sim::names::Text;
 use overtake_sim::stores::dht::metadata::payload;
-use overtake_sim::stores::{Answer, Call, RecordedCall, StoredValue as Value};
+use overtake_sim::stores::server::Kind;
+use overtake_sim::stores::{self, Answer, Call, RecordedCall, StoredValue as Value};
 use overtake_sim::world::View;
 
 use super::document::{self, Document, Reply};
 use super::history::{History, Operation};
 use super::register::Register;
 use super::spec::{Parse, Spec, Word};
-use super::{Argument, MAX_CONFIGURATIONS, Outcome, argument};
+use super::{Argument, MAX_CONFIGURATIONS, Outcome, argument, redis};
 
 /// Formats a value as one word, which is never the reserved `nil`.
 fn word(value: &Value) -> Word {
@@ -170,7 +171,7 @@ fn merge_retries(calls: &[&RecordedCall]) -> Vec<RecordedCall> {
     merged
 }
 
-fn first_violation<S: Spec>(spec: &S, histories: &BTreeMap<String, History<S>>) -> Option<Argument> {
+pub(super) fn first_violation<S: Spec>(spec: &S, histories: &BTreeMap<String, History<S>>) -> Option<Argument> {
     histories.iter().find_map(|(key, history)| {
         match argument::check(spec, history, Some(key), MAX_CONFIGURATIONS).outcome {
             Outcome::Violated(argument) => Some(*argument),
@@ -189,8 +190,13 @@ fn first_violation<S: Spec>(spec: &S, histories: &BTreeMap<String, History<S>>) 
 /// If the calling property does not require [`RecordedCalls`](crate::property::Requirement::RecordedCalls), or a call
 /// is not supported.
 pub fn check_calls(view: &View<'_>) -> Option<Argument> {
-    let calls = view.stores().recorded_calls().expect("the property needs .requires(Requirement::RecordedCalls)");
+    let calls = view.recorded_calls().expect("the property needs .requires(Requirement::RecordedCalls)");
     let reached_the_store = |call: &&RecordedCall| !matches!(call.reply, Some((_, Err(StoreError::Unavailable))));
-    let calls: Vec<_> = calls.iter().filter(reached_the_store).collect();
-    check_keys(view, &calls).or_else(|| check_documents(view, &calls))
+    let served: Vec<_> = calls.iter().filter(reached_the_store).collect();
+    check_keys(view, &served).or_else(|| check_documents(view, &served)).or_else(|| redis::check(view, &calls))
+}
+
+/// Whether [`check_calls`] judges the calls to this kind of server.
+pub(crate) fn has_spec(kind: &Kind) -> bool {
+    [&stores::memcached::KIND, &stores::mongodb::KIND, &stores::redis::KIND].contains(&kind)
 }

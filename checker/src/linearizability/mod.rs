@@ -18,6 +18,7 @@ mod counter;
 mod document;
 mod history;
 mod json;
+mod redis;
 mod register;
 mod search;
 mod set;
@@ -29,6 +30,7 @@ use std::path::Path;
 
 pub use argument::Argument;
 pub use calls::check_calls;
+pub(crate) use calls::has_spec;
 use history::{Event, History};
 use register::Register;
 use spec::Parse;

@@ -56,7 +56,7 @@ impl Leniency {
     pub fn was_met(self, world: &World) -> bool {
         let automaton = world.automaton();
         match self {
-            Self::Uncaught => (0..automaton.len() as NodeId).any(|id| automaton.node(id).output().uncaught.is_some()),
+            Self::Uncaught => (0..automaton.len() as NodeId).any(|id| automaton.state(id).output().uncaught.is_some()),
             _ => Judges::has_needed(world, self),
         }
     }

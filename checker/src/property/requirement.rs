@@ -3,11 +3,11 @@
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
 
-use overtake_sim::program::{NodeId, NodeKey};
-use overtake_sim::stores::Call;
+use overtake_sim::program::{NodeId, ProgramState};
 use overtake_sim::world::World;
 
 use super::{Kind, Property};
+use crate::linearizability::has_spec;
 
 /// A part of a scenario that a property reads. See [`Property::requires`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -29,7 +29,7 @@ pub enum Requirement {
     CallCounts,
     /// The number of requests that each client has made since its last event.
     RequestCounts,
-    /// The history of calls to memcached, a hash table or a document store.
+    /// The history of calls to Redis, memcached, a hash table or a document store.
     RecordedCalls,
 }
 
@@ -100,11 +100,11 @@ impl Property {
     }
 }
 
-fn program_states(world: &World) -> impl Iterator<Item = &NodeKey> {
-    (0..world.automaton().len() as NodeId).map(|id| world.automaton().node(id))
+fn program_states(world: &World) -> impl Iterator<Item = &ProgramState> {
+    (0..world.automaton().len() as NodeId).map(|id| world.automaton().state(id))
 }
 
 fn calls_a_recorded_store(world: &World) -> bool {
-    let mut calls = program_states(world).flat_map(NodeKey::calls);
-    calls.any(|(_, call, _)| matches!(call, Call::HashTable(_) | Call::Documents(_)))
+    let mut calls = program_states(world).flat_map(ProgramState::calls);
+    calls.any(|(_, call, _)| has_spec(call.kind()))
 }

@@ -1,6 +1,7 @@
 //! How many faults of each kind a scenario allows.
 
 use overtake_platform::advice::Setting;
+use overtake_sim::stores::server::Kind;
 use overtake_sim::world::{Budget, Fault};
 
 use super::error::{Lack, Mistake};
@@ -62,8 +63,9 @@ budgets! {
 impl Scenario {
     /// The number of faults allowed, by kind.
     pub fn budget(&self) -> Budget {
-        let applies =
-            |fault| if fault == Fault::Disconnect { self.stores.has_zookeeper() } else { self.stores.resolve().any() };
+        let applies = |fault| {
+            if fault == Fault::Disconnect { self.stores.has_zookeeper() } else { !self.stores.resolve().is_empty() }
+        };
         let losses = self.faults.connection_losses.iter().filter(|(fault, _)| applies(*fault));
         let implies_a_pause = self.time.pause.is_some_and(|pause| !pause.is_zero()) && !self.faults.pauses_stated;
         let interrupts = self.faults.budget.interrupts.max(implies_a_pause.into());
@@ -109,7 +111,7 @@ impl Scenario {
             format!("add {redis} or {memcached}"),
         );
         let (stores, budget) = (self.stores.resolve(), self.budget());
-        let has_keys = stores.dht.is_some() || !stores.redis.is_empty();
+        let has_server = stores.iter().any(|server| server.kind().faults.contains(&fault));
         let has_victim = self.groups.iter().any(|group| group.setup.victim);
         let (is_possible, evidence, help) = match fault {
             Expiry | Disconnect | Crash => {
@@ -118,15 +120,15 @@ impl Scenario {
             Restart => (budget.crashes > 0, "no client may crash", allow(Crash)),
             Resync => (self.servers != 1, "there is no follower", "add `.servers(3)`".into()),
             KeyExpiry => (
-                has_keys,
+                has_server,
                 source.pick("there is no hash table and no Redis", "there is no memcached and no Redis"),
                 add_store,
             ),
             Eviction | NodeRestart => {
-                (stores.dht.is_some(), source.pick("there is no hash table", "there is no memcached"), add_table)
+                (has_server, source.pick("there is no hash table", "there is no memcached"), add_table)
             }
             NodeLoss => (
-                has_keys || stores.documents.is_some(),
+                has_server,
                 source.pick(
                     "there is no hash table, no document store and no Redis",
                     "there is no memcached, no MongoDB and no Redis",
@@ -134,8 +136,8 @@ impl Scenario {
                 add_store,
             ),
             NodeReturn => (budget.node_losses > 0, "no node may be lost", allow(NodeLoss)),
-            Timeout | Duplicate => (stores.any(), "there is no store", add_store),
-            Redelivery => (stores.messages.is_some(), "there is no queue of messages", "add `.queues(…)`".into()),
+            Timeout | Duplicate => (!stores.is_empty(), "there is no store", add_store),
+            Redelivery => (has_server, "there is no queue of messages", "add `.queues(…)`".into()),
             Interrupt | Sweep | Election => return None,
         };
         (!is_possible).then_some(Lack { evidence, help })
@@ -144,14 +146,16 @@ impl Scenario {
     /// The singular and plural names of a fault, matching the scenario's methods. For production code, an interruption
     /// is a pause and a missing store reply is a connection loss.
     pub fn fault_names(&self, fault: Fault) -> (&'static str, &'static str) {
-        let stores = self.stores.resolve();
+        let loses_nodes = |kind: &Kind| kind.faults.contains(&Fault::NodeLoss) && !kind.profile.fails_over;
         match fault {
             Fault::Interrupt if self.counts_pauses() => ("pause", "pauses"),
             Fault::Timeout if self.any_runner(|profile| profile.wire_protocols) => {
                 ("connection loss", "connection losses")
             }
             Fault::Disconnect if self.has_processes() => ("connection loss", "connection losses"),
-            Fault::NodeLoss if stores.dht.is_none() && stores.documents.is_none() => ("failover", "failovers"),
+            Fault::NodeLoss if !self.stores.resolve().iter().any(|server| loses_nodes(server.kind())) => {
+                ("failover", "failovers")
+            }
             _ => (fault.singular(), fault.name()),
         }
     }

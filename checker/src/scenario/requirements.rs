@@ -1,25 +1,22 @@
 //! Matches the requirements of properties against what a scenario provides.
 
-use overtake_sim::stores::{HashTable, Stores};
+use overtake_sim::stores::server::{Features, ServerSet};
+use overtake_sim::stores::{Documents, HashTable};
 
 use super::Scenario;
 use super::error::{Lack, Mistake};
+use crate::linearizability::has_spec;
 use crate::property::{Property, Requirement};
 
 impl Scenario {
-    /// The stores, set up to track what the properties read.
-    pub(super) fn stores_for_properties(&self, mut stores: Stores) -> Stores {
-        for requirement in self.properties.iter().filter_map(Property::requirement) {
-            match requirement {
-                Requirement::ExpiringKeys => stores.dht = stores.dht.map(HashTable::tracking_holders),
-                Requirement::RecordedCalls => stores.record_calls(),
-                _ => {}
-            }
-        }
-        if self.tracks_locks {
-            stores.track_locks();
-        }
-        stores
+    /// Turns on what the properties read and the faults need.
+    pub(super) fn enable_features(&self, stores: &mut ServerSet) {
+        let (holders, replica) = (self.requires(Requirement::ExpiringKeys), self.budget().node_losses > 0);
+        stores.iter_mut().for_each(|server| server.enable(Features { holders, locks: self.tracks_locks, replica }));
+    }
+
+    pub(super) fn requires(&self, requirement: Requirement) -> bool {
+        self.properties.iter().any(|property| property.requirement() == Some(requirement))
     }
 
     /// Lets properties ask whether a run has used a key as a lock.
@@ -57,12 +54,13 @@ impl Scenario {
         match requirement {
             Requirement::ZooKeeper | Requirement::MarkedNodes => has_zookeeper,
             Requirement::Ensemble => has_zookeeper && self.servers > 1,
-            Requirement::Keys | Requirement::ExpiringKeys => stores.dht.is_some() || !stores.redis.is_empty(),
-            Requirement::Documents => stores.documents.is_some(),
-            Requirement::CallCounts => stores.dht.as_ref().is_some_and(HashTable::counts_calls),
+            Requirement::Keys | Requirement::ExpiringKeys => stores.iter().any(|server| server.kind().profile.has_keys),
+            Requirement::Documents => stores.of::<Documents>().is_some(),
+            Requirement::CallCounts => stores.of().is_some_and(HashTable::counts_calls),
             Requirement::RequestCounts => self.naming.count_requests,
             Requirement::RecordedCalls => {
-                (stores.dht.is_some() || stores.documents.is_some()) && stores.redis.is_empty() && !self.calls_are_steps
+                let has_spec = stores.iter().any(|server| has_spec(server.kind()));
+                has_spec && stores.is_released() && !self.calls_are_steps
             }
         }
     }
@@ -90,7 +88,7 @@ fn explain(requirement: Requirement) -> (&'static str, &'static str) {
         Requirement::CallCounts => ("a hash table that counts calls", "build the table with `.counting_calls()`"),
         Requirement::RequestCounts => ("request counts", "add `.count_requests()`"),
         Requirement::RecordedCalls => (
-            "memcached, a hash table or a document store, without Redis and without `.calls_are_steps()`",
+            "Redis, memcached, a hash table or a document store, without `.calls_are_steps()`",
             "record a history and check it with `overtake linearizable`",
         ),
     }

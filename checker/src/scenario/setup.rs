@@ -3,7 +3,7 @@
 use std::sync::{Arc, Mutex, PoisonError};
 
 use overtake_sim::program::{Context, End, Naming, Outcome, Program, ProgramError, ProgramResult};
-use overtake_sim::stores::Stores;
+use overtake_sim::stores::server::ServerSet;
 use overtake_sim::world::{Ending, ServerData, Solo, SoloRun};
 use overtake_sim::zookeeper::{Config, ZooKeeper};
 
@@ -16,7 +16,7 @@ use crate::property::final_data::with_log;
 const SETUP_STREAM: u64 = 202;
 
 /// What the program has left, or why it has not ended well.
-type SetupResult = Result<(ZooKeeper, Stores), String>;
+type SetupResult = Result<(ZooKeeper, ServerSet), String>;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct SetupSettings {
@@ -71,7 +71,7 @@ impl Scenario {
         tree: ZooKeeper,
         naming: Naming,
         end: Option<&End>,
-    ) -> Result<(ZooKeeper, Stores), ScenarioError> {
+    ) -> Result<(ZooKeeper, ServerSet), ScenarioError> {
         let (stores, config) = (self.stores.resolve(), Config { track_zxids: tree.tracks_zxids() });
         let Some(program) = &self.setup.program else { return Ok((tree, stores)) };
         // The result must not depend on the bounds, which decide whether zxids are tracked.
@@ -79,7 +79,7 @@ impl Scenario {
         let mut results = self.setup.results.lock().unwrap_or_else(PoisonError::into_inner);
         let at = results.iter().position(|(known, _)| *known == data).unwrap_or(results.len());
         if at == results.len() {
-            match Solo::new(self.alone(program, naming, true)).until(end.cloned()).run(0, &data) {
+            match Solo::new(self.alone(program, naming, true).into()).until(end.cloned()).run(0, &data) {
                 Err(ProgramError::Stopped) => return Ok((tree, stores)),
                 run => results.push((data, result_of(run.map_err(|error| error.message(self.wording))))),
             }

@@ -1,7 +1,8 @@
 //! The stores other than ZooKeeper, and their initial contents.
 
 use overtake_sim::stores::dht::ring::MOST_NODES;
-use overtake_sim::stores::{Documents, HashTable, Queues, Redis, Search, Stores};
+use overtake_sim::stores::server::{Kind, ServerSet};
+use overtake_sim::stores::{Documents, HashTable, Queues, Redis, Search, Stores, memcached};
 
 use super::Scenario;
 use super::error::Mistake;
@@ -13,43 +14,34 @@ pub(super) struct StoreSettings {
     single: Stores,
     /// The argument of [`Scenario::stores`].
     bulk: Stores,
-    memcached_nodes: Option<u8>,
-    mongodb: bool,
-    redis: bool,
-    redis_servers: Option<usize>,
+    /// The servers that clients reach through their wire protocols, each with its stated number.
+    deployed: Vec<(&'static Kind, Option<usize>)>,
     zookeeper: bool,
 }
 
 impl StoreSettings {
     /// The stores in the initial state.
-    pub fn resolve(&self) -> Stores {
+    pub fn resolve(&self) -> ServerSet {
         let (single, bulk) = (self.single.clone(), self.bulk.clone());
-        let mut stores = Stores {
+        let mut stores = ServerSet::from(Stores {
             dht: single.dht.or(bulk.dht),
             documents: single.documents.or(bulk.documents),
             messages: single.messages.or(bulk.messages),
             search: single.search.or(bulk.search),
             redis: if single.redis.is_empty() { bulk.redis } else { single.redis },
-        };
-        if let Some(nodes) = self.memcached_nodes {
-            // Getters also work on a scenario that `invalid_count` rejects.
-            stores.dht = Some(stores.dht.unwrap_or_default().into_memcached(nodes.min(MOST_NODES)));
-        }
-        if self.mongodb {
-            stores.documents = Some(stores.documents.unwrap_or_default().for_machines());
-        }
-        let servers = self.redis_servers.unwrap_or(stores.redis.len().max(self.redis.into()));
-        stores.redis.resize_with(servers, Redis::default);
+        });
+        self.deployed.iter().for_each(|(kind, instances)| stores.deploy(kind, *instances));
         stores
     }
 
     pub fn has_zookeeper(&self) -> bool {
-        self.zookeeper || !self.resolve().any()
+        self.zookeeper || self.resolve().is_empty()
     }
 
     pub fn invalid_count(&self) -> Option<Mistake> {
-        let nodes = self.memcached_nodes.filter(|nodes| !(1..=MOST_NODES).contains(nodes))?;
-        Some(Mistake::ServerCount { method: "memcached", count: nodes.into(), max: MOST_NODES.into() })
+        let (kind, count) = self.deployed.iter().find(|(kind, _)| **kind == memcached::KIND)?;
+        let count = count.filter(|count| !(1..=MOST_NODES.into()).contains(count))?;
+        Some(Mistake::ServerCount { method: kind.name, count, max: MOST_NODES.into() })
     }
 }
 
@@ -103,10 +95,8 @@ impl Scenario {
     /// });
     /// ```
     #[cfg(feature = "host")]
-    pub fn redis(mut self) -> Self {
-        self.stores.redis = true;
-        self.stores.redis_servers = None;
-        self.hosted()
+    pub fn redis(self) -> Self {
+        self.deploy(&overtake_sim::stores::redis::KIND, None)
     }
 
     /// Adds memcached nodes for production code that uses its own client library. Clients get a simulated runtime and
@@ -120,9 +110,8 @@ impl Scenario {
     /// });
     /// ```
     #[cfg(feature = "host")]
-    pub fn memcached(mut self, nodes: u8) -> Self {
-        self.stores.memcached_nodes = Some(nodes);
-        self.hosted()
+    pub fn memcached(self, nodes: u8) -> Self {
+        self.server(&memcached::KIND, nodes.into())
     }
 
     /// Adds a document store for production code that uses the `mongodb` crate. Clients get a simulated runtime and
@@ -136,9 +125,8 @@ impl Scenario {
     /// });
     /// ```
     #[cfg(feature = "mongodb")]
-    pub fn mongodb(mut self) -> Self {
-        self.stores.mongodb = true;
-        self.hosted()
+    pub fn mongodb(self) -> Self {
+        self.server(&overtake_sim::stores::mongodb::KIND, 1)
     }
 
     /// Adds ZooKeeper for production code that uses its own client library. Clients get a simulated runtime and
@@ -158,8 +146,21 @@ impl Scenario {
     /// Adds several independent Redis servers, as Redlock requires. [`with_redis`](Self::with_redis) gives the initial
     /// contents of the first ones.
     #[cfg(feature = "host")]
-    pub fn redis_servers(mut self, servers: usize) -> Self {
-        self.stores.redis_servers = Some(servers);
+    pub fn redis_servers(self, servers: usize) -> Self {
+        self.server(&overtake_sim::stores::redis::KIND, servers)
+    }
+
+    /// Adds this number of servers of a kind from the registry, for production code.
+    #[cfg(feature = "host")]
+    #[doc(hidden)]
+    pub fn server(self, kind: &'static Kind, instances: usize) -> Self {
+        if *kind == overtake_sim::zookeeper::KIND { self.zookeeper() } else { self.deploy(kind, Some(instances)) }
+    }
+
+    #[cfg(feature = "host")]
+    fn deploy(mut self, kind: &'static Kind, instances: Option<usize>) -> Self {
+        self.stores.deployed.retain(|(other, _)| *other != kind);
+        self.stores.deployed.push((kind, instances));
         self.hosted()
     }
 

@@ -2,11 +2,12 @@
 
 use overtake_sim::names::Text;
 use overtake_sim::program::{End, Naming};
-use overtake_sim::stores::Redis;
-use overtake_sim::world::{ClientSetup, Fault, Setup, World};
+use overtake_sim::stores::Stores;
+use overtake_sim::world::{ClientSetup, Config as WorldConfig, Fault, Setup, World};
 use overtake_sim::zookeeper::{Config, ZooKeeper};
 
 use super::{Scenario, ScenarioError};
+use crate::property::Requirement;
 
 impl Scenario {
     /// The bounds as text, such as `3 clients, 1 expiry`.
@@ -79,7 +80,7 @@ impl Scenario {
         let setup = self.try_setup(end)?;
         let mut world = match self.has_clock() {
             true => World::with_clock_until(setup, self.time.bounds(), end.cloned()),
-            false => World::new(setup),
+            false => World::configured(setup),
         };
         self.attach_judges(&mut world, end);
         Ok(world)
@@ -92,7 +93,7 @@ impl Scenario {
         firsts
     }
 
-    pub(crate) fn try_setup(&self, end: Option<&End>) -> Result<Setup, ScenarioError> {
+    pub(crate) fn try_setup(&self, end: Option<&End>) -> Result<WorldConfig, ScenarioError> {
         self.validate_settings()?;
         let budget = self.budget();
         let breaks = budget.disconnects + budget.elections > 0;
@@ -120,11 +121,8 @@ impl Scenario {
         if self.tree.is_empty() {
             zookeeper.set_counter(Text::new("/"), 0);
         }
-        let (zookeeper, stores) = self.initial_data(zookeeper, naming, end)?;
-        let mut stores = self.stores_for_properties(stores);
-        if budget.node_losses > 0 {
-            stores.redis = stores.redis.into_iter().map(Redis::with_replica).collect();
-        }
+        let (zookeeper, mut stores) = self.initial_data(zookeeper, naming, end)?;
+        self.enable_features(&mut stores);
         self.share_wall_clock();
         let (mut clients, mut programs) = (Vec::new(), Vec::new());
         for group in &self.groups {
@@ -144,18 +142,23 @@ impl Scenario {
                 clients.push(ClientSetup { name, program: programs.len() as u16 - 1, ..group.setup });
             }
         }
-        Ok(Setup {
+        let setup = Setup {
             zookeeper,
             followers: self.servers - 1,
             quirks: self.quirks,
             resource: self.resource,
-            stores,
+            stores: Stores::default(),
             programs,
             clients,
             budget,
             naming,
             calls_are_steps: self.calls_are_steps,
             zxids,
-        })
+        };
+        let mut config = WorldConfig::new(setup, stores);
+        if self.requires(Requirement::RecordedCalls) {
+            config.record_calls();
+        }
+        Ok(config)
     }
 }

@@ -3,8 +3,9 @@
 
 use overtake_recipes::client::stores::dht::{Node, Updated};
 use overtake_sim::names::{Text, who};
-use overtake_sim::program::local_ops;
-use overtake_sim::stores::{Call, Inner, Served, Service as _, dht};
+use overtake_sim::program::local_operations;
+use overtake_sim::stores::server::AnyEvent;
+use overtake_sim::stores::{Call, HashTable, Served, Service as _, dht};
 use overtake_sim::world::{Flight, Step, StepKind, View, World};
 
 /// From here on positions count the calls and writes that nobody waits for any more.
@@ -20,7 +21,7 @@ pub(crate) enum Cause {
     /// What becomes of a client's call to a store, by the number of the call.
     Call(StepKind, u8, u16),
     /// Something that a store does by itself.
-    Store(Inner),
+    Store(AnyEvent),
 }
 
 /// What may happen in the state, each with the steps that are ways of it (the values of a choice, the servers to reconnect to).
@@ -41,15 +42,15 @@ fn cause(view: &View<'_>, step: Step) -> Cause {
     let position = step.arg & 0xFF;
     match step.kind {
         StepKind::Local | StepKind::Write if position < LATE => {
-            let key = view.client(step.slot.into()).key();
-            let place = key.and_then(|key| local_ops(key).position(|(at, _)| u16::from(at) == position));
+            let key = view.client(step.slot.into()).state();
+            let place = key.and_then(|key| local_operations(key).position(|(at, _)| u16::from(at) == position));
             Cause::Wait(step.slot, place.unwrap_or(usize::MAX))
         }
         StepKind::Call | StepKind::Answer | StepKind::NoAnswer | StepKind::Duplicate | StepKind::Write => {
             Cause::Call(step.kind, step.slot, position)
         }
         StepKind::Store | StepKind::StoreFault => {
-            Cause::Store(view.stores().inner().swap_remove(usize::from(step.arg)))
+            Cause::Store(view.servers().events().swap_remove(usize::from(step.arg)))
         }
         StepKind::Expire | StepKind::Lapse | StepKind::Apply => Cause::Step(step.kind, step.slot, step.arg),
         _ => Cause::Step(step.kind, step.slot, 0),
@@ -85,7 +86,7 @@ impl Taken {
                     || kind == StepKind::Call && self.waits.is_some();
                 Some(Cause::Call(*what, slot, number + u16::from(ends && *number >= arg & 0xFF)))
             }
-            Cause::Store(Inner::HashTable(dht::Inner::Expires(node, key))) if self.renewed == Some((*node, *key)) => {
+            Cause::Store(event) if self.renewed.is_some_and(|item| event.of::<HashTable>() == Some(&expiry(item))) => {
                 None
             }
             other => Some(other.clone()),
@@ -102,14 +103,14 @@ fn waits(world: &World, before: &[u32], step: Step, after: &[u32]) -> Option<Vec
         matches!(step.kind, StepKind::Local | StepKind::Write | StepKind::Interrupt)
             && u16::from(position) == step.arg & 0xFF
     };
-    let (before, after) = (world.view(before).client(client).key()?, world.view(after).client(client).key()?);
-    let mut before = local_ops(before).enumerate().filter(|(_, (position, _))| !is_over(*position));
-    let old = local_ops(after).count().saturating_sub(new);
+    let (before, after) = (world.view(before).client(client).state()?, world.view(after).client(client).state()?);
+    let mut before = local_operations(before).enumerate().filter(|(_, (position, _))| !is_over(*position));
+    let old = local_operations(after).count().saturating_sub(new);
     let place = |(at, (_, wait))| {
         let mut same = before.by_ref().filter(|(_, (_, other))| *other == wait);
         if at < old { same.next().map(|(place, _)| place) } else { None }
     };
-    Some(local_ops(after).enumerate().map(place).collect())
+    Some(local_operations(after).enumerate().map(place).collect())
 }
 
 /// The item of the hash table to which the step gives a new life, if it does: a compare-and-set that comes too late, or a call to a lost
@@ -141,4 +142,8 @@ fn renewed(view: &View<'_>, step: Step) -> Option<(Node, Text)> {
             | dht::Response::Updated(Updated::Stored)))
     );
     done.then_some(item)
+}
+
+fn expiry((node, key): (Node, Text)) -> dht::Inner {
+    dht::Inner::Expires(node, key)
 }

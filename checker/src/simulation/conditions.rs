@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use overtake_sim::program::OpView;
+use overtake_sim::program::Operation;
 use overtake_sim::time::duration::SECOND;
 use overtake_sim::time::{Distribution, Rng};
 use overtake_sim::world::{Fault, Step, StepKind, View};
@@ -115,9 +115,9 @@ impl Conditions {
             Apply => self.delays.get(&Delay::Commit),
             Accept => self.delays.get(&Delay::Forward),
             Commit => self.delays.get(&Delay::Replicate),
-            Local => match view.client(step.slot.into()).key()?.ops.get(usize::from(step.arg & 0xFF))? {
-                OpView::Timer(0) => self.delays.get(&Delay::Timer),
-                OpView::Work(_) => self.delays.get(&Delay::Work),
+            Local => match view.client(step.slot.into()).state()?.ops.get(usize::from(step.arg & 0xFF))? {
+                Operation::Timer(0) => self.delays.get(&Delay::Timer),
+                Operation::Work(_) => self.delays.get(&Delay::Work),
                 _ => None,
             },
             Expire => self.until(Fault::Expiry),
@@ -129,7 +129,7 @@ impl Conditions {
             Elect => self.until(Fault::Election),
             Resync => self.until(Fault::Resync),
             NoAnswer => self.until(Fault::Timeout),
-            StoreFault => self.until(view.stores().inner()[usize::from(step.arg)].fault()?),
+            StoreFault => self.until(view.servers().events()[usize::from(step.arg)].fault()?),
             _ => None,
         }
     }

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use overtake_recipes::client::stores::dht::Expiration;
-use overtake_sim::program::OpView;
+use overtake_sim::program::Operation;
 use overtake_sim::stores::{Inner, dht, documents};
 use overtake_sim::time::duration::SECOND;
 use overtake_sim::time::{Distribution, Rng};
@@ -66,10 +66,10 @@ impl Timing {
             StepKind::Accept | StepKind::Commit | StepKind::Apply => Some(self.replication.clone()),
             StepKind::Notice => Some(Distribution::ZERO),
             StepKind::Local => {
-                let key = view.client(step.slot.into()).key()?;
+                let key = view.client(step.slot.into()).state()?;
                 match key.ops.get(usize::from(step.arg & 0xFF))? {
-                    OpView::Choice(_) => Some(Distribution::ZERO),
-                    OpView::Timer(nanoseconds) => Some(Distribution::Constant(*nanoseconds)),
+                    Operation::Choice(_) => Some(Distribution::ZERO),
+                    Operation::Timer(nanoseconds) => Some(Distribution::Constant(*nanoseconds)),
                     _ => Some(self.work.clone()),
                 }
             }
@@ -77,8 +77,7 @@ impl Timing {
             StepKind::Reconnect => Some(Distribution::Uniform(0, SECOND)),
             StepKind::GiveUp | StepKind::Lapse => Some(Distribution::Constant(self.session_timeout)),
             StepKind::Store | StepKind::StoreFault => {
-                let inner = view.stores().inner().swap_remove(usize::from(step.arg));
-                match inner {
+                match Inner::of(&view.servers().events()[usize::from(step.arg)])? {
                     Inner::HashTable(dht::Inner::Expires(node, key)) => {
                         let table = view.stores().dht.as_ref()?;
                         let item = table.nodes()[usize::from(node.0)].item(key)?;

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use overtake_sim::names::{OwnerId, Text, slot_of};
-use overtake_sim::program::{HOLDER_MARKS, OpView, Outcome};
+use overtake_sim::program::{HOLDER_MARKS, Operation, Outcome};
 use overtake_sim::world::{ClientView, Frame, StepKind, View};
 
 use super::moment::{Moment, named};
@@ -90,7 +90,7 @@ fn mentioned_path(moment: &Moment<'_>) -> Option<String> {
 
 /// The records that the step has changed or removed.
 fn stored(moment: &Moment<'_>) -> Vec<String> {
-    let [was, is] = [&moment.before, &moment.after].map(|view| view.stores().contents());
+    let [was, is] = [&moment.before, &moment.after].map(|view| view.servers().contents());
     let changed = is.iter().filter(|item| !was.contains(item)).map(|(name, what)| format!("`{name}` is now {what}"));
     let gone = was.iter().filter(|(name, _)| is.iter().all(|(other, _)| other != name));
     changed.chain(gone.map(|(name, _)| format!("`{name}` is gone"))).collect()
@@ -220,8 +220,8 @@ pub(super) fn blocked_on(client: &ClientView<'_>) -> Vec<String> {
     // `watched_paths` would omit a watch whose event has arrived but is still unread.
     for op in client.operations() {
         match op {
-            OpView::Watch(Some(_), path, _) => paths.push(path.short()),
-            OpView::Watch(None, ..) | OpView::Interrupt => {}
+            Operation::Watch(Some(_), path, _) => paths.push(path.short()),
+            Operation::Watch(None, ..) | Operation::Interrupt => {}
             _ => return Vec::new(),
         }
     }
@@ -230,8 +230,8 @@ pub(super) fn blocked_on(client: &ClientView<'_>) -> Vec<String> {
 
 /// The label of the client's pending `work()`.
 fn working(client: &ClientView<'_>) -> Option<&'static str> {
-    client.key()?.ops.iter().find_map(|op| match op {
-        OpView::Work(label) => Some(*label),
+    client.state()?.ops.iter().find_map(|op| match op {
+        Operation::Work(label) => Some(*label),
         _ => None,
     })
 }

@@ -69,7 +69,7 @@ impl<'a> Moment<'a> {
 
     /// Whether the world has stores only.
     pub fn without_zookeeper(&self) -> bool {
-        self.before.world().setup().only_stores()
+        self.before.world().config().only_stores()
     }
 
     /// The frames that the step sent to a client.

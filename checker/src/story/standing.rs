@@ -41,7 +41,7 @@ pub(super) fn standing(world: &World, moments: &[Moment<'_>]) -> Vec<String> {
     }
     facts.extend(remaining_nodes(&end, &history, &told));
     facts.extend(kept_watches(&end));
-    facts.extend(end.stores().contents().into_iter().map(|(name, what)| format!("`{name}` is {what}")));
+    facts.extend(end.servers().contents().into_iter().map(|(name, what)| format!("`{name}` is {what}")));
     facts
 }
 

@@ -103,7 +103,7 @@ pub(super) fn step(moment: &Moment<'_>) -> String {
             }
         }
         Action::Store(what) => {
-            let contents = moment.before.stores().contents();
+            let contents = moment.before.servers().contents();
             match contents.iter().find_map(|(name, _)| what.strip_prefix(name.as_str()).map(|rest| (name, rest))) {
                 Some((name, rest)) => format!("`{name}`{rest}"),
                 None => what.clone(),

@@ -11,7 +11,7 @@ use std::task::Poll;
 
 use overtake_platform::seeds::tokio_select::{self, Branch};
 use overtake_platform::seeds::tokio_tasks::{self, Pick, Reordering};
-use overtake_sim::program::machine::{Code, LocalStep, RealServers, Remote};
+use overtake_sim::program::machine::{Addresses, Code, LocalStep, Remote};
 use tokio::net::TcpStream;
 use tokio::runtime::Builder;
 use tokio::task::{JoinHandle, LocalSet, spawn_local};
@@ -107,7 +107,7 @@ async fn ask(line: &str) -> std::io::Result<u8> {
 }
 
 /// Runs the code, reports its outcome and ends the process. A panic on any thread or task ends it at once.
-pub fn run(code: Code, servers: RealServers, system: System) -> ! {
+pub fn run(code: Code, servers: Addresses, system: System) -> ! {
     std::panic::set_hook(Box::new(move |panic| {
         let (text, owned) = (panic.payload().downcast_ref::<&str>(), panic.payload().downcast_ref::<String>());
         system.direct(&["panic", text.copied().or(owned.map(String::as_str)).unwrap_or("a panic without a message")]);

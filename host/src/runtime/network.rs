@@ -6,7 +6,7 @@ use std::net::TcpStream;
 use overtake_platform::panics;
 use overtake_sim::program::Context;
 
-use crate::protocol::PROTOCOLS;
+use crate::registry;
 use crate::transport::peer::{Acceptor, Incoming, Peer};
 use crate::transport::socket::Socket;
 
@@ -29,16 +29,16 @@ impl Network {
     /// Routes to the servers of the client's world.
     pub fn new(ctx: &Context) -> Self {
         let mut network = Self::default();
-        for protocol in PROTOCOLS {
-            let servers = ctx.servers_at(&protocol.endpoint);
+        for entry in registry::entries() {
+            let servers = ctx.instances(entry.kind);
             if servers == 0 {
                 continue;
             }
             for server in (0..=u8::MAX).take(servers) {
                 let route = Route { acceptor: network.acceptors.len(), server };
-                network.routes.extend(protocol.endpoint.ports(server).map(|port| (port, route)));
+                network.routes.extend(entry.endpoint().ports(server).map(|port| (port, route)));
             }
-            network.acceptors.push(panics::in_checker(|| (protocol.acceptor)(ctx)));
+            network.acceptors.push(panics::in_checker(|| (entry.acceptor)(ctx)));
         }
         network
     }

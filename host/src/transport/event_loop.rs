@@ -36,7 +36,7 @@ pub struct Listeners {
 
 impl Listeners {
     /// Serves until the process ends.
-    pub fn run(self, server: impl Server) -> io::Result<Infallible> {
+    pub(crate) fn run(self, server: impl Server) -> io::Result<Infallible> {
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
         runtime.block_on(async {
             let (clients, control): (tokio::net::TcpListener, tokio::net::TcpListener) =

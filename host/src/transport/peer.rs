@@ -14,11 +14,11 @@ pub trait Peer {
 
 /// A new connection from a client.
 pub struct Incoming {
+    /// The server's end.
     pub socket: Socket,
     /// The index of the server among those of its kind.
     pub server: u8,
     /// The port that the client connected to.
-    #[cfg_attr(not(feature = "mongodb"), expect(dead_code))]
     pub port: u16,
 }
 

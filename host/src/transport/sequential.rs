@@ -12,6 +12,7 @@ pub type Reply = LocalBoxFuture<'static, Option<Vec<u8>>>;
 
 /// A parsed request and its eventual reply.
 pub struct Exchange {
+    /// Executes the request.
     pub reply: Reply,
     /// The request only maintains the connection, as a handshake does. Injected faults skip it.
     pub is_housekeeping: bool,
@@ -20,7 +21,7 @@ pub struct Exchange {
 }
 
 /// A connection, which may lose requests and replies.
-pub trait Link {
+pub(crate) trait Link {
     /// The unparsed input; `None` once the connection is closed.
     fn input(&mut self) -> Option<&mut Vec<u8>>;
     /// Whether the request reaches the server.
@@ -31,7 +32,7 @@ pub trait Link {
 
 /// Serves requests until one has to wait, and returns whether any completed. `parse` takes the next complete request
 /// off the input.
-pub fn drive(
+pub(crate) fn drive(
     link: &mut impl Link,
     pending: &mut Option<Exchange>,
     mut parse: impl FnMut(&mut Vec<u8>) -> Option<Exchange>,

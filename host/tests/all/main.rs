@@ -16,6 +16,7 @@ mod ports;
 mod properties;
 mod real;
 mod redis_late;
+mod redis_linearizable;
 mod redis_reference;
 mod redis_world;
 mod stored_traces;

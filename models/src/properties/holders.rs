@@ -136,9 +136,7 @@ pub fn grants_in_order_of_creation() -> Property {
 pub fn nobody_takes_anothers_key() -> Property {
     let source = "Redis: Distributed Locks, “Correct Implementation with a Single Instance”";
     Property::always("nobody takes another's key", source, |view| {
-        let stores = view.stores();
-        let in_redis = stores.redis.iter().find_map(|redis| redis.seized());
-        let Some(seized) = in_redis.or_else(|| stores.dht.as_ref()?.seized()) else { return Ok(()) };
+        let Some(seized) = view.servers().iter().find_map(|server| server.seized()) else { return Ok(()) };
         // A key from the initial data belongs to no client.
         if slot_of(seized.from) >= view.clients().count() {
             return Ok(());

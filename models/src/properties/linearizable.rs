@@ -4,7 +4,8 @@ use overtake_checker::linearizability::{Argument, check_calls};
 
 use super::{Property, Requirement};
 
-/// The calls to the hash table and the document store are linearizable, key by key and document by document.
+/// The calls to Redis, the hash table and the document store are linearizable: server by server, key by key and
+/// document by document.
 ///
 /// An item that expires or is evicted counts as a lost write. Reads of documents that name no `_id` are not checked.
 /// The history becomes part of the state, so every client must make a bounded number of calls.

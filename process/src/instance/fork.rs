@@ -7,10 +7,11 @@ use std::os::fd::{AsRawFd, BorrowedFd, OwnedFd, RawFd};
 use std::os::unix::net::UnixStream;
 
 use overtake_host::forked::{self, System};
+use overtake_host::registry;
 use overtake_platform::allocator::fixed_heap;
 use overtake_platform::fork::become_child;
 use overtake_platform::statics::ledger;
-use overtake_sim::program::machine::{Code, RealServers};
+use overtake_sim::program::machine::{Addresses, Code};
 use rustix::io::fcntl_dupfd_cloexec;
 use rustix::process::Pid;
 
@@ -51,15 +52,12 @@ fn exit_with(code: libc::c_int) -> ! {
     unsafe { libc::_exit(code) }
 }
 
-fn servers(launch: &Launch) -> RealServers {
-    let one = |wanted| launch.addresses.iter().find(|(name, _)| *name == wanted).map(|(_, value)| value.clone());
-    let all = |wanted| one(wanted).iter().flat_map(|list| list.split(',')).map(String::from).collect();
-    RealServers {
-        redis: all("REDIS_URLS"),
-        zookeeper: one("ZOOKEEPER"),
-        mongodb: one("MONGODB_URI"),
-        memcached: all("MEMCACHED"),
-    }
+fn servers(launch: &Launch) -> Addresses {
+    let addresses = registry::entries().filter_map(|entry| {
+        let (_, list) = launch.addresses.iter().find(|(name, _)| *name == entry.endpoint().variable)?;
+        Some((entry.kind, list.split(',').map(String::from).collect()))
+    });
+    Addresses(addresses.collect())
 }
 
 /// `streams` become the child's standard input, output and error.

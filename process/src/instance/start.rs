@@ -12,6 +12,8 @@ use overtake_platform::Refusal;
 use rustix::fs::{MemfdFlags, memfd_create};
 use rustix::pipe::{PipeFlags, pipe_with};
 
+use overtake_host::registry;
+
 use super::channel::Channel;
 use super::child::Child;
 use super::{executable, fork, probe, refusals};
@@ -19,9 +21,6 @@ use crate::Command;
 
 const LIBRARY: &[u8] = include_bytes!(concat!(env!("OUT_DIR"), "/preload.so"));
 const PROBE: &[u8] = include_bytes!(concat!(env!("OUT_DIR"), "/probe"));
-
-/// Variables that may name a real server, and are set only for those that are simulated.
-const ADDRESSES: [&str; 5] = ["REDIS_URL", "REDIS_URLS", "MONGODB_URI", "ZOOKEEPER", "MEMCACHED"];
 
 /// A run is short and is copied often, so the optimising compiler does not pay.
 const JAVA_OPTIONS: &str = "-XX:TieredStopAtLevel=1 -XX:-UsePerfData";
@@ -140,7 +139,8 @@ fn execute(command: &Command, launch: &Launch, library: &str, streams: [OwnedFd;
     let (mut process, [channel, stdout, stderr]) = (std::process::Command::new(&program), streams);
     process.arg0(&word).args(&command.words[1..]).current_dir(&directory);
     process.stdin(channel).stdout(stdout).stderr(stderr);
-    ADDRESSES.iter().for_each(|name| _ = process.env_remove(name));
+    // These may name a real server, and are set only for those that are simulated.
+    registry::entries().flat_map(|entry| entry.endpoint().variables()).for_each(|name| _ = process.env_remove(name));
     process.envs(launch.addresses.iter().cloned()).env("PYTHONUNBUFFERED", "1");
     process.envs(command.environment.iter().cloned());
     process.env("JAVA_TOOL_OPTIONS", prefixed(JAVA_OPTIONS, " ", "JAVA_TOOL_OPTIONS"));

@@ -4,16 +4,16 @@ use std::collections::BTreeSet;
 
 use smallvec::SmallVec;
 
-use crate::client::observation::Obs;
+use crate::client::observation::Observation;
 use crate::names::{Id, PER_CLIENT, VisitIds, slot_of, who};
 use crate::runner::RunReport;
 use crate::runner::history::Naming;
-use crate::runner::state::NodeKey;
+use crate::runner::state::ProgramState;
 
 /// The canonical final state of a run, and the origin of each of its ids.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) struct Landing {
-    pub key: NodeKey,
+    pub key: ProgramState,
     pub sent: SmallVec<[u8; 2]>,
     pub made: u8,
     pub seq: SmallVec<[u8; 6]>,
@@ -115,13 +115,13 @@ impl Landing {
 
     /// The observable state, with ids as indices into the run's ids. Ranks are not comparable between runs, because a
     /// stale id in padding can shift them.
-    pub fn seen(&self, naming: Naming) -> NodeKey {
+    pub fn seen(&self, naming: Naming) -> ProgramState {
         seen(&self.key, naming, (&self.seq, &self.zxid, &self.who))
     }
 }
 
 /// The observable state of a node, with ids as indices into those of an incoming edge.
-pub(super) fn seen(key: &NodeKey, naming: Naming, (seq, zxid, whos): (&[u8], &[u8], &[u8])) -> NodeKey {
+pub(super) fn seen(key: &ProgramState, naming: Naming, (seq, zxid, whos): (&[u8], &[u8], &[u8])) -> ProgramState {
     let mut seen = key.seen();
     seen.names(&mut |name| match name {
         Id::Sequence(v) if !naming.literal_numbers => *v = seq[*v as usize].into(),
@@ -138,8 +138,8 @@ pub(super) fn seen(key: &NodeKey, naming: Naming, (seq, zxid, whos): (&[u8], &[u
 
 /// Whether the marks still refer to the same ids. For the next node, `moved` gives the previous rank of each sequence
 /// number, and `owners` the origin of each owner.
-pub(super) fn same_marks(before: &NodeKey, after: &NodeKey, owners: &[u8], moved: &[Option<usize>]) -> bool {
-    let list = |key: &NodeKey| {
+pub(super) fn same_marks(before: &ProgramState, after: &ProgramState, owners: &[u8], moved: &[Option<usize>]) -> bool {
+    let list = |key: &ProgramState| {
         let mut names = Vec::new();
         for (_, value) in &key.marks {
             let mut value = *value;
@@ -161,7 +161,7 @@ pub(super) fn same_marks(before: &NodeKey, after: &NodeKey, owners: &[u8], moved
 }
 
 /// Puts the literal numbers (or owners) back into an encoded observation.
-pub(super) fn restore(encoded: &mut Obs, literal: &mut Obs, numbers: bool) {
+pub(super) fn restore(encoded: &mut Observation, literal: &mut Observation, numbers: bool) {
     let mut kept = Vec::new();
     literal.names(&mut |name| {
         kept.push(match name {

@@ -6,11 +6,11 @@ use std::sync::atomic::Ordering;
 use super::bind::Bind;
 use super::table::{Faults, Launch, NodeId, Table};
 use super::{Automaton, Step};
-use crate::client::observation::{Obs, OpView};
+use crate::client::observation::{Observation, Operation};
 use crate::runner::history::Naming;
 use crate::runner::live_client::LocalTime;
 use crate::runner::{Program, Reordering};
-use crate::stores::HashTable;
+use overtake_stores::HashTable;
 
 impl Automaton {
     /// Like [`new`](Self::new), but its nodes are the exact tree of each client's histories.
@@ -38,7 +38,7 @@ impl Automaton {
 
     /// The node of the same client before its start.
     pub(crate) fn unstarted(&self, node: NodeId) -> NodeId {
-        self.table.unstarted(self.node(node).program, self.node(node).slot)
+        self.table.unstarted(self.state(node).program, self.state(node).slot)
     }
 
     /// `None` unless the client is alive.
@@ -53,7 +53,7 @@ impl Automaton {
 
     /// When the timer at this index really fires, if nothing else happens before. This runs the client ahead.
     pub(crate) fn fire_time(&self, node: NodeId, bind: &Bind, timer: u8) -> u64 {
-        self.table.step(self.prepare(node, 0, None), bind, Obs::Fire(timer), true).1.1.woke
+        self.table.step(self.prepare(node, 0, None), bind, Observation::Fire(timer), true).1.1.woke
     }
 
     /// Whether the reordering was seen to matter for the next input of a client at this node.
@@ -92,18 +92,18 @@ impl Automaton {
     /// Whether any client has asked a server for something.
     #[doc(hidden)]
     pub fn has_requests(&self) -> bool {
-        let is_request = |op: &OpView| match op {
-            OpView::Call(call, _) => !call.only_closes(),
-            op => matches!(op, OpView::Request(..) | OpView::Effect(_)),
+        let is_request = |op: &Operation| match op {
+            Operation::Call(call, _) => !call.only_closes(),
+            op => matches!(op, Operation::Request(..) | Operation::Effect(_)),
         };
-        (0..self.len() as NodeId).any(|id| self.node(id).ops.iter().any(is_request))
+        (0..self.len() as NodeId).any(|id| self.state(id).ops.iter().any(is_request))
     }
 
     /// Whether any client has asked the checker for a step of its own, with `work()` or `choose()`.
     #[doc(hidden)]
     pub fn has_local_steps(&self) -> bool {
-        let is_step = |op: &OpView| matches!(op, OpView::Work(_) | OpView::Choice(_));
-        (0..self.len() as NodeId).any(|id| self.node(id).ops.iter().any(is_step))
+        let is_step = |op: &Operation| matches!(op, Operation::Work(_) | Operation::Choice(_));
+        (0..self.len() as NodeId).any(|id| self.state(id).ops.iter().any(is_step))
     }
 
     /// The number of reorderings that were seen to matter.

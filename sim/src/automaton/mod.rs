@@ -17,11 +17,11 @@ use smallvec::SmallVec;
 use self::bind::Bind;
 use self::classes::{Classes, Effort};
 use self::table::{End, Faults, NodeId, Table};
-use crate::client::observation::{IDLE_TIMER, Obs, OpView};
+use crate::client::observation::{Observation, Operation};
 use crate::runner::history::Naming;
-use crate::runner::state::NodeKey;
+use crate::runner::state::ProgramState;
 use crate::runner::{Profile, Program, ProgramError};
-use crate::stores::HashTable;
+use overtake_stores::HashTable;
 
 /// A client's transition on one observation.
 #[derive(Clone, Debug)]
@@ -99,8 +99,8 @@ impl Automaton {
     }
 
     /// Whether the client behaves differently at this node if the observation and the next one share a wake-up.
-    pub fn coalesces(&self, node: NodeId, obs: &Obs) -> bool {
-        self.table.coalesced.at(self.node(node), obs)
+    pub(crate) fn coalesces_at(&self, node: NodeId, obs: &Observation) -> bool {
+        self.table.coalesced.at(self.state(node), obs)
     }
 
     /// Whether wake-ups are coalesced at any node.
@@ -155,7 +155,7 @@ impl Automaton {
 
     /// The lines that a hosted client logs between two nodes, or at its start if `from` is `None`.
     pub fn logged(&self, from: Option<NodeId>, to: NodeId) -> Vec<String> {
-        let has_logs = self.classes.is_none() && self.profile(self.node(to).program).captures_logs;
+        let has_logs = self.classes.is_none() && self.profile(self.state(to).program).captures_logs;
         if has_logs { self.table.logged(from, to) } else { Vec::new() }
     }
 
@@ -178,10 +178,11 @@ impl Automaton {
 
     /// Whether a client had a timer running while it waited for a reply.
     pub fn has_hurried(&self) -> bool {
-        let is_call = |op: &OpView| matches!(op, OpView::Request(..) | OpView::Call(..));
-        let hurries =
-            |key: &NodeKey| key.ops.iter().any(is_call) && key.ops.iter().any(|op| matches!(op, OpView::Timer(_)));
-        self.has_machines() && (0..self.len() as NodeId).any(|id| hurries(self.node(id)))
+        let is_call = |op: &Operation| matches!(op, Operation::Request(..) | Operation::Call(..));
+        let hurries = |key: &ProgramState| {
+            key.ops.iter().any(is_call) && key.ops.iter().any(|op| matches!(op, Operation::Timer(_)))
+        };
+        self.has_machines() && (0..self.len() as NodeId).any(|id| hurries(self.state(id)))
     }
 
     /// The naming in use.
@@ -191,7 +192,8 @@ impl Automaton {
 
     /// The state of a node, with canonical ids.
     #[inline]
-    pub fn node(&self, id: NodeId) -> &NodeKey {
+    #[doc(hidden)]
+    pub fn state(&self, id: NodeId) -> &ProgramState {
         match &self.classes {
             None => &self.table.nodes[id as usize].key,
             Some(classes) => classes.node(id),
@@ -209,8 +211,8 @@ impl Automaton {
 
     /// Whether any client has sent a ZooKeeper request or watched its session.
     pub fn uses_zookeeper(&self) -> bool {
-        let uses = |op: &OpView| matches!(op, OpView::Request(..) | OpView::Watch(..));
-        (0..self.len() as NodeId).any(|id| self.node(id).ops.iter().any(uses))
+        let uses = |op: &Operation| matches!(op, Operation::Request(..) | Operation::Watch(..));
+        (0..self.len() as NodeId).any(|id| self.state(id).ops.iter().any(uses))
     }
 
     /// Number of nodes so far.
@@ -267,7 +269,7 @@ impl Automaton {
     }
 
     /// Takes one transition. `obs` uses the world's ids, with [`OWN`](bind::OWN) for the client itself.
-    pub fn step(&self, node: NodeId, bind: &Bind, obs: Obs) -> Step {
+    pub(crate) fn transition(&self, node: NodeId, bind: &Bind, obs: Observation) -> Step {
         let (to, bind, known) = match &self.classes {
             None => {
                 let (bind, known) = self.table.step(node, bind, obs, true);
@@ -286,10 +288,6 @@ impl Automaton {
 }
 
 /// The local operations, which the world can complete without a server, with their indices.
-pub fn local_ops(key: &NodeKey) -> impl Iterator<Item = (u8, &OpView)> {
-    let open = key.ops.iter().enumerate().filter(|(_, op)| **op != OpView::Timer(IDLE_TIMER));
-    open.filter_map(|(i, op)| {
-        matches!(op, OpView::Timer(_) | OpView::Work(_) | OpView::Choice(_) | OpView::Effect(_) | OpView::Interrupt)
-            .then_some((i as u8, op))
-    })
+pub fn local_operations(key: &ProgramState) -> impl Iterator<Item = (u8, &Operation)> {
+    key.ops.iter().enumerate().filter(|(_, op)| op.is_local()).map(|(at, op)| (at as u8, op))
 }

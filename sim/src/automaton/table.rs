@@ -24,16 +24,16 @@ pub(crate) use self::tree::Launch;
 use self::tree::{Place, Tree};
 use crate::automaton::bind::{Bind, Item, Merged};
 use crate::automaton::canonical::{Landing, landing, restore, same_marks};
-use crate::client::observation::Obs;
+use crate::client::observation::Observation;
 use crate::client::operations::Disguise;
 use crate::names::{FIRST_SEQ, FIRST_ZXID, Id, PER_CLIENT, VisitIds, slot_of, who};
 pub use crate::runner::allowance::End;
 use crate::runner::history::Naming;
 use crate::runner::history::{History, place_numbers};
-use crate::runner::state::NodeKey;
+use crate::runner::state::ProgramState;
 use crate::runner::{Allowance, Profile, RunReport, RunRequest, RunSpec};
 use crate::runner::{Program, ProgramError};
-use crate::stores::HashTable;
+use overtake_stores::HashTable;
 
 /// The index of a node.
 pub type NodeId = u32;
@@ -74,7 +74,7 @@ pub struct AutomatonStats {
 }
 
 pub(super) struct Node {
-    pub key: NodeKey,
+    pub key: ProgramState,
     /// A fingerprint of the node's observable state. Unlike the node's index, it is the same in every search.
     pub print: u64,
     pub history: History,
@@ -86,7 +86,7 @@ pub(super) struct Node {
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct EdgeKey {
     node: NodeId,
-    pub obs: Obs,
+    pub obs: Observation,
     /// The positions of the node's ids in the merged order.
     pub seq: SmallVec<[u8; 6]>,
     pub zxid: SmallVec<[u8; 2]>,
@@ -292,7 +292,7 @@ impl Table {
     }
 
     /// Takes one transition. `obs` uses the world's ids, with [`OWN`](super::bind::OWN) for the client itself.
-    pub fn step(&self, node: NodeId, bind: &Bind, mut obs: Obs, verify: bool) -> (Bind, Known) {
+    pub fn step(&self, node: NodeId, bind: &Bind, mut obs: Observation, verify: bool) -> (Bind, Known) {
         if self.naming.literal_numbers && self.naming.literal_owners {
             let key = self.edge_key(node, obs, &Merged::default());
             return (Bind::default(), self.edge(key, verify));
@@ -326,7 +326,7 @@ impl Table {
         (bound, known)
     }
 
-    fn edge_key(&self, node: NodeId, obs: Obs, merged: &Merged) -> EdgeKey {
+    fn edge_key(&self, node: NodeId, obs: Observation, merged: &Merged) -> EdgeKey {
         fn places<T, const N: usize>(items: &[Item<T>]) -> (SmallVec<[u8; N]>, u8)
         where
             [u8; N]: smallvec::Array<Item = u8>,
@@ -482,7 +482,7 @@ impl Table {
         }
     }
 
-    fn intern(&self, key: NodeKey, history: History) -> NodeId {
+    fn intern(&self, key: ProgramState, history: History) -> NodeId {
         let hash = FxBuildHasher.hash_one(&key);
         let mut by_key = self.by_key.lock().expect("node table");
         let bucket = by_key.entry(hash).or_default();

@@ -5,7 +5,7 @@ use std::time::Duration;
 use overtake_platform::environment;
 
 use super::context::Context;
-use super::observation::Obs;
+use super::observation::Observation;
 use super::operations::{Inner, Kind};
 use crate::runner::ProcessSetup;
 use crate::runner::live_client::{Input, LocalTime, Renewal, Reordering};
@@ -29,7 +29,7 @@ impl Inner {
     /// Sets the clock for an input. A timer fires no earlier than it is due.
     pub(crate) fn prepare(&mut self, input: &Input) {
         let fired = match input.obs {
-            Some(Obs::Fire(at)) => self.open().get(usize::from(at)).map(|op| &self.ops[*op].kind),
+            Some(Observation::Fire(at)) => self.open().get(usize::from(at)).map(|op| &self.ops[*op].kind),
             _ => None,
         };
         let due = if let Some(Kind::Timer(nanos)) = fired { nanos.div_ceil(MILLISECOND) } else { 0 };

@@ -14,14 +14,13 @@ use overtake_platform::sandbox;
 use overtake_platform::seeds::futures_select;
 use overtake_recipes::{Environment, FencedResource, Stale, Token};
 
-use super::observation::Obs;
+use super::observation::Observation;
 use super::operations::Task;
 use super::operations::{Inner, Kind};
 use super::zookeeper::SimZooKeeper;
 use super::{current, remote};
 use crate::fenced_write::Effect;
 use crate::names::{Text, many_ids, who};
-use crate::stores::deployment::ServerKind;
 
 /// A result travels from a process to the checker as the value of this mark.
 const RESULT: &str = "(result)";
@@ -115,7 +114,7 @@ impl Context {
     pub fn choose(&self, n: u8) -> impl Future<Output = u8> + use<> {
         let op = self.op(Kind::Choice(n));
         op.give(|obs| match obs {
-            Obs::Choice(_, value) => value,
+            Observation::Choice(_, value) => value,
             other => unreachable!("a choice answered with {other}"),
         })
     }
@@ -213,7 +212,7 @@ impl Environment for Context {
     type ZooKeeper = SimZooKeeper;
 
     fn zookeeper(&self) -> SimZooKeeper {
-        self.needs(ServerKind::ZooKeeper);
+        self.needs(&crate::zookeeper::KIND);
         SimZooKeeper::new(self.clone())
     }
 
@@ -270,8 +269,8 @@ impl FencedResource for SimResource {
         let effect = || Effect { session, path: Text::new(path), token: token.into() };
         let op = sandbox::wiped(|| self.ctx.op(Kind::Effect(effect())));
         op.give(|obs| match obs {
-            Obs::Written(_, true) => Ok(()),
-            Obs::Written(_, false) => Err(Stale),
+            Observation::Written(_, true) => Ok(()),
+            Observation::Written(_, false) => Err(Stale),
             other => unreachable!("a write answered with {other}"),
         })
     }
@@ -372,9 +371,9 @@ pub(crate) struct OpFuture {
 }
 
 impl Future for OpFuture {
-    type Output = Obs;
+    type Output = Observation;
 
-    fn poll(mut self: Pin<&mut Self>, cx: &mut TaskContext<'_>) -> Poll<Obs> {
+    fn poll(mut self: Pin<&mut Self>, cx: &mut TaskContext<'_>) -> Poll<Observation> {
         let id = self.id;
         let mut inner = self.inner.borrow_mut();
         inner.send(id);

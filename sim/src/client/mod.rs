@@ -1,15 +1,15 @@
 //! The interface that client code sees: the `Context`, its handles, and the operations behind them.
 
+pub mod addresses;
 pub(crate) mod clock;
 pub mod context;
 pub mod current;
+pub(crate) mod deployment;
 pub(crate) mod holders;
 pub mod learnt;
 pub mod observation;
 pub mod operations;
 pub(crate) mod output;
-pub(crate) mod real_servers;
-mod redis;
 pub(crate) mod remote;
 pub mod stores;
 pub mod uuids;

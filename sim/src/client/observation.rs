@@ -7,13 +7,12 @@ use smallvec::SmallVec;
 
 use crate::fenced_write::Effect;
 use crate::names::{Id, Text, VisitIds};
-use crate::stores::{Answer, Call};
 use crate::zookeeper::{Request, Response, WatchTable};
+use overtake_stores::server::{AnyReply, AnyRequest};
 
 /// An input to a client. Indices refer to the pending operations of its current node.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-#[doc(alias = "Observation")]
-pub enum Obs {
+pub enum Observation {
     /// The reply to the request at this index, or `None` if the client has cancelled it.
     Reply(u8, Option<Result<Response, ZkError>>),
     /// An event for the watches at these indices, with its path if that differs from the watch's.
@@ -27,11 +26,11 @@ pub enum Obs {
     /// The resource accepts or rejects the write at this index.
     Written(u8, bool),
     /// A store's reply to the call at this index, or `None` if the client has cancelled it.
-    Answer(u8, Option<Result<Answer, StoreError>>),
+    Answer(u8, Option<Result<AnyReply, StoreError>>),
     /// The client learns a new version of the hash ring.
     Ring(u16),
     /// An observation that wakes tasks, which are not polled until the next one arrives.
-    Unpolled(Box<Obs>),
+    Unpolled(Box<Observation>),
 }
 
 /// An event that a watch has received and the client has not read.
@@ -48,11 +47,11 @@ pub const IDLE_TIMER: u64 = u64::MAX;
 
 /// A pending operation of a client.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub enum OpView {
+pub enum Operation {
     /// A request in flight, and whether the client has dropped its future.
     Request(Request, bool),
     /// A result that the client has not read yet.
-    Ready(Obs),
+    Ready(Observation),
     /// A one-shot or persistent watch. Without a table it receives only session events.
     Watch(Option<WatchTable>, Text, SmallVec<[Unread; 1]>),
     /// A timer, with its duration in nanoseconds. In an untimed world this is 0, and it may fire at any moment.
@@ -64,73 +63,89 @@ pub enum OpView {
     /// A write in flight to the resource.
     Effect(Effect),
     /// A store call in flight, and whether the client has dropped its future.
-    Call(Call, bool),
+    Call(AnyRequest, bool),
     /// A point at which the call may be interrupted.
     Interrupt,
 }
 
-impl Obs {
+impl Operation {
+    /// Whether the world can complete it without a server.
+    pub(crate) fn is_local(&self) -> bool {
+        match self {
+            Self::Timer(nanos) => *nanos != IDLE_TIMER,
+            other => matches!(other, Self::Work(_) | Self::Choice(_) | Self::Effect(_) | Self::Interrupt),
+        }
+    }
+}
+
+impl Observation {
     /// The observation as a noun phrase, for diagnostics.
     pub(crate) fn describe(&self) -> String {
         match self {
-            Obs::Reply(_, Some(Ok(reply))) => format!("the reply `{reply}`"),
-            Obs::Answer(_, Some(Ok(reply))) => format!("the reply `{reply}`"),
-            Obs::Reply(_, Some(Err(error))) => format!("the error `{error}`"),
-            Obs::Answer(_, Some(Err(error))) => format!("the error `{error}`"),
-            Obs::Reply(_, None) | Obs::Answer(_, None) => "the reply to a cancelled request".into(),
-            Obs::Event(..) | Obs::Choice(..) => format!("the {self}"),
-            Obs::Session(state) => format!("the session event {state:?}"),
-            Obs::Fire(_) => "the end of a timer, a pause or a `work` step".into(),
-            Obs::Written(_, true) => "an accepted write".into(),
-            Obs::Written(_, false) => "a rejected write".into(),
-            Obs::Ring(_) => "a change of the hash ring".into(),
-            Obs::Unpolled(obs) => obs.describe(),
+            Observation::Reply(_, Some(Ok(reply))) => format!("the reply `{reply}`"),
+            Observation::Answer(_, Some(Ok(reply))) => format!("the reply `{reply}`"),
+            Observation::Reply(_, Some(Err(error))) => format!("the error `{error}`"),
+            Observation::Answer(_, Some(Err(error))) => format!("the error `{error}`"),
+            Observation::Reply(_, None) | Observation::Answer(_, None) => "the reply to a cancelled request".into(),
+            Observation::Event(..) | Observation::Choice(..) => format!("the {self}"),
+            Observation::Session(state) => format!("the session event {state:?}"),
+            Observation::Fire(_) => "the end of a timer, a pause or a `work` step".into(),
+            Observation::Written(_, true) => "an accepted write".into(),
+            Observation::Written(_, false) => "a rejected write".into(),
+            Observation::Ring(_) => "a change of the hash ring".into(),
+            Observation::Unpolled(obs) => obs.describe(),
         }
     }
 
     /// The indices of the operations that the observation concerns.
     pub(crate) fn places(&self) -> &[u8] {
         match self {
-            Obs::Reply(at, _) | Obs::Answer(at, _) | Obs::Fire(at) | Obs::Choice(at, _) | Obs::Written(at, _) => {
-                std::slice::from_ref(at)
-            }
-            Obs::Event(places, ..) => places,
-            Obs::Session(_) | Obs::Ring(_) => &[],
-            Obs::Unpolled(obs) => obs.places(),
+            Observation::Reply(at, _)
+            | Observation::Answer(at, _)
+            | Observation::Fire(at)
+            | Observation::Choice(at, _)
+            | Observation::Written(at, _) => std::slice::from_ref(at),
+            Observation::Event(places, ..) => places,
+            Observation::Session(_) | Observation::Ring(_) => &[],
+            Observation::Unpolled(obs) => obs.places(),
         }
     }
 
     /// Maps the operation indices, or returns `None` if one has no image.
     pub(crate) fn moved(mut self, to: impl Fn(u8) -> Option<u8>) -> Option<Self> {
         match &mut self {
-            Obs::Reply(at, _) | Obs::Answer(at, _) | Obs::Fire(at) | Obs::Choice(at, _) | Obs::Written(at, _) => {
+            Observation::Reply(at, _)
+            | Observation::Answer(at, _)
+            | Observation::Fire(at)
+            | Observation::Choice(at, _)
+            | Observation::Written(at, _) => {
                 *at = to(*at)?;
             }
-            Obs::Event(places, ..) => *places = places.iter().map(|at| to(*at)).collect::<Option<_>>()?,
-            Obs::Session(_) | Obs::Ring(_) | Obs::Unpolled(_) => {}
+            Observation::Event(places, ..) => *places = places.iter().map(|at| to(*at)).collect::<Option<_>>()?,
+            Observation::Session(_) | Observation::Ring(_) | Observation::Unpolled(_) => {}
         }
         Some(self)
     }
 }
 
-impl VisitIds for Obs {
+impl VisitIds for Observation {
     fn names(&mut self, visit: &mut dyn FnMut(Id<'_>)) {
         match self {
-            Obs::Unpolled(obs) => obs.names(visit),
-            Obs::Reply(_, Some(Ok(response))) => response.names(visit),
-            Obs::Event(_, _, path) => path.names(visit),
-            Obs::Answer(_, Some(Ok(answer))) => answer.names(visit),
+            Observation::Unpolled(obs) => obs.names(visit),
+            Observation::Reply(_, Some(Ok(response))) => response.names(visit),
+            Observation::Event(_, _, path) => path.names(visit),
+            Observation::Answer(_, Some(Ok(answer))) => answer.names(visit),
             _ => {}
         }
     }
 }
 
-impl VisitIds for OpView {
+impl VisitIds for Operation {
     fn names(&mut self, visit: &mut dyn FnMut(Id<'_>)) {
         match self {
-            OpView::Request(request, _) => request.names(visit),
-            OpView::Ready(obs) => obs.names(visit),
-            OpView::Watch(_, path, unread) => {
+            Operation::Request(request, _) => request.names(visit),
+            Operation::Ready(obs) => obs.names(visit),
+            Operation::Watch(_, path, unread) => {
                 path.names(visit);
                 for event in unread {
                     if let Unread::Node(_, path) = event {
@@ -138,32 +153,32 @@ impl VisitIds for OpView {
                     }
                 }
             }
-            OpView::Effect(effect) => effect.names(visit),
-            OpView::Call(call, _) => call.names(visit),
-            OpView::Timer(_) | OpView::Work(_) | OpView::Choice(_) | OpView::Interrupt => {}
+            Operation::Effect(effect) => effect.names(visit),
+            Operation::Call(call, _) => call.names(visit),
+            Operation::Timer(_) | Operation::Work(_) | Operation::Choice(_) | Operation::Interrupt => {}
         }
     }
 }
 
 /// The short form, for messages and step names.
-impl fmt::Display for Obs {
+impl fmt::Display for Observation {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Obs::Reply(_, None) => write!(f, "an answer nobody waits for"),
-            Obs::Reply(_, Some(Ok(response))) => write!(f, "reply {response}"),
-            Obs::Reply(_, Some(Err(error))) => write!(f, "reply {error}"),
-            Obs::Event(_, kind, Some(path)) => write!(f, "event {kind:?} {}", path.short()),
-            Obs::Event(_, kind, None) => write!(f, "event {kind:?}"),
-            Obs::Session(state) => write!(f, "{state:?}"),
-            Obs::Fire(_) => write!(f, "the end of a wait of its own"),
-            Obs::Choice(_, value) => write!(f, "choice {value}"),
-            Obs::Answer(_, None) => write!(f, "an answer nobody waits for"),
-            Obs::Answer(_, Some(Ok(answer))) => write!(f, "answer {answer}"),
-            Obs::Answer(_, Some(Err(error))) => write!(f, "answer: {error}"),
-            Obs::Ring(version) => write!(f, "news of ring {version}"),
-            Obs::Unpolled(obs) => write!(f, "{obs} (not yet polled)"),
-            Obs::Written(_, true) => write!(f, "the resource took the write"),
-            Obs::Written(_, false) => write!(f, "the resource refused the write"),
+            Observation::Reply(_, None) => write!(f, "an answer nobody waits for"),
+            Observation::Reply(_, Some(Ok(response))) => write!(f, "reply {response}"),
+            Observation::Reply(_, Some(Err(error))) => write!(f, "reply {error}"),
+            Observation::Event(_, kind, Some(path)) => write!(f, "event {kind:?} {}", path.short()),
+            Observation::Event(_, kind, None) => write!(f, "event {kind:?}"),
+            Observation::Session(state) => write!(f, "{state:?}"),
+            Observation::Fire(_) => write!(f, "the end of a wait of its own"),
+            Observation::Choice(_, value) => write!(f, "choice {value}"),
+            Observation::Answer(_, None) => write!(f, "an answer nobody waits for"),
+            Observation::Answer(_, Some(Ok(answer))) => write!(f, "answer {answer}"),
+            Observation::Answer(_, Some(Err(error))) => write!(f, "answer: {error}"),
+            Observation::Ring(version) => write!(f, "news of ring {version}"),
+            Observation::Unpolled(obs) => write!(f, "{obs} (not yet polled)"),
+            Observation::Written(_, true) => write!(f, "the resource took the write"),
+            Observation::Written(_, false) => write!(f, "the resource refused the write"),
         }
     }
 }

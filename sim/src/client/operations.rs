@@ -10,20 +10,21 @@ use overtake_platform::sandbox;
 use overtake_recipes::{SessionState, ZkError};
 use smallvec::SmallVec;
 
+use super::addresses::Addresses;
 use super::clock::{self, SharedClock};
+use super::deployment::Deployment;
 use super::learnt::Learnt;
-use super::observation::{Obs, OpView, Unread};
+use super::observation::{Observation, Operation, Unread};
 use super::output::Output;
-use super::real_servers::RealServers;
 use super::remote::Link;
 use super::uuids;
 use crate::fenced_write::Effect;
 use crate::names::{OwnerId, Text};
 use crate::runner::ProcessSetup;
-use crate::stores::deployment::Deployment;
-use crate::stores::{Call, HashTable};
 use crate::time::duration::MILLISECOND;
 use crate::zookeeper::{Request, Response, WatchTable};
+use overtake_stores::HashTable;
+use overtake_stores::server::AnyRequest;
 
 /// The future of a task. Only the main task returns a result.
 pub(crate) type Code = dyn Future<Output = Option<Result<(), String>>>;
@@ -47,14 +48,14 @@ pub(crate) enum Kind {
     Choice(u8),
     Interrupt,
     Effect(Effect),
-    Call(Call),
+    Call(AnyRequest),
 }
 
 #[derive(Debug)]
 pub(crate) struct OpState {
     pub kind: Kind,
     /// The result, from its arrival until it is read.
-    pub ready: Option<Obs>,
+    pub ready: Option<Observation>,
     /// The watch that the reply registered.
     pub watch: Option<usize>,
     /// For watches: events not yet read.
@@ -138,7 +139,7 @@ pub(crate) struct Inner {
     /// The lines that a hosted client has logged since the last observation.
     pub logged: Vec<String>,
     /// The server addresses, if the client runs against real servers instead of a world.
-    pub real: Option<RealServers>,
+    pub real: Option<Addresses>,
     /// Set if the client is a closure in a process of its own.
     pub link: Option<Box<Link>>,
 }
@@ -183,8 +184,8 @@ impl Inner {
             // Without a scheduler, local operations complete immediately.
             match op.kind {
                 Kind::Work(_) | Kind::Timer(_) | Kind::Choice(_) if self.link.is_some() => {}
-                Kind::Work(_) | Kind::Timer(_) => op.ends(Obs::Fire(0)),
-                Kind::Choice(_) => op.ends(Obs::Choice(0, 0)),
+                Kind::Work(_) | Kind::Timer(_) => op.ends(Observation::Fire(0)),
+                Kind::Choice(_) => op.ends(Observation::Choice(0, 0)),
                 Kind::Interrupt => {}
                 _ => Refusal::unsupported(
                     "the handles of the `Context` reach only simulated servers",
@@ -208,7 +209,7 @@ impl Inner {
         self.made += 1;
         if self.dead && matches!(&op.kind, Kind::Request(request) if *request != Request::OpenSession) {
             // An expired handle fails the request locally.
-            op.ready = Some(Obs::Reply(0, Some(Err(ZkError::SessionExpired))));
+            op.ready = Some(Observation::Reply(0, Some(Err(ZkError::SessionExpired))));
             op.answered = true;
             return;
         }
@@ -247,7 +248,7 @@ impl Inner {
         for id in self.open() {
             let op = &mut self.ops[id];
             if matches!(op.kind, Kind::Request(_)) && !op.answered {
-                op.ends(Obs::Reply(0, Some(Err(error))));
+                op.ends(Observation::Reply(0, Some(Err(error))));
             }
         }
     }
@@ -265,26 +266,26 @@ impl Inner {
     }
 
     /// Whether the observation's indices are in range. A nondeterministic client may have diverged from its history.
-    pub(crate) fn waits_for(&self, obs: &Obs) -> bool {
+    pub(crate) fn waits_for(&self, obs: &Observation) -> bool {
         let open = self.ops.iter().filter(|op| op.is_open()).count();
         obs.places().iter().all(|at| usize::from(*at) < open)
     }
 
-    pub(crate) fn observe(&mut self, obs: &Obs) {
+    pub(crate) fn observe(&mut self, obs: &Observation) {
         let open = self.open();
         match obs {
-            Obs::Reply(pos, result) => {
+            Observation::Reply(pos, result) => {
                 let id = open[*pos as usize];
                 self.ops[id].answered = true;
                 let Some(result) = result else { return };
                 self.answer(id, result);
-                self.ops[id].ends(Obs::Reply(0, Some(result.clone())));
+                self.ops[id].ends(Observation::Reply(0, Some(result.clone())));
                 if result.is_ok() && matches!(self.ops[id].kind, Kind::Request(Request::CloseSession)) {
                     // The server ignores requests that were sent after the close.
                     self.fail_requests(ZkError::SessionExpired);
                 }
             }
-            Obs::Event(positions, kind, path) => {
+            Observation::Event(positions, kind, path) => {
                 self.since = 0;
                 for pos in positions {
                     let op = &mut self.ops[open[*pos as usize]];
@@ -294,17 +295,17 @@ impl Inner {
                     }
                 }
             }
-            Obs::Session(state) => self.session_changed(*state),
-            Obs::Answer(pos, result) => {
+            Observation::Session(state) => self.session_changed(*state),
+            Observation::Answer(pos, result) => {
                 let op = &mut self.ops[open[*pos as usize]];
                 op.answered = true;
                 if result.is_some() {
-                    op.ends(Obs::Answer(0, result.clone()));
+                    op.ends(Observation::Answer(0, result.clone()));
                 }
             }
-            Obs::Ring(version) => self.ring = *version,
-            Obs::Unpolled(obs) => self.observe(obs),
-            Obs::Fire(pos) | Obs::Choice(pos, _) | Obs::Written(pos, _) => {
+            Observation::Ring(version) => self.ring = *version,
+            Observation::Unpolled(obs) => self.observe(obs),
+            Observation::Fire(pos) | Observation::Choice(pos, _) | Observation::Written(pos, _) => {
                 self.ops[open[*pos as usize]].ends(obs.clone());
             }
         }
@@ -377,7 +378,7 @@ impl OpState {
     }
 
     /// Completes the operation and wakes its task.
-    pub(crate) fn ends(&mut self, answer: Obs) {
+    pub(crate) fn ends(&mut self, answer: Observation) {
         self.answered = true;
         self.ready = Some(answer);
         self.wake();
@@ -396,7 +397,7 @@ impl OpState {
     }
 
     /// Takes the result, or registers the waker if there is none yet.
-    pub(crate) fn take_or_wait(&mut self, cx: &mut Context<'_>) -> Option<Obs> {
+    pub(crate) fn take_or_wait(&mut self, cx: &mut Context<'_>) -> Option<Observation> {
         let ready = self.ready.take();
         if ready.is_none() {
             self.wait(cx);
@@ -412,18 +413,18 @@ impl OpState {
     }
 
     /// The operation as it appears in a node's key.
-    pub(crate) fn view(&self, timed: bool) -> OpView {
+    pub(crate) fn view(&self, timed: bool) -> Operation {
         match &self.kind {
-            Kind::Request(request) if !self.answered => OpView::Request(request.clone(), self.dropped),
-            Kind::Call(call) if !self.answered => OpView::Call(call.clone(), self.dropped),
-            Kind::Watch(table, path) => OpView::Watch(*table, *path, self.unread.iter().copied().collect()),
+            Kind::Request(request) if !self.answered => Operation::Request(request.clone(), self.dropped),
+            Kind::Call(call) if !self.answered => Operation::Call(call.clone(), self.dropped),
+            Kind::Watch(table, path) => Operation::Watch(*table, *path, self.unread.iter().copied().collect()),
             kind => match (&self.ready, kind) {
-                (Some(ready), _) => OpView::Ready(ready.clone()),
-                (None, Kind::Timer(nanos)) => OpView::Timer(if timed { *nanos } else { 0 }),
-                (None, Kind::Work(label)) => OpView::Work(label),
-                (None, Kind::Choice(n)) => OpView::Choice(*n),
-                (None, Kind::Effect(effect)) => OpView::Effect(*effect),
-                (None, _) => OpView::Interrupt,
+                (Some(ready), _) => Operation::Ready(ready.clone()),
+                (None, Kind::Timer(nanos)) => Operation::Timer(if timed { *nanos } else { 0 }),
+                (None, Kind::Work(label)) => Operation::Work(label),
+                (None, Kind::Choice(n)) => Operation::Choice(*n),
+                (None, Kind::Effect(effect)) => Operation::Effect(*effect),
+                (None, _) => Operation::Interrupt,
             },
         }
     }

@@ -6,10 +6,10 @@ use std::collections::BTreeMap;
 use std::rc::Rc;
 use std::time::Duration;
 
+use super::addresses::Addresses;
 use super::context::Context;
-use super::observation::Obs;
+use super::observation::Observation;
 use super::operations::{Inner, Kind};
-use super::real_servers::RealServers;
 
 /// A step of the client that is not a request to a server.
 #[derive(Clone, Copy, Debug)]
@@ -49,7 +49,7 @@ impl std::fmt::Debug for Link {
     }
 }
 
-impl RealServers {
+impl Addresses {
     /// Like [`host`](Self::host), but marks and steps go to `remote`.
     #[doc(hidden)]
     pub fn remote_host(self, remote: impl Remote + 'static) -> Context {
@@ -72,7 +72,7 @@ pub(super) fn relay(shared: &Rc<RefCell<Inner>>, id: usize) {
     let shared = shared.clone();
     let complete = move |chosen| {
         let op = &mut shared.borrow_mut().ops[id];
-        op.ends(if matches!(op.kind, Kind::Choice(_)) { Obs::Choice(0, chosen) } else { Obs::Fire(0) });
+        op.ends(if matches!(op.kind, Kind::Choice(_)) { Observation::Choice(0, chosen) } else { Observation::Fire(0) });
         op.waker.take().into_iter().for_each(std::task::Waker::wake);
     };
     link.steps.insert(id, link.remote.start(step, Box::new(complete)));

@@ -12,22 +12,69 @@ use overtake_recipes::client::stores::{Node, dht, documents, messages};
 use overtake_recipes::{DataEnvironment, StoreError};
 
 use super::context::{Context, Give as _, OpFuture};
-use super::observation::Obs;
+use super::observation::Observation;
 use super::operations::Kind;
 use crate::names::Text;
-use crate::stores::deployment::{Endpoint, ServerKind};
-use crate::stores::{Answer, Call, inside, outside};
+use crate::zookeeper;
+use overtake_stores::server::{AnyReply, AnyRequest, Kind as ServerKind, Server};
+use overtake_stores::{Documents, HashTable, Queues, Search, inside, memcached, mongodb, outside, queues, search};
 
-type ToAnswer = fn(Obs) -> Result<Answer, StoreError>;
+type ToAnswer = fn(Observation) -> Result<AnyReply, StoreError>;
 
+fn reply_of<S: Server>(answer: Result<AnyReply, StoreError>) -> Result<S::Reply, StoreError> {
+    Ok(answer?.into_of::<S>().expect("a call is answered by the server that it went to"))
+}
+
+/// The methods that apply to every kind of server.
+#[doc(hidden)]
 impl Context {
     /// Ends the check if the world does not have this kind of server.
-    pub(crate) fn needs(&self, kind: ServerKind) {
+    pub(crate) fn needs(&self, kind: &ServerKind) {
         if !self.inner.borrow().deployment.has(kind) {
             kind.missing().raise();
         }
     }
 
+    /// The number of servers of this kind in the world.
+    pub fn instances(&self, kind: &ServerKind) -> usize {
+        self.inner.borrow().deployment.instances(kind)
+    }
+
+    /// Whether a replica can take over.
+    pub fn has_replica(&self, kind: &ServerKind) -> bool {
+        self.inner.borrow().deployment.has_replica(kind)
+    }
+
+    /// The address of the server with this index, to pass to a client library.
+    pub fn address(&self, kind: &ServerKind, index: usize) -> String {
+        if let Some(real) = &self.inner.borrow().real {
+            let address = real.of(kind).get(index);
+            return address.unwrap_or_else(|| panic!("the address of a {} server is given", kind.title)).clone();
+        }
+        self.needs(kind);
+        kind.endpoint().address(index)
+    }
+
+    /// The addresses of all servers of this kind.
+    pub fn addresses(&self, kind: &ServerKind) -> Vec<String> {
+        if let Some(real) = &self.inner.borrow().real {
+            return real.of(kind).to_vec();
+        }
+        self.needs(kind);
+        (0..self.instances(kind)).map(|index| kind.endpoint().address(index)).collect()
+    }
+
+    /// Sends a request on the first poll. A wire protocol calls this on behalf of a client library.
+    pub fn request<S: Server>(
+        &self,
+        request: S::Request,
+    ) -> impl Future<Output = Result<S::Reply, StoreError>> + use<S> {
+        self.needs(S::KIND);
+        self.call(|| AnyRequest::new::<S>(request)).give(reply_of::<S>)
+    }
+}
+
+impl Context {
     /// Whether the search chooses the first branch of each `select!`, because the client depends on it.
     pub fn chooses_starts(&self) -> bool {
         self.inner.borrow().starts
@@ -41,29 +88,19 @@ impl Context {
         self.inner.borrow().timed
     }
 
-    /// The number of servers that the world has at this endpoint.
-    #[doc(hidden)]
-    pub fn servers_at(&self, endpoint: &Endpoint) -> usize {
-        self.inner.borrow().deployment.count(endpoint.kind)
-    }
-
     /// Whether the world has ZooKeeper.
     pub fn has_zookeeper(&self) -> bool {
-        self.inner.borrow().deployment.has(ServerKind::ZooKeeper)
+        self.inner.borrow().deployment.has(&zookeeper::KIND)
     }
 
     /// The ZooKeeper address to pass to a client library.
     pub fn zookeeper_address(&self) -> String {
-        if let Some(real) = &self.inner.borrow().real {
-            return real.zookeeper.clone().expect("the address of a ZooKeeper is given");
-        }
-        self.needs(ServerKind::ZooKeeper);
-        Endpoint::ZOOKEEPER.address(0)
+        self.address(&zookeeper::KIND, 0)
     }
 
     /// Whether the world has a document store.
     pub fn has_documents(&self) -> bool {
-        self.inner.borrow().deployment.has(ServerKind::Documents)
+        self.inner.borrow().deployment.has(&mongodb::KIND)
     }
 
     /// Whether a store call may be sent again because its reply was lost.
@@ -80,37 +117,29 @@ impl Context {
     /// Whether the document store has a replica.
     #[doc(hidden)]
     pub fn has_document_replica(&self) -> bool {
-        self.inner.borrow().deployment.document_replica
+        self.has_replica(&mongodb::KIND)
     }
 
     /// The MongoDB URL to pass to a client library.
     pub fn mongodb_url(&self) -> String {
-        if let Some(real) = &self.inner.borrow().real {
-            return real.mongodb.clone().expect("the address of a MongoDB server is given");
-        }
-        self.needs(ServerKind::Documents);
-        format!("mongodb://{}/?directConnection=true", Endpoint::MONGODB.address(0))
+        self.address(&mongodb::KIND, 0)
     }
 
     /// The number of nodes in the key-value store.
     pub fn hash_table_nodes(&self) -> usize {
-        self.inner.borrow().deployment.count(ServerKind::HashTable)
+        self.instances(&memcached::KIND)
     }
 
     /// The addresses of the key-value store's nodes, to pass to a memcached client library.
     pub fn memcached_addresses(&self) -> Vec<String> {
-        if let Some(real) = &self.inner.borrow().real {
-            return real.memcached.clone();
-        }
-        self.needs(ServerKind::HashTable);
-        (0..self.hash_table_nodes()).map(|node| Endpoint::MEMCACHED.address(node)).collect()
+        self.addresses(&memcached::KIND)
     }
 
     /// Sends the call on the first poll. Dropping the future afterwards discards the reply but not the call.
-    pub(super) fn call(&self, call: impl FnOnce() -> Call) -> Map<OpFuture, ToAnswer> {
+    fn call(&self, call: impl FnOnce() -> AnyRequest) -> Map<OpFuture, ToAnswer> {
         let op = sandbox::wiped(|| self.op(Kind::Call(call())));
         op.map(|obs| match obs {
-            Obs::Answer(_, Some(result)) => result,
+            Observation::Answer(_, Some(result)) => result,
             other => unreachable!("a call answered with {other}"),
         })
     }
@@ -123,22 +152,22 @@ impl DataEnvironment for Context {
     type Search = SimSearch;
 
     fn hash_table(&self) -> SimHashTable {
-        self.needs(ServerKind::HashTable);
+        self.needs(&memcached::KIND);
         SimHashTable { ctx: self.clone() }
     }
 
     fn documents(&self) -> SimDocuments {
-        self.needs(ServerKind::Documents);
+        self.needs(&mongodb::KIND);
         SimDocuments { ctx: self.clone() }
     }
 
     fn queues(&self) -> SimQueues {
-        self.needs(ServerKind::Queues);
+        self.needs(&queues::KIND);
         SimQueues { ctx: self.clone() }
     }
 
     fn search(&self) -> SimSearch {
-        self.needs(ServerKind::Search);
+        self.needs(&search::KIND);
         SimSearch { ctx: self.clone() }
     }
 }
@@ -178,17 +207,14 @@ handle!(
 
 impl store::HashTableClient for SimHashTable {
     fn request(&self, request: dht::Request) -> impl Future<Output = Result<dht::Response, StoreError>> {
-        let call = self.ctx.call(|| Call::HashTable(inside(request)));
-        call.give(|answer| match answer? {
-            Answer::HashTable(response) => Ok(outside(response)),
-            other => unreachable!("a node of the hash table answered with {other}"),
-        })
+        let call = self.ctx.call(|| AnyRequest::new::<HashTable>(inside(request)));
+        call.give(|answer| reply_of::<HashTable>(answer).map(outside))
     }
 
     fn owner(&self, key: &str) -> Node {
         sandbox::wiped(|| {
             let inner = self.ctx.inner.borrow();
-            let table = inner.table.as_ref().unwrap_or_else(|| ServerKind::HashTable.missing().raise());
+            let table = inner.table.as_ref().unwrap_or_else(|| memcached::KIND.missing().raise());
             table.owner(inner.ring, key)
         })
     }
@@ -196,11 +222,8 @@ impl store::HashTableClient for SimHashTable {
 
 impl store::DocumentsClient for SimDocuments {
     fn request(&self, request: documents::Request) -> impl Future<Output = Result<documents::Response, StoreError>> {
-        let call = self.ctx.call(|| Call::Documents(inside(request)));
-        call.give(|answer| match answer? {
-            Answer::Documents(response) => Ok(outside(response)),
-            other => unreachable!("the document store answered with {other}"),
-        })
+        let call = self.ctx.call(|| AnyRequest::new::<Documents>(inside(request)));
+        call.give(|answer| reply_of::<Documents>(answer).map(outside))
     }
 
     fn reserve_transaction(&self) -> u8 {
@@ -221,20 +244,14 @@ impl store::DocumentsClient for SimDocuments {
 
 impl store::QueuesClient for SimQueues {
     fn request(&self, request: messages::Request) -> impl Future<Output = Result<messages::Response, StoreError>> {
-        let call = self.ctx.call(|| Call::Queues(inside(request)));
-        call.give(|answer| match answer? {
-            Answer::Queues(response) => Ok(outside(response)),
-            other => unreachable!("the queues answered with {other}"),
-        })
+        let call = self.ctx.call(|| AnyRequest::new::<Queues>(inside(request)));
+        call.give(|answer| reply_of::<Queues>(answer).map(outside))
     }
 }
 
 impl store::SearchClient for SimSearch {
     fn query(&self, text: &str) -> impl Future<Output = Result<String, StoreError>> {
-        let call = self.ctx.call(|| Call::Search(Text::new(text)));
-        call.give(|answer| match answer? {
-            Answer::Search(results) => Ok(results.full()),
-            other => unreachable!("the search endpoint answered with {other}"),
-        })
+        let call = self.ctx.call(|| AnyRequest::new::<Search>(Text::new(text)));
+        call.give(|answer| reply_of::<Search>(answer).map(|results| results.full()))
     }
 }

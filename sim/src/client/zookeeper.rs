@@ -10,7 +10,7 @@ use overtake_recipes::client::zookeeper::{AddWatchMode, CreateMode, Op, OpResult
 use overtake_recipes::{Watch, ZkError, ZooKeeper};
 
 use super::context::{Context, Give as _, OpFuture};
-use super::observation::{Obs, Unread};
+use super::observation::{Observation, Unread};
 use super::operations::{Kind, OpState};
 use crate::names::{Text, shown_session};
 use crate::zookeeper::{Request, Response, Stat as WireStat, Write};
@@ -75,7 +75,7 @@ impl Future for Call {
         let mut inner = self.op.inner.borrow_mut();
         inner.send(id);
         let Some(obs) = inner.ops[id].take_or_wait(cx) else { return Poll::Pending };
-        let Obs::Reply(_, Some(result)) = obs else { unreachable!("a request answered with something else") };
+        let Observation::Reply(_, Some(result)) = obs else { unreachable!("a request answered with something else") };
         let watch = inner.ops[id].watch;
         drop(inner);
         self.op.done = true;

@@ -9,7 +9,7 @@ use overtake_platform::{sandbox, watchdog};
 use super::executor::Execution;
 use super::hosted::{HostedRunner, entropy};
 use super::{ProgramError, RunReport, RunRequest};
-use crate::client::observation::{IDLE_TIMER, Obs, OpView};
+use crate::client::observation::{IDLE_TIMER, Observation, Operation};
 
 /// Those releases did not fire a timer that had no visible effect this many times in a row.
 const SILENT_FIRINGS: usize = 3;
@@ -45,15 +45,15 @@ fn attempt(runner: &HostedRunner, request: &RunRequest<'_>) -> Result<RunReport,
 }
 
 fn disable_silent_timer(execution: &mut Execution<'_>, report: &mut RunReport) -> Result<(), ProgramError> {
-    let is_timer = |op: &OpView| matches!(op, OpView::Timer(_));
+    let is_timer = |op: &Operation| matches!(op, Operation::Timer(_));
     let Some(timer) = report.key.ops.iter().position(is_timer) else { return Ok(()) };
     for _ in 0..SILENT_FIRINGS {
-        execution.inner.borrow_mut().observe(&Obs::Fire(timer as u8));
+        execution.inner.borrow_mut().observe(&Observation::Fire(timer as u8));
         execution.run_until_quiescent()?;
         if execution.report().key.seen() != report.key.seen() {
             return Ok(());
         }
     }
-    report.key.ops.iter_mut().filter(|op| is_timer(op)).for_each(|timer| *timer = OpView::Timer(IDLE_TIMER));
+    report.key.ops.iter_mut().filter(|op| is_timer(op)).for_each(|timer| *timer = Operation::Timer(IDLE_TIMER));
     Ok(())
 }

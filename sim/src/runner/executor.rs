@@ -12,11 +12,11 @@ use overtake_platform::refusal::Cause;
 use overtake_platform::{Refusal, sandbox};
 
 use super::snapshot::{self, Image, Known};
-use super::state::{NodeKey, Outcome, Unpolled};
+use super::state::{Outcome, ProgramState, Unpolled};
 use super::{Identity, ProgramError, RunReport, RunRequest, wakers};
 use crate::client::clock::SharedClock;
 use crate::client::context::Context;
-use crate::client::observation::Obs;
+use crate::client::observation::Observation;
 use crate::client::operations::{Code, Inner, Kind, Task};
 use crate::client::output::SharedOutput;
 use crate::names::{PER_CLIENT, who};
@@ -58,7 +58,7 @@ impl<'a> Execution<'a> {
                 session: if program.starts_connected() { who(spec.slot, spec.born.into()) } else { 0 },
                 ring: hash_table.map_or(0, |table| table.ring_version()),
                 table: hash_table.cloned(),
-                deployment: program.deployment,
+                deployment: program.deployment.clone(),
                 starts: program.learnt.starts() && spec.wall_offset.is_none(),
                 drawn: usize::from(spec.born - 1) * IDS_PER_INCARNATION,
                 ids_end: match spec.restarts {
@@ -85,7 +85,7 @@ impl<'a> Execution<'a> {
             if at + 1 == observations.len() {
                 pending = sandbox::outside(|| self.inner.borrow().open_by_making());
             }
-            if matches!(obs, Obs::Unpolled(_)) {
+            if matches!(obs, Observation::Unpolled(_)) {
                 continue;
             }
             self.react()?;
@@ -124,7 +124,7 @@ impl<'a> Execution<'a> {
         self.run_until_quiescent()
     }
 
-    pub fn deliver(&self, obs: &Obs) -> Result<(), ProgramError> {
+    pub fn deliver(&self, obs: &Observation) -> Result<(), ProgramError> {
         if !self.inner.borrow().waits_for(obs) {
             return Err(ProgramError::NotDeterministic {
                 program: self.name(),
@@ -236,13 +236,13 @@ impl<'a> Execution<'a> {
         })
     }
 
-    fn key(&self, inner: &Inner, open: &[usize]) -> NodeKey {
+    fn key(&self, inner: &Inner, open: &[usize]) -> ProgramState {
         let spec = self.request.spec;
         let ended = self.tasks.iter().all(Option::is_none);
         let is_model = self.identity == Identity::Snapshot;
         let memory = if is_model && spec.takes_snapshot() && !ended { self.snapshot(inner, open) } else { None };
         let needs_history = memory.is_none() && !ended && (spec.needs_identity || !is_model);
-        NodeKey {
+        ProgramState {
             program: spec.program,
             slot: if spec.naming.literal_owners { spec.slot as u16 } else { 0 },
             born: spec.born,
@@ -260,6 +260,7 @@ impl<'a> Execution<'a> {
             unpolled: Unpolled(!wakers::woken().is_empty()),
             output: SharedOutput::new(&inner.output, inner.slot, self.outcome.is_some(), !spec.naming.literal_numbers),
             since: if spec.naming.count_requests { inner.since.min(15) } else { 0 },
+            view: Default::default(),
         }
     }
 

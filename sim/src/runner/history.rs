@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use crate::client::observation::Obs;
+use crate::client::observation::Observation;
 use crate::names::{FIRST_SEQ, FIRST_ZXID};
 use crate::names::{Id, PER_CLIENT, VisitIds, slot_of, who};
 
@@ -29,7 +29,7 @@ pub struct Naming {
 /// A history that leads to a node, with concrete ids.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct History {
-    pub observations: Vec<Obs>,
+    pub observations: Vec<Observation>,
     /// The concrete values of the node's ids, by rank.
     pub seq: Vec<i64>,
     pub zxid: Vec<i64>,
@@ -63,7 +63,7 @@ impl Met {
 impl History {
     /// The last observation, for diagnostics.
     pub fn describe_last(&self) -> String {
-        self.observations.last().map_or("its start".into(), Obs::describe)
+        self.observations.last().map_or("its start".into(), Observation::describe)
     }
 
     /// Retains only the node's ids at these indices.
@@ -74,7 +74,7 @@ impl History {
     }
 
     /// Appends an observation.
-    pub fn push(&mut self, mut obs: Obs) {
+    pub fn push(&mut self, mut obs: Observation) {
         obs.names(&mut |name| match name {
             Id::Sequence(v) => drop(self.met.seq.insert(i64::from(*v))),
             Id::Zxid(v) if *v != 0 => drop(self.met.zxid.insert(i64::from(*v))),
@@ -143,8 +143,8 @@ impl History {
     pub fn reordered(&self, variant: u16) -> Self {
         let mut to = self.clone();
         for obs in &mut to.observations {
-            let obs = if let Obs::Unpolled(obs) = obs { &mut **obs } else { obs };
-            if let Obs::Reply(_, Some(Ok(response))) = obs {
+            let obs = if let Observation::Unpolled(obs) = obs { &mut **obs } else { obs };
+            if let Observation::Reply(_, Some(Ok(response))) = obs {
                 response.reorder_children(variant as u8 + 1);
             }
         }

@@ -1,7 +1,7 @@
 //! A client under the shared clock, which stays alive between inputs.
 
 use super::{ProgramError, RunReport};
-use crate::client::observation::Obs;
+use crate::client::observation::Observation;
 
 /// A departure from the order in which the client's runtime would handle what is ready. It lasts for one input.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -30,7 +30,7 @@ impl Reordering {
 #[non_exhaustive]
 pub struct Input {
     /// The observation. The first input has none, and starts the client.
-    pub obs: Option<Obs>,
+    pub obs: Option<Observation>,
     /// The client's clock is first advanced to this many milliseconds after its start.
     pub at: u64,
     /// The order in which it handles the observation.

@@ -27,7 +27,7 @@ pub(crate) mod program;
 mod report;
 mod request;
 mod scripted;
-mod snapshot;
+pub(crate) mod snapshot;
 pub(crate) mod state;
 mod wakers;
 

@@ -14,7 +14,7 @@ use super::executor::Execution;
 use super::history::History;
 use super::hosted::{HostedRunner, entropy};
 use super::{Allowance, Input, LiveClient, Program, ProgramError, RunReport, RunRequest, RunSpec};
-use crate::stores::HashTable;
+use overtake_stores::HashTable;
 
 type Batch = (Vec<Input>, usize);
 type Reports = (Vec<RunReport>, Option<ProgramError>);

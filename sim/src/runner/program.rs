@@ -13,9 +13,9 @@ use super::model::ModelRunner;
 use super::process::ProcessRunner;
 use super::{Profile, ProgramError, Runner};
 use crate::client::context::Context;
+use crate::client::deployment::Deployment;
 use crate::client::learnt::{Learnt, Setup};
-use crate::stores::Stores;
-use crate::stores::deployment::{Deployment, ServerKind};
+use overtake_stores::server::ServerSet;
 
 /// How many streams of random numbers a process gets.
 const PROCESS_STREAMS: u64 = 2;
@@ -145,16 +145,17 @@ impl Program {
     }
 
     /// Declares that the world has no ZooKeeper.
-    pub fn without_zookeeper(self) -> Self {
-        Self { deployment: self.deployment.without(ServerKind::ZooKeeper), ..self }.unconnected()
+    pub fn without_zookeeper(mut self) -> Self {
+        self.deployment.lacks_zookeeper = true;
+        self.unconnected()
     }
 
     pub(crate) fn has_zookeeper(&self) -> bool {
-        self.deployment.has(ServerKind::ZooKeeper)
+        !self.deployment.lacks_zookeeper
     }
 
     /// Knows which stores there are, and whether calls to them may be sent again.
-    pub(crate) fn with_stores(mut self, stores: &Stores, repeats: bool, duplicates: bool) -> Self {
+    pub(crate) fn with_stores(mut self, stores: &ServerSet, repeats: bool, duplicates: bool) -> Self {
         self.deployment = self.deployment.with_stores(stores, repeats, duplicates);
         self
     }

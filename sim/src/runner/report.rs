@@ -6,13 +6,13 @@ use smallvec::SmallVec;
 use super::history::History;
 use super::live_client::LocalTime;
 use super::snapshot::Value;
-use super::state::NodeKey;
+use super::state::ProgramState;
 use crate::names::who;
 
 /// The state in which a run ended, with the concrete ids that the run used.
 #[derive(Clone, Debug, PartialEq)]
 pub struct RunReport {
-    pub(crate) key: NodeKey,
+    pub(crate) key: ProgramState,
     /// The positions, among the key's operations, of the requests sent since the last observation.
     pub(crate) sent: SmallVec<[u8; 2]>,
     /// How many local operations (timers, work, choices) were started since the last observation.
@@ -27,7 +27,7 @@ pub struct RunReport {
 }
 
 impl RunReport {
-    pub(super) fn new(key: NodeKey, sent: SmallVec<[u8; 2]>, made: u8) -> Self {
+    pub(super) fn new(key: ProgramState, sent: SmallVec<[u8; 2]>, made: u8) -> Self {
         Self {
             key,
             sent,

@@ -9,9 +9,9 @@ use overtake_platform::sandbox::Sandbox;
 
 use super::history::{History, Naming};
 use super::{Allowance, Program, ProgramError};
-use crate::client::observation::Obs;
+use crate::client::observation::Observation;
 use crate::client::operations::Disguise;
-use crate::stores::HashTable;
+use overtake_stores::HashTable;
 
 /// Which client runs, and under which conditions.
 #[derive(Clone, Copy, Debug)]
@@ -57,7 +57,7 @@ pub struct RunRequest<'a> {
 
 impl RunRequest<'_> {
     /// What the client observes, in order.
-    pub fn observations(&self) -> &[Obs] {
+    pub fn observations(&self) -> &[Observation] {
         &self.history.observations
     }
 

@@ -2,10 +2,11 @@
 
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-use super::state::{NodeKey, Outcome};
+use super::state::{Outcome, ProgramState};
 use super::{Profile, ProgramError, RunReport, RunRequest, Runner};
-use crate::client::observation::{Obs, OpView};
+use crate::client::observation::Operation;
 use crate::names::who;
+use crate::released::{Obs, OpView};
 
 /// What a scripted client does after a history.
 #[derive(Clone, Debug)]
@@ -44,18 +45,22 @@ impl<F: Fn(&[Obs]) -> Next + Send + Sync> Runner for ScriptedRunner<F> {
     fn run(&self, request: &RunRequest<'_>) -> Result<RunReport, ProgramError> {
         self.runs.fetch_add(1, Ordering::Relaxed);
         let spec = request.spec;
-        let exited = NodeKey {
+        let exited = ProgramState {
             slot: if spec.naming.literal_owners { spec.slot as u16 } else { 0 },
             born: spec.born,
             session: if request.program.starts_connected() { who(spec.slot, spec.born.into()) } else { 0 },
-            ..NodeKey::exited(spec.program)
+            ..ProgramState::exited(spec.program)
         };
-        Ok(match (self.script)(request.observations()) {
-            Next::Exit(outcome) => RunReport::new(NodeKey { outcome: Some(outcome), ..exited }, Default::default(), 0),
+        let history: Vec<_> = request.observations().iter().map(Obs::from).collect();
+        Ok(match (self.script)(&history) {
+            Next::Exit(outcome) => {
+                RunReport::new(ProgramState { outcome: Some(outcome), ..exited }, Default::default(), 0)
+            }
             Next::Await(op) => {
-                let is_sent = matches!(op, OpView::Request(..) | OpView::Call(..));
+                let op = Operation::from(&op);
+                let is_sent = matches!(op, Operation::Request(..) | Operation::Call(..));
                 let history = request.observations().to_vec();
-                let key = NodeKey { history, ops: vec![op], idle: false, ended: false, ..exited };
+                let key = ProgramState { history, ops: vec![op], idle: false, ended: false, ..exited };
                 RunReport::new(key, is_sent.then_some(0).into_iter().collect(), (!is_sent).into())
             }
         })

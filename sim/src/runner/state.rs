@@ -6,10 +6,11 @@ use std::hash::{Hash, Hasher};
 use smallvec::SmallVec;
 
 use super::snapshot::{Image, Value};
-use crate::client::observation::{Obs, OpView};
+use crate::client::observation::{Observation, Operation};
 use crate::client::output::{Output, SharedOutput};
 use crate::names::{Id, OwnerId, Text, VisitIds};
-use crate::stores::Call;
+use crate::released::{Cached, NodeKey};
+use overtake_stores::server::AnyRequest;
 
 /// A fact that a client exposes to properties, such as `("holds", Some("/lock/n-0000000003"))`.
 pub type Mark = (&'static str, Option<Text>);
@@ -27,7 +28,7 @@ pub enum Outcome {
 
 /// The identity of a node: a client's observable state, and everything that its future behaviour can depend on.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub struct NodeKey {
+pub struct ProgramState {
     /// The index of the program.
     pub program: u16,
     /// The client's slot where owners are literal, else 0.
@@ -37,9 +38,9 @@ pub struct NodeKey {
     /// The heap snapshot.
     pub(crate) memory: Option<Box<Image>>,
     /// The client's observations, if there is no snapshot.
-    pub history: Vec<Obs>,
+    pub history: Vec<Observation>,
     /// The pending operations, in creation order.
-    pub ops: Vec<OpView>,
+    pub ops: Vec<Operation>,
     /// Marks, by name.
     pub marks: SmallVec<[Mark; 2]>,
     /// The outcome, once there is one.
@@ -61,6 +62,7 @@ pub struct NodeKey {
     /// Tasks are woken, and not yet polled.
     pub unpolled: Unpolled,
     pub(crate) output: SharedOutput,
+    pub(crate) view: Cached<NodeKey>,
 }
 
 /// Whether tasks are woken, and not yet polled.
@@ -77,7 +79,7 @@ impl Hash for Unpolled {
     }
 }
 
-impl NodeKey {
+impl ProgramState {
     /// The state of a client that has no task, session or outcome.
     pub(crate) fn exited(program: u16) -> Self {
         Self {
@@ -98,22 +100,23 @@ impl NodeKey {
             ring: 0,
             unpolled: Unpolled(false),
             output: SharedOutput::default(),
+            view: Cached::default(),
         }
     }
 
     /// What the client does in this state, as the predicate of a sentence.
     pub(crate) fn describe(&self) -> String {
         let ops = self.ops.iter().filter_map(|op| match op {
-            OpView::Request(request, _) => Some(format!("sends `{request}`")),
-            OpView::Call(call, _) => Some(format!("sends `{call}`")),
-            OpView::Ready(obs) => Some(format!("has not read {}", obs.describe())),
-            OpView::Watch(None, ..) => Some("watches its session".into()),
-            OpView::Watch(_, path, _) => Some(format!("watches {}", path.short())),
-            OpView::Timer(_) => Some("waits for a timer".into()),
-            OpView::Work(label) => Some(format!("runs `work({label:?})`")),
-            OpView::Choice(n) => Some(format!("runs `choose({n})`")),
-            OpView::Effect(effect) => Some(format!("writes as {} with {}", effect.path.short(), effect.token)),
-            OpView::Interrupt => None,
+            Operation::Request(request, _) => Some(format!("sends `{request}`")),
+            Operation::Call(call, _) => Some(format!("sends `{call}`")),
+            Operation::Ready(obs) => Some(format!("has not read {}", obs.describe())),
+            Operation::Watch(None, ..) => Some("watches its session".into()),
+            Operation::Watch(_, path, _) => Some(format!("watches {}", path.short())),
+            Operation::Timer(_) => Some("waits for a timer".into()),
+            Operation::Work(label) => Some(format!("runs `work({label:?})`")),
+            Operation::Choice(n) => Some(format!("runs `choose({n})`")),
+            Operation::Effect(effect) => Some(format!("writes as {} with {}", effect.path.short(), effect.token)),
+            Operation::Interrupt => None,
         });
         let marks = self.marks.iter().map(|(name, value)| match value {
             Some(value) => format!("has the mark {name:?} = {value:?}"),
@@ -138,6 +141,7 @@ impl NodeKey {
             marks: self.marks.clone(),
             outcome: self.outcome.clone(),
             output: self.output.clone(),
+            view: Cached::default(),
             ..*self
         }
     }
@@ -154,16 +158,16 @@ impl NodeKey {
     }
 
     /// The store calls in flight, oldest first, each with its index and whether its future was dropped.
-    pub fn calls(&self) -> impl Iterator<Item = (u8, &Call, bool)> {
+    pub fn calls(&self) -> impl Iterator<Item = (u8, &AnyRequest, bool)> {
         self.ops.iter().enumerate().filter_map(|(pos, op)| match op {
-            OpView::Call(call, dropped) => Some((pos as u8, call, *dropped)),
+            Operation::Call(call, dropped) => Some((pos as u8, call, *dropped)),
             _ => None,
         })
     }
 
     /// The index of the oldest request in flight.
     pub fn first_request(&self) -> Option<u8> {
-        let at = self.ops.iter().position(|op| matches!(op, OpView::Request(..)));
+        let at = self.ops.iter().position(|op| matches!(op, Operation::Request(..)));
         at.map(|i| i as u8)
     }
 }
@@ -180,7 +184,7 @@ impl VisitIds for Box<Image> {
     }
 }
 
-impl VisitIds for NodeKey {
+impl VisitIds for ProgramState {
     fn names(&mut self, visit: &mut dyn FnMut(Id<'_>)) {
         self.history.names(visit);
         self.memory.names(visit);
@@ -195,23 +199,25 @@ impl VisitIds for NodeKey {
 }
 
 /// The observable state, in a compact form.
-impl fmt::Display for NodeKey {
+impl fmt::Display for ProgramState {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "[")?;
         for (i, op) in self.ops.iter().enumerate() {
             let comma = if i == 0 { "" } else { ", " };
             match op {
-                OpView::Request(request, false) => write!(f, "{comma}{request}")?,
-                OpView::Request(request, true) => write!(f, "{comma}dropped {request}")?,
-                OpView::Ready(obs) => write!(f, "{comma}unread {obs}")?,
-                OpView::Watch(_, path, _) => write!(f, "{comma}watch {}", path.short())?,
-                OpView::Timer(_) => write!(f, "{comma}timer")?,
-                OpView::Work(label) => write!(f, "{comma}{label}")?,
-                OpView::Choice(n) => write!(f, "{comma}choice of {n}")?,
-                OpView::Effect(effect) => write!(f, "{comma}write as {} with {}", effect.path.short(), effect.token)?,
-                OpView::Call(call, false) => write!(f, "{comma}{call}")?,
-                OpView::Call(call, true) => write!(f, "{comma}dropped {call}")?,
-                OpView::Interrupt => write!(f, "{comma}interruptible")?,
+                Operation::Request(request, false) => write!(f, "{comma}{request}")?,
+                Operation::Request(request, true) => write!(f, "{comma}dropped {request}")?,
+                Operation::Ready(obs) => write!(f, "{comma}unread {obs}")?,
+                Operation::Watch(_, path, _) => write!(f, "{comma}watch {}", path.short())?,
+                Operation::Timer(_) => write!(f, "{comma}timer")?,
+                Operation::Work(label) => write!(f, "{comma}{label}")?,
+                Operation::Choice(n) => write!(f, "{comma}choice of {n}")?,
+                Operation::Effect(effect) => {
+                    write!(f, "{comma}write as {} with {}", effect.path.short(), effect.token)?
+                }
+                Operation::Call(call, false) => write!(f, "{comma}{call}")?,
+                Operation::Call(call, true) => write!(f, "{comma}dropped {call}")?,
+                Operation::Interrupt => write!(f, "{comma}interruptible")?,
             }
         }
         write!(f, "]")?;

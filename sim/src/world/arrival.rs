@@ -1,7 +1,7 @@
 //! What can reach a program: which watches hear of an event, and what comes while tasks are not polled yet.
 
-use super::client::{Client, Flight};
-use crate::program::{Automaton, Obs, OpView, local_ops};
+use super::client::{CallStatus, ClientState};
+use crate::program::{Automaton, Observation, Operation, local_operations};
 use crate::zookeeper::ensemble::Quirks;
 
 /// Something that can reach a program.
@@ -17,23 +17,23 @@ pub enum Arrival {
     Receipt(u8),
 }
 
-impl Client {
+impl ClientState {
     /// Delivers an input that wakes the program, but defers polling until the next input. Returns `None` if no other
     /// input is available.
     pub fn receives_unpolled(mut self, automaton: &Automaton, quirks: Quirks, what: Arrival) -> Option<Self> {
         let obs = match what {
             Arrival::Frame => self.take_frame(automaton, quirks)?,
             Arrival::Answer(at) => {
-                let Flight::Answered(result) = self.flights[usize::from(at)].clone() else { return None };
+                let CallStatus::Answered(result) = self.flights[usize::from(at)].clone() else { return None };
                 self.take_answer(automaton, at.into(), result)
             }
-            Arrival::End(at) => Obs::Fire(at),
+            Arrival::End(at) => Observation::Fire(at),
             Arrival::Receipt(at) => self.take_receipt(automaton, at),
         };
-        if !automaton.coalesces(self.node, &obs) {
+        if !automaton.coalesces_at(self.node, &obs) {
             return None;
         }
-        self.observe(automaton, Obs::Unpolled(obs.into()));
+        self.observe(automaton, Observation::Unpolled(obs.into()));
         (self.key(automaton)?.unpolled.0 && self.hears_more(automaton, quirks)).then_some(self)
     }
 
@@ -50,12 +50,12 @@ impl Client {
     /// The inputs that can reach the program without another step first.
     pub fn arrivals(&self, automaton: &Automaton) -> impl Iterator<Item = Arrival> {
         let frame = (!self.incoming.is_empty()).then_some(Arrival::Frame);
-        let is_answered = |flight: &Flight| matches!(flight, Flight::Answered(_));
+        let is_answered = |flight: &CallStatus| matches!(flight, CallStatus::Answered(_));
         let answers = (0u8..).zip(&self.flights).filter(move |flight| is_answered(flight.1));
-        let ends = self.key(automaton).into_iter().flat_map(local_ops);
+        let ends = self.key(automaton).into_iter().flat_map(local_operations);
         let ends = ends.filter_map(move |(at, op)| match op {
-            OpView::Timer(_) | OpView::Work(_) => Some(Arrival::End(at)),
-            OpView::Effect(_) => self.receipt(automaton, at).map(|_| Arrival::Receipt(at)),
+            Operation::Timer(_) | Operation::Work(_) => Some(Arrival::End(at)),
+            Operation::Effect(_) => self.receipt(automaton, at).map(|_| Arrival::Receipt(at)),
             _ => None,
         });
         frame.into_iter().chain(answers.map(|(at, _)| Arrival::Answer(at))).chain(ends)

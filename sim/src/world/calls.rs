@@ -3,19 +3,19 @@
 use overtake_platform::panics::{self, Unwind};
 use overtake_recipes::StoreError;
 
-use super::client::{Client, Flight, LateCall, Moved};
+use super::client::{AbandonedCall, CallStatus, ClientState, Moved};
 use super::serve::LATE;
-use super::{Services, Step, StepKind, World};
+use super::{ServerState, Step, StepKind, World};
 use crate::names::{OwnerId, who};
-use crate::program::{Automaton, Obs, ProgramError};
-use crate::stores::{Answer, Call, Progress, Served};
+use crate::program::{Automaton, Observation, ProgramError};
+use overtake_stores::server::{AnyProgress, AnyReply, AnyRequest, Served};
 
 /// What one step of a store with a call gives.
 pub(super) struct Called {
-    pub services: Services,
-    pub client: Client,
+    pub services: ServerState,
+    pub client: ClientState,
     /// The answer, in the world's names; `None` while there is more to do.
-    pub answer: Option<Result<Answer, StoreError>>,
+    pub answer: Option<Result<AnyReply, StoreError>>,
     /// How many [other ways](World::call_in_way) the call can go.
     pub other_ways: u8,
 }
@@ -35,7 +35,11 @@ impl World {
     }
 
     /// Runs a step of a store. If the store cannot simulate the call, the caller's program is not checkable.
-    fn within_limits(&self, slot: usize, serve: impl FnOnce() -> Served<Answer, Progress>) -> Served<Answer, Progress> {
+    fn within_limits(
+        &self,
+        slot: usize,
+        serve: impl FnOnce() -> Served<AnyReply, AnyProgress>,
+    ) -> Served<AnyReply, AnyProgress> {
         panics::catch(serve).unwrap_or_else(|unwind| {
             let Unwind::Refused(refusal) = unwind else { unwind.resume() };
             let program = self.automaton.program_name(self.setup.clients[slot].program);
@@ -44,11 +48,11 @@ impl World {
         })
     }
 
-    /// The call of that number (from [`LATE`] on: of those that nobody waits for) and how far it has come, in the world's names.
-    pub(super) fn call_at(&self, client: &Client, slot: usize, at: u8) -> (Call, Option<Progress>) {
+    /// The call at this index, and its progress, with the world's ids. From [`LATE`] on, these are abandoned calls.
+    pub(super) fn call_at(&self, client: &ClientState, slot: usize, at: u8) -> (AnyRequest, Option<AnyProgress>) {
         let (mut call, mut progress) = match at.checked_sub(LATE) {
             Some(late) => {
-                let LateCall { call, progress, .. } = client.late_calls[usize::from(late)].clone();
+                let AbandonedCall { call, progress, .. } = client.late_calls[usize::from(late)].clone();
                 (call, progress)
             }
             None => {
@@ -56,7 +60,7 @@ impl World {
                 let mut call = call.clone();
                 client.resolve(&self.automaton, &mut call);
                 let progress = match &client.flights[usize::from(at)] {
-                    Flight::Going(progress) => Some(progress.clone()),
+                    CallStatus::Going(progress) => Some(progress.clone()),
                     _ => None,
                 };
                 (call, progress)
@@ -67,52 +71,54 @@ impl World {
         (call, progress)
     }
 
-    /// A store takes the call of that number one step further; `None` when it has to wait. Where calls are steps it is taken to
-    /// its end (or to where it has to wait), and the answer is with the program at once.
-    pub(super) fn call(&self, services: &Services, client: &Client, slot: usize, at: u8) -> Option<Called> {
+    /// Takes one step of the call at this index; `None` if it is blocked. If calls are atomic, it runs until it ends or
+    /// blocks, and the program gets the reply at once.
+    pub(super) fn call(&self, services: &ServerState, client: &ClientState, slot: usize, at: u8) -> Option<Called> {
         self.call_in_way(services, client, slot, at, 0)
     }
 
-    /// The same, in one of the [ways](crate::stores::Stores::select_way) that a real server could choose.
+    /// The same, in one of the [ways](overtake_stores::server::Server::select_way) that a real server could choose.
     pub(super) fn call_in_way(
         &self,
-        before: &Services,
-        client: &Client,
+        before: &ServerState,
+        client: &ClientState,
         slot: usize,
         at: u8,
         way: u8,
     ) -> Option<Called> {
         let (call, mut progress) = self.call_at(client, slot, at);
         let mut services = before.clone();
-        services.stores.select_way(way);
+        let server = services.stores.at_mut(call.kind());
+        server.select_way(way);
+        self.automaton.charge(call.kind().profile.step_cost);
         let life = match at.checked_sub(LATE) {
             Some(late) => client.late_calls[usize::from(late)].life,
             None => client.lives,
         };
-        let late = client.late_calls.iter().filter(|late| late.life == life);
-        services.stores.expect_late_calls(caller(slot, life), &call, late.map(|late| &late.call));
-        let is_tracked = services.ensemble.footprints.ignored().is_some();
+        let late: Vec<_> = client.late_calls.iter().filter(|late| late.life == life).map(|late| &late.call).collect();
+        server.expect_late_calls(caller(slot, life), &call, &late);
+        let is_tracked = before.footprints.ignored().is_some();
         if is_tracked {
-            services.stores.track_writes();
+            server.track_writes();
         }
         let mut begun = false;
         let mut answer = loop {
-            match self.within_limits(slot, || services.stores.serve(caller(slot, life), &call, progress.as_ref())) {
+            match self.within_limits(slot, || server.serve(caller(slot, life), &call, progress.as_ref())) {
                 Served::Waits if !begun => return None,
                 Served::Waits => break None,
                 Served::Going(going) => progress = Some(going),
                 Served::Done(result) => break Some(result),
             }
             begun = true;
-            if !self.setup.calls_are_steps || progress.as_ref().is_some_and(Progress::yields) {
+            if !self.setup.calls_are_steps || progress.as_ref().is_some_and(AnyProgress::yields) {
                 break None;
             }
         };
         let reply = answer.as_mut().and_then(|result| result.as_mut().ok());
-        let other_ways = services.stores.finish_way(way, &before.stores, &call, reply);
+        let other_ways = server.finish_way(way, before.stores.at(call.kind()), &call, reply);
         if is_tracked {
             let reply = answer.as_ref().and_then(|result| result.as_ref().ok());
-            services.stores.note_writes(&before.stores, slot, (&call, reply), &mut services.ensemble.footprints);
+            services.stores.note_writes(&before.stores, slot, (&call, reply), &mut services.footprints);
         }
         let mut client = client.clone();
         let (mut own, mut going) = (answer.clone(), progress);
@@ -126,44 +132,49 @@ impl World {
             (None, Some(result)) if self.setup.calls_are_steps => {
                 client.receive_answer(&self.automaton, at.into(), result);
             }
-            (None, Some(result)) => client.flights[usize::from(at)] = Flight::Answered(result),
+            (None, Some(result)) => client.flights[usize::from(at)] = CallStatus::Answered(result),
             (None, None) => {
-                client.flights[usize::from(at)] = Flight::Going(going.expect("it has begun"));
+                client.flights[usize::from(at)] = CallStatus::Going(going.expect("it has begun"));
             }
         }
         Some(Called { services, client, answer, other_ways })
     }
 }
 
-impl Client {
+impl ClientState {
     /// Returns the position of the pending call at this index, the call, and whether the program has dropped it.
-    pub fn open_call<'a>(&self, automaton: &'a Automaton, at: usize) -> (u8, &'a Call, bool) {
-        automaton.node(self.node).calls().nth(at).expect("each flight is an open call")
+    pub fn open_call<'a>(&self, automaton: &'a Automaton, at: usize) -> (u8, &'a AnyRequest, bool) {
+        automaton.state(self.node).calls().nth(at).expect("each flight is an open call")
     }
 
     /// The open call as one that nobody waits for; `None` when it does nothing by itself, or is done.
-    pub(super) fn late_call(&self, automaton: &Automaton, at: usize) -> Option<LateCall> {
+    pub(super) fn late_call(&self, automaton: &Automaton, at: usize) -> Option<AbandonedCall> {
         let progress = match &self.flights[at] {
-            Flight::Sent => None,
-            Flight::Going(progress) => Some(progress.clone()),
-            Flight::Answered(_) => return None,
+            CallStatus::Sent => None,
+            CallStatus::Going(progress) => Some(progress.clone()),
+            CallStatus::Answered(_) => return None,
         };
         let (_, call, _) = self.open_call(automaton, at);
         let mut call = call.clone();
         self.resolve(automaton, &mut call);
-        call.outlives_its_caller().then_some(LateCall { call, progress, life: self.lives })
+        call.outlives_its_caller().then_some(AbandonedCall { call, progress, life: self.lives })
     }
 
     /// Delivers the reply to the pending call at this index.
-    pub fn receive_answer(&mut self, automaton: &Automaton, at: usize, result: Result<Answer, StoreError>) -> Moved {
+    pub fn receive_answer(&mut self, automaton: &Automaton, at: usize, result: Result<AnyReply, StoreError>) -> Moved {
         let obs = self.take_answer(automaton, at, result);
         self.observe(automaton, obs)
     }
 
-    pub(super) fn take_answer(&mut self, automaton: &Automaton, at: usize, result: Result<Answer, StoreError>) -> Obs {
+    pub(super) fn take_answer(
+        &mut self,
+        automaton: &Automaton,
+        at: usize,
+        result: Result<AnyReply, StoreError>,
+    ) -> Observation {
         let (pos, _, dropped) = self.open_call(automaton, at);
         self.flights.remove(at);
-        Obs::Answer(pos, (!dropped).then_some(result))
+        Observation::Answer(pos, (!dropped).then_some(result))
     }
 
     /// Makes the pending call at this index time out. Unless the call or its reply is lost, the call arrives later.
@@ -177,6 +188,6 @@ impl Client {
     /// Puts a duplicate of the pending call at this index in flight.
     pub fn duplicates(&mut self, automaton: &Automaton, at: usize) {
         let copy = self.late_call(automaton, at);
-        self.late_calls.extend(copy.map(|copy| LateCall { progress: None, ..copy }));
+        self.late_calls.extend(copy.map(|copy| AbandonedCall { progress: None, ..copy }));
     }
 }

@@ -4,11 +4,12 @@ use overtake_recipes::{EventKind, SessionState, StoreError};
 use smallvec::SmallVec;
 
 use crate::names::{Id, OwnerId, Text, VisitIds, slot_of, who};
-use crate::program::{Automaton, Bind, NodeId, NodeKey, OWN, Obs, OpView, Unread};
-use crate::stores::{Answer, Call, Progress};
+use crate::program::{Automaton, Bind, NodeId, OWN, Observation, Operation, ProgramState, Unread};
+use crate::released::{Cached, Client};
 use crate::world::resource::{Effect, Receipts};
 use crate::zookeeper::ensemble::Quirks;
 use crate::zookeeper::{Failure, Reply, Request, Response, WatchTable};
+use overtake_stores::server::{AnyProgress, AnyReply, AnyRequest};
 
 /// The automaton node of a crashed client.
 pub const CRASHED: NodeId = NodeId::MAX;
@@ -48,7 +49,7 @@ impl VisitIds for Frame {
 /// The state of one client. Its own ids are stored in a relative form, as [`OWN`], so that clients in the same state
 /// are equal whatever their slots.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub struct Client {
+pub struct ClientState {
     /// The program's node in the automaton.
     pub node: NodeId,
     /// Maps the node's ids to those of the world.
@@ -74,51 +75,52 @@ pub struct Client {
     /// The resource's replies in flight.
     pub receipts: Receipts,
     /// The status of each of the node's pending store calls, in the node's order.
-    pub flights: Vec<Flight>,
+    pub flights: Vec<CallStatus>,
     /// The calls in flight that no client waits for: those of a crashed process, abandoned ones, and duplicates.
-    pub late_calls: Vec<LateCall>,
+    pub late_calls: Vec<AbandonedCall>,
+    pub(crate) view: Cached<Client>,
 }
 
 /// The status of a store call.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub enum Flight {
+pub enum CallStatus {
     /// The request is in flight.
     Sent,
     /// The store has begun to execute the call.
-    Going(Progress),
+    Going(AnyProgress),
     /// The reply is in flight.
-    Answered(Result<Answer, StoreError>),
+    Answered(Result<AnyReply, StoreError>),
 }
 
 /// A call in flight that no client waits for.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub struct LateCall {
+pub struct AbandonedCall {
     /// The call.
-    pub call: Call,
+    pub call: AnyRequest,
     /// The store's progress on the call.
-    pub progress: Option<Progress>,
+    pub progress: Option<AnyProgress>,
     /// The incarnation of the process that made the call.
     pub life: u8,
 }
 
-impl VisitIds for Flight {
+impl VisitIds for CallStatus {
     fn names(&mut self, visit: &mut dyn FnMut(Id<'_>)) {
         match self {
-            Flight::Sent | Flight::Answered(Err(_)) => {}
-            Flight::Going(progress) => progress.names(visit),
-            Flight::Answered(Ok(answer)) => answer.names(visit),
+            CallStatus::Sent | CallStatus::Answered(Err(_)) => {}
+            CallStatus::Going(progress) => progress.names(visit),
+            CallStatus::Answered(Ok(answer)) => answer.names(visit),
         }
     }
 }
 
-impl VisitIds for LateCall {
+impl VisitIds for AbandonedCall {
     fn names(&mut self, visit: &mut dyn FnMut(Id<'_>)) {
         self.call.names(visit);
         self.progress.names(visit);
     }
 }
 
-impl VisitIds for Client {
+impl VisitIds for ClientState {
     fn names(&mut self, visit: &mut dyn FnMut(Id<'_>)) {
         self.bind.seq.iter_mut().for_each(|v| visit(Id::Sequence(v)));
         self.bind.zxid.iter_mut().for_each(|v| visit(Id::Zxid(v)));
@@ -148,7 +150,7 @@ pub struct Moved {
     pub made: u8,
 }
 
-impl Client {
+impl ClientState {
     /// Creates a client at the start of its program, with its first session open.
     pub fn start(automaton: &Automaton, program: u16, slot: usize, session: u8, lives: u8, server: u8) -> Self {
         Self::launch(automaton, program, slot, (session, lives), server, |born| automaton.start(program, slot, born))
@@ -184,14 +186,15 @@ impl Client {
             receipts: Receipts::default(),
             flights: Vec::new(),
             late_calls: Vec::new(),
+            view: Cached::default(),
         };
         client.send(automaton, &sent);
         client
     }
 
     /// The contents of the program's node, or `None` if the process has crashed.
-    pub fn key<'a>(&self, automaton: &'a Automaton) -> Option<&'a NodeKey> {
-        (self.node != CRASHED).then(|| automaton.node(self.node))
+    pub fn key<'a>(&self, automaton: &'a Automaton) -> Option<&'a ProgramState> {
+        (self.node != CRASHED).then(|| automaton.state(self.node))
     }
 
     /// Whether the program has finished or crashed. Background tasks may still wait.
@@ -222,10 +225,10 @@ impl Client {
     }
 
     fn send(&mut self, automaton: &Automaton, sent: &[u8]) {
-        let key = automaton.node(self.node);
+        let key = automaton.state(self.node);
         for &pos in sent {
-            let OpView::Request(request, _) = &key.ops[pos as usize] else {
-                self.flights.push(Flight::Sent);
+            let Operation::Request(request, _) = &key.ops[pos as usize] else {
+                self.flights.push(CallStatus::Sent);
                 continue;
             };
             let mut request = request.clone();
@@ -240,14 +243,14 @@ impl Client {
 
     /// Passes an observation to the program. An observation that the program can see together with the next one is not
     /// silent, because it must not be moved ahead of that one.
-    pub fn observe(&mut self, automaton: &Automaton, obs: Obs) -> Moved {
+    pub fn observe(&mut self, automaton: &Automaton, obs: Observation) -> Moved {
         // When a program has broken a rule nothing counts any more, and what stands for it cannot go on.
         let nothing = Moved { silent: true, made: 0 };
         if automaton.error().is_some() {
             return nothing;
         }
-        let coalesces = automaton.coalesces(self.node, &obs);
-        let step = automaton.step(self.node, &self.bind, obs);
+        let coalesces = automaton.coalesces_at(self.node, &obs);
+        let step = automaton.transition(self.node, &self.bind, obs);
         if automaton.error().is_some() {
             return nothing;
         }
@@ -263,15 +266,15 @@ impl Client {
         self.observe(automaton, obs)
     }
 
-    fn take_reply(&mut self, automaton: &Automaton, reply: Reply) -> Obs {
+    fn take_reply(&mut self, automaton: &Automaton, reply: Reply) -> Observation {
         // The answer to a connect request bears no zxid, and a new handle has seen nothing.
         match reply.result {
             Ok(Response::Opened(_)) => self.last_zxid = 0,
             _ => self.last_zxid = self.last_zxid.max(reply.zxid),
         }
-        let key = automaton.node(self.node);
+        let key = automaton.state(self.node);
         let pos = key.first_request().expect("a reply answers an open request");
-        let OpView::Request(request, dropped) = &key.ops[pos as usize] else { unreachable!() };
+        let Operation::Request(request, dropped) = &key.ops[pos as usize] else { unreachable!() };
         let closes = matches!(request, Request::CloseSession) && reply.result.is_ok();
         // What becomes of the session the library learns in any case.
         let waits = !*dropped || matches!(request, Request::OpenSession | Request::CloseSession);
@@ -289,13 +292,13 @@ impl Client {
         let result = match reply.result {
             // Libraries are told which member it was.
             Err(Failure { members, .. })
-                if !members.is_empty() && automaton.profile(automaton.node(self.node).program).wire_protocols =>
+                if !members.is_empty() && automaton.profile(automaton.state(self.node).program).wire_protocols =>
             {
                 Ok(Response::Refused(members))
             }
             result => result.map_err(|failure| failure.error),
         };
-        Obs::Reply(pos, waits.then_some(result))
+        Observation::Reply(pos, waits.then_some(result))
     }
 
     /// Delivers the oldest frame in flight.
@@ -307,7 +310,7 @@ impl Client {
         }
     }
 
-    pub(super) fn take_frame(&mut self, automaton: &Automaton, quirks: Quirks) -> Option<Obs> {
+    pub(super) fn take_frame(&mut self, automaton: &Automaton, quirks: Quirks) -> Option<Observation> {
         Some(match self.incoming.remove(0) {
             Frame::Reply(reply) => self.take_reply(automaton, reply),
             Frame::Event(kind, path) => {
@@ -320,12 +323,12 @@ impl Client {
         })
     }
 
-    fn take_event(&mut self, automaton: &Automaton, kind: EventKind, path: Text) -> Option<Obs> {
-        let key = automaton.node(self.node);
+    fn take_event(&mut self, automaton: &Automaton, kind: EventKind, path: Text) -> Option<Observation> {
+        let key = automaton.state(self.node);
         let mut positions = SmallVec::new();
         let mut foreign = false;
         for (pos, op) in key.ops.iter().enumerate() {
-            let OpView::Watch(Some(table), own, unread) = op else {
+            let Operation::Watch(Some(table), own, unread) = op else {
                 continue;
             };
             if is_spent(*table, unread) {
@@ -338,7 +341,7 @@ impl Client {
                 foreign |= own != path;
             }
         }
-        (!positions.is_empty()).then(|| Obs::Event(positions, kind, foreign.then_some(path)))
+        (!positions.is_empty()).then(|| Observation::Event(positions, kind, foreign.then_some(path)))
     }
 
     /// Reports a change of the connection state to the program. Pending requests fail if the new state requires it.
@@ -347,7 +350,7 @@ impl Client {
         self.observe(automaton, obs)
     }
 
-    fn take_news(&mut self, state: SessionState) -> Obs {
+    fn take_news(&mut self, state: SessionState) -> Observation {
         match state {
             SessionState::Connected => {}
             SessionState::Disconnected => {
@@ -364,7 +367,7 @@ impl Client {
                 self.last_zxid = 0;
             }
         }
-        Obs::Session(state)
+        Observation::Session(state)
     }
 
     /// Crashes the process. Its writes to the resource stay in flight.
@@ -372,7 +375,7 @@ impl Client {
         let ops = self.key(automaton).map_or(&[][..], |key| &key.ops);
         let mut late = self.late.clone();
         for (pos, op) in (0..).zip(ops) {
-            if let OpView::Effect(effect) = op
+            if let Operation::Effect(effect) = op
                 && self.receipt(automaton, pos).is_none()
             {
                 let mut effect = *effect;
@@ -397,6 +400,7 @@ impl Client {
             receipts: Receipts::default(),
             flights: Vec::new(),
             late_calls,
+            view: Cached::default(),
         };
     }
 
@@ -428,7 +432,7 @@ impl Client {
             .ops
             .iter()
             .filter_map(|op| {
-                let OpView::Watch(Some(table), path, unread) = op else {
+                let Operation::Watch(Some(table), path, unread) = op else {
                     return None;
                 };
                 if is_spent(*table, unread) {

@@ -5,15 +5,15 @@ use std::fmt;
 
 use overtake_recipes::{EventKind, SessionState, StoreError};
 
-use super::client::Flight;
-use super::clock::ClockEvent;
+use super::client::CallStatus;
+use super::clock::TimedStep;
 use super::serve::LATE;
-use super::{Frame, Services, Step, StepKind, World};
+use super::{Frame, ServerState, Step, StepKind, World};
 use crate::names::{OwnerId, PER_CLIENT, slot_of};
-use crate::program::OpView;
-use crate::stores::Answer;
+use crate::program::Operation;
 use crate::zookeeper::Request;
 use crate::zookeeper::ensemble::{Commit, Forwarded, LEADER};
+use overtake_stores::server::AnyReply;
 
 /// The full description of a step. Traces store its text, which is unique among the steps enabled in a state.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -117,8 +117,8 @@ pub enum Unanswered {
 impl World {
     /// Returns the full description of a step.
     pub fn detail(&self, words: &[u32], step: Step) -> Detail {
-        if let Some(event) = ClockEvent::of(step) {
-            return self.clock_detail(words, step, event);
+        if let Some(event) = TimedStep::from(step).event() {
+            return self.clock_detail(words, step.into(), event);
         }
         let plain = step.usual_way();
         let mut action = match plain.kind.is_of_servers() {
@@ -134,13 +134,9 @@ impl World {
             *failed = requests.iter().map(ToString::to_string).collect();
         }
         let unpolled = step.kind == StepKind::Unpolled;
-        // The outcome of a call to a queue names the session that was chosen.
         let is_named = step.kind == StepKind::Call && {
             let slot = usize::from(step.slot);
-            matches!(
-                self.call_at(self.clients.get(words[2 + slot]), slot, step.arg as u8).0,
-                crate::stores::Call::Queues(_)
-            )
+            self.call_at(self.clients.get(words[2 + slot]), slot, step.arg as u8).0.kind().profile.names_ways
         };
         let order = if step.kind == StepKind::Reconnect || is_named { 0 } else { step.way() };
         Detail { client: client.into(), action, order, unpolled }
@@ -161,7 +157,7 @@ impl World {
                 match frame {
                     Frame::Reply(_) => {
                         let asked = client.key(&self.automaton).and_then(|key| {
-                            let OpView::Request(request, _) = &key.ops[usize::from(key.first_request()?)] else {
+                            let Operation::Request(request, _) = &key.ops[usize::from(key.first_request()?)] else {
                                 return None;
                             };
                             let mut request = request.clone();
@@ -181,17 +177,17 @@ impl World {
                 Action::Request { server: client.server, request: request.to_string() }
             }
             StepKind::Local | StepKind::Interrupt => {
-                let key = self.automaton.node(client.node);
+                let key = self.automaton.state(client.node);
                 let at = usize::from(step.arg & 0xFF);
-                let is_like = |op: &&OpView| matches!(op, OpView::Timer(_) | OpView::Interrupt);
+                let is_like = |op: &&Operation| matches!(op, Operation::Timer(_) | Operation::Interrupt);
                 let nth = key.ops[..at].iter().filter(is_like).count();
                 match &key.ops[at] {
-                    OpView::Work(label) => Action::Work(label),
-                    OpView::Choice(_) => Action::Choice(step.arg >> 8),
-                    OpView::Interrupt if self.automaton.profile(key.program).own_clock && !self.has_clock() => {
+                    Operation::Work(label) => Action::Work(label),
+                    Operation::Choice(_) => Action::Choice(step.arg >> 8),
+                    Operation::Interrupt if self.automaton.profile(key.program).own_clock && !self.has_clock() => {
                         Action::Pause
                     }
-                    OpView::Interrupt => Action::Interrupt(nth),
+                    Operation::Interrupt => Action::Interrupt(nth),
                     _ => Action::Timer(nth),
                 }
             }
@@ -247,7 +243,7 @@ impl World {
         if before > 0 {
             call += &format!(" ({})", before + 1);
         }
-        let told = |answer: &Result<Answer, StoreError>| match answer {
+        let told = |answer: &Result<AnyReply, StoreError>| match answer {
             Ok(answer) => answer.to_string(),
             Err(error) => error.to_string(),
         };
@@ -258,7 +254,7 @@ impl World {
                 Action::Call { call, late: at >= LATE, outcome: outcome.as_ref().map(told) }
             }
             StepKind::Answer => {
-                let Flight::Answered(result) = flight() else { unreachable!("not answered") };
+                let CallStatus::Answered(result) = flight() else { unreachable!("not answered") };
                 let mut result = result.clone();
                 if let Ok(answer) = &mut result {
                     self.own_names(answer, slot, false);
@@ -267,7 +263,7 @@ impl World {
             }
             StepKind::NoAnswer => {
                 let why = match flight() {
-                    Flight::Answered(_) => Unanswered::Done,
+                    CallStatus::Answered(_) => Unanswered::Done,
                     _ if step.arg >> 8 == 0 => Unanswered::Lost,
                     _ => Unanswered::Late,
                 };
@@ -277,12 +273,13 @@ impl World {
         }
     }
 
-    fn action_of_servers(&self, services: &Services, step: Step) -> Action {
+    fn action_of_servers(&self, services: &ServerState, step: Step) -> Action {
         let name = |session: OwnerId| &self.setup.clients[slot_of(session)].name;
         let follower = step.slot;
         match step.kind {
             StepKind::Store | StepKind::StoreFault => {
-                Action::Store(services.stores.describe(&services.stores.inner()[usize::from(step.arg)]))
+                let event = &services.stores.events()[usize::from(step.arg)];
+                Action::Store(services.stores.at(event.kind()).describe_event(event))
             }
             StepKind::Accept if follower == LEADER => {
                 let (session, request) = &services.ensemble.adrift[usize::from(step.arg)];

@@ -1,8 +1,9 @@
 //! Weak fairness: the steps that must eventually happen in an infinite run.
 
 use super::step::OF_WORK;
-use super::{Step, StepKind, World};
-use crate::program::{OpView, local_ops};
+use super::{ServerState, Step, StepKind, World};
+use crate::program::{Operation, local_operations};
+use overtake_stores::server::{AnyExpiring, Deadline};
 
 impl World {
     /// Whether the step from `before` to `after` satisfies this [fairness class](Step::fair_class). A step that
@@ -19,32 +20,37 @@ impl World {
             || class & 0xFF == OF_WORK
                 && step.client() == Some(slot.into())
                 && self.made(before, step).is_some_and(|made| {
-                    let key = self.automaton.node(self.clients.get(after[2 + usize::from(slot)]).node);
-                    let waits: Vec<_> = local_ops(key).map(|(_, op)| op).collect();
+                    let key = self.automaton.state(self.clients.get(after[2 + usize::from(slot)]).node);
+                    let waits: Vec<_> = local_operations(key).map(|(_, op)| op).collect();
                     let kept = waits.len().saturating_sub(made);
-                    !waits[..kept].iter().any(|op| matches!(op, OpView::Work(_)))
+                    !waits[..kept].iter().any(|op| matches!(op, Operation::Work(_)))
                 })
     }
 
-    /// The number of Redis keys with a TTL in the state, or 0 in a world with a clock. In an infinite run, each of them
+    /// The number of leases in the state, or 0 in a world with a clock. In an infinite run, each of them
     /// is eventually renewed or deleted.
     pub fn expirations(&self, words: &[u32]) -> usize {
-        if self.has_clock() { 0 } else { self.services.get(words[1]).stores.expiring_keys().len() }
+        if self.has_clock() { 0 } else { leases(self.services.get(words[1])).count() }
     }
 
     /// Whether the step from `before` to `after` renews a key, or the key is gone afterwards. `nth` selects one of the
     /// keys that have a TTL in `start`.
     pub fn renews(&self, start: &[u32], nth: usize, before: &[u32], step: Step, after: &[u32]) -> bool {
-        let key = &self.services.get(start[1]).stores.expiring_keys()[nth];
-        let Some(until) = self.services.get(after[1]).stores.deadline(key) else { return true };
+        let key = leases(self.services.get(start[1])).nth(nth).expect("the state has this lease").what;
+        let deadline = |services: &ServerState| leases(services).find(|it| it.what == key).map(|it| it.earliest);
+        let Some(until) = deadline(self.services.get(after[1])) else { return true };
         if step.kind != StepKind::Call {
             return false;
         }
         // The clock stands still. What the call does a moment later tells whether it sets the end anew.
         let mut services = self.services.get(before[1]).clone();
-        services.stores.advance_clocks(1);
+        services.stores.iter_mut().for_each(|server| server.advance_own_clock(1));
         let slot = usize::from(step.slot);
         let called = self.call(&services, self.clients.get(before[2 + slot]), slot, step.arg as u8);
-        called.is_some_and(|called| called.services.stores.deadline(key) != Some(until))
+        called.is_some_and(|called| deadline(&called.services) != Some(until))
     }
+}
+
+fn leases(services: &ServerState) -> impl Iterator<Item = Deadline<AnyExpiring>> {
+    services.stores.deadlines().into_iter().filter(|deadline| deadline.is_lease)
 }

@@ -38,7 +38,7 @@ impl<'w> Imagined<'w> {
         let node = |client: u32| world.clients.get(client).node;
         let is_like = |client: u32, first: u32| {
             let program = |client| {
-                let key = world.automaton.node(node(client));
+                let key = world.automaton.state(node(client));
                 (key.program, key.slot)
             };
             node(client) == CRASHED || program(client) == program(first)
@@ -48,7 +48,7 @@ impl<'w> Imagined<'w> {
         let (clients, services) = (clients.collect(), world.services.len() as u64);
         let mut values = vec![Value::Int(-1), Value::Int(0), Value::Int(1000)];
         let mut rng = Rng::new(0);
-        for _ in 0..if world.setup.stores.any() { 100 } else { 0 } {
+        for _ in 0..if world.setup.has_stores() { 100 } else { 0 } {
             let mut stores = world.services.get(rng.below(services) as u32).stores.clone();
             stores.retain(&mut |value| {
                 parts(value, &mut values);
@@ -72,7 +72,7 @@ fn same_fields(world: &World) -> Vec<Field> {
         }
     }
     let mut seen = Vec::new();
-    for number in (0..world.services.len() as u32).filter(|_| world.setup.stores.any()) {
+    for number in (0..world.services.len() as u32).filter(|_| world.setup.has_stores()) {
         world.services.get(number).stores.clone().retain(&mut |value| {
             look(value, &mut seen);
             true
@@ -99,13 +99,13 @@ impl Iterator for Imagined<'_> {
     fn next(&mut self) -> Option<Vec<u32>> {
         let Self { world, clients, services, values, same, rng } = self;
         let mut drawn = rng.below(*services) as u32;
-        if world.setup.stores.any() && rng.chance(0.75) {
+        if world.setup.has_stores() && rng.chance(0.75) {
             let mut changed = world.services.get(drawn).clone();
             changed.stores.retain(&mut |value| {
                 *value = changed_some(std::mem::take(value), values, same, rng);
                 !rng.chance(0.1)
             });
-            changed.stores.shuffle(rng);
+            changed.stores.iter_mut().for_each(|server| server.shuffle(rng));
             let known = world.services.len() as u32;
             drawn = world.services.intern(changed);
             world.imagined_services.lock().expect("imagined services").extend((drawn >= known).then_some(drawn));

@@ -3,10 +3,12 @@
 //! A state is a short row of integers: the budget, the servers, and one integer per client. The servers and the clients
 //! are interned values, so the effect of a step on a value is computed once and then cached.
 
-mod arrival;
+pub(crate) mod arrival;
+pub(crate) mod call_log;
 mod calls;
-mod client;
-mod clock;
+pub(crate) mod client;
+pub(crate) mod clock;
+mod config;
 mod detail;
 mod engine;
 mod fairness;
@@ -15,7 +17,7 @@ mod intern;
 pub mod resource;
 mod serve;
 mod server_data;
-mod services;
+pub(crate) mod server_state;
 mod solo;
 mod stable_hash;
 mod started_waits;
@@ -28,9 +30,12 @@ use std::sync::{Arc, Mutex};
 
 use overtake_platform::Refusal;
 
-pub use client::{CRASHED, Client, Flight, Frame, LateCall, Link};
+pub use client::{CRASHED, Frame, Link};
 #[doc(hidden)]
 pub use clock::{Cuts, Selection, TimeBounds, seconds};
+#[doc(hidden)]
+pub use config::Config;
+pub use config::{ClientSetup, Setup};
 pub use detail::{Action, Detail, NODE_FIRST, UNPOLLED, Unanswered, server_name};
 pub use engine::{Engine, EngineStats, StepFacts};
 pub use imagined::Imagined;
@@ -47,11 +52,13 @@ pub use step::{Step, StepKind};
 pub use view::{ClientView, View};
 
 use crate::names::who;
-use crate::program::{Automaton, Effort, End, Faults, Naming, Program, ProgramError};
-use crate::stores::{Inner, Stores};
-use crate::zookeeper::ZooKeeper;
-use crate::zookeeper::ensemble::{Ensemble, Quirks};
-pub use services::Services;
+use crate::program::{Automaton, Effort, End, ProgramError};
+pub use crate::released::{Client, Flight, LateCall, Services};
+use crate::zookeeper::ensemble::Ensemble;
+use client::{CallStatus, ClientState};
+use overtake_stores::HashTable;
+use overtake_stores::server::AnyEvent;
+use server_state::ServerState;
 
 /// A pseudo-mark that the engine reports for a program that has panicked.
 pub const PANICKED: &str = "(panicked)";
@@ -60,109 +67,6 @@ pub const FAILED: &str = "(failed)";
 
 /// The maximum number of clients in a world.
 pub const MOST_CLIENTS: usize = 12;
-
-/// The configuration of one client.
-#[derive(Clone, Debug)]
-pub struct ClientSetup {
-    /// The client's name in traces and explanations.
-    pub name: String,
-    /// The index of the client's program in [`Setup::programs`].
-    pub program: u16,
-    /// Whether faults can be injected into the client.
-    pub victim: bool,
-    /// If set, faults are injected only while the client carries this mark. A crashed client has no marks, but can
-    /// still be restarted.
-    pub hit_while: Option<&'static str>,
-    /// Whether the client's library registers its watches again when it reconnects. Java's and Curator do; kazoo does
-    /// not.
-    pub resends_watches: bool,
-    /// The server that the client connects to first.
-    pub server: u8,
-    /// Whether the client may reconnect to a different server.
-    pub roams: bool,
-    /// Whether the client's library expires the session by its own clock while disconnected, as Curator, Java from
-    /// 3.9.3 and Rust do. This can happen before or after the server expires it.
-    pub expires_locally: bool,
-    /// Whether the client may return an error, because faults can make its task impossible.
-    pub may_fail: bool,
-}
-
-impl ClientSetup {
-    /// Creates a client with the defaults: it is subject to faults, connects to the leader or the only server, and
-    /// behaves like the Java library.
-    pub fn new(name: impl Into<String>, program: u16) -> Self {
-        Self {
-            name: name.into(),
-            program,
-            victim: true,
-            hit_while: None,
-            resends_watches: true,
-            server: 0,
-            roams: true,
-            expires_locally: false,
-            may_fail: false,
-        }
-    }
-}
-
-/// The configuration of a world.
-#[derive(Clone, Debug)]
-pub struct Setup {
-    /// ZooKeeper's initial state, without sessions.
-    pub zookeeper: ZooKeeper,
-    /// The number of ZooKeeper servers besides the leader.
-    pub followers: usize,
-    /// The bugs that the servers and client libraries have.
-    pub quirks: Quirks,
-    /// Whether there is a resource that the lock protects.
-    pub resource: bool,
-    /// The initial state of the other servers.
-    pub stores: Stores,
-    /// The programs.
-    pub programs: Vec<Program>,
-    /// The clients.
-    pub clients: Vec<ClientSetup>,
-    /// The faults that can be injected.
-    pub budget: Budget,
-    /// The ways in which programs may depend on ids.
-    pub naming: Naming,
-    /// Whether each call (request, effect and reply) and each expiry is one atomic step, as in models for other
-    /// checkers.
-    pub calls_are_steps: bool,
-    /// Whether zxids are tracked. If they are not, no client may read them or reconnect.
-    pub zxids: bool,
-}
-
-impl Setup {
-    /// How often a client can see what only faults bring about. An expiry cuts the connection, too; the first attempt to connect again may
-    /// fail like the connection; and a session can also end by the library's own clock.
-    fn observable_faults(&self) -> Faults {
-        let Budget { expiries, disconnects, elections, interrupts, timeouts, node_losses, node_restarts, .. } =
-            self.budget;
-        let many = u8::MAX;
-        let cut = if self.followers > 0 { many } else { 2 * (expiries + disconnects + elections) };
-        let by_itself = if self.clients.iter().any(|client| client.expires_locally) { cut } else { 0 };
-        Faults {
-            disconnected: cut,
-            expired: expiries.saturating_add(by_itself),
-            interrupted: interrupts,
-            unanswered: if node_losses + node_restarts > 0 { many } else { timeouts },
-        }
-    }
-
-    /// Whether a standalone server can still apply a write after its connection has closed. Before the client
-    /// reconnects, that matters only if the client can do something visible: use a store or the resource, or restart.
-    pub fn takes_adrift(&self) -> bool {
-        let Budget { disconnects, restarts, .. } = self.budget;
-        let is_seen = restarts > 0 || disconnects > 0 && (self.resource || self.stores.any());
-        is_seen && self.followers == 0 && !self.calls_are_steps
-    }
-
-    /// Whether there are stores, and no client has a session.
-    pub fn only_stores(&self) -> bool {
-        self.stores.any() && !self.programs.iter().any(Program::starts_connected)
-    }
-}
 
 /// The state-space reductions of a search. They do not change its verdict.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -189,10 +93,10 @@ impl Reductions {
 /// A transition system, with the tables that its searches share.
 #[derive(Debug)]
 pub struct World {
-    setup: Setup,
+    setup: Config,
     automaton: Automaton,
-    services: Interner<Services>,
-    clients: Interner<Client>,
+    services: Interner<ServerState>,
+    clients: Interner<ClientState>,
     frames: Interner<Frame>,
     outcomes: engine::Outcomes,
     initial: Vec<u32>,
@@ -211,18 +115,24 @@ impl World {
     /// If there are more than [`MOST_CLIENTS`] clients or none, or if faults that break a connection are
     /// allowed in a world without zxids.
     pub fn new(setup: Setup) -> Self {
-        Self::build(setup, None, None)
+        Self::configured(setup.into())
+    }
+
+    /// Like [`new`](Self::new), with any kind of server.
+    #[doc(hidden)]
+    pub fn configured(config: Config) -> Self {
+        Self::build(config, None, None)
     }
 
     /// Like [`new`](Self::new), with one clock for clients and servers. Every program's runner must support that.
     #[doc(hidden)]
     pub fn with_clock(setup: Setup, bounds: TimeBounds) -> Self {
-        Self::with_clock_until(setup, bounds, None)
+        Self::with_clock_until(setup.into(), bounds, None)
     }
 
     /// Like [`with_clock`](Self::with_clock). The end applies to the starts of the programs, too.
     #[doc(hidden)]
-    pub fn with_clock_until(mut setup: Setup, bounds: TimeBounds, end: Option<End>) -> Self {
+    pub fn with_clock_until(mut setup: Config, bounds: TimeBounds, end: Option<End>) -> Self {
         let declared = setup.stores.clone();
         setup.stores.start_clocks(clock::START);
         let mut world = Self::build(setup, Some(bounds), end);
@@ -232,7 +142,7 @@ impl World {
         world
     }
 
-    fn build(setup: Setup, bounds: Option<TimeBounds>, end: Option<End>) -> Self {
+    fn build(setup: Config, bounds: Option<TimeBounds>, end: Option<End>) -> Self {
         assert!(
             (1..=MOST_CLIENTS).contains(&setup.clients.len()),
             "a world has 1 to {MOST_CLIENTS} clients, this one has {}",
@@ -243,7 +153,7 @@ impl World {
             "connections can break in this world, so zxids must be kept"
         );
         let process_faults = setup.budget.crashes + setup.budget.timeouts + setup.budget.duplicates;
-        if process_faults > 0 && setup.calls_are_steps && setup.stores.any() {
+        if process_faults > 0 && setup.calls_are_steps && setup.has_stores() {
             Refusal::invalid_scenario(
                 "an atomic call cannot be lost, late or duplicated",
                 "remove `.calls_are_steps()`",
@@ -251,7 +161,7 @@ impl World {
             .raise();
         }
         let restarts = setup.budget.restarts > 0;
-        let (dht, faults) = (setup.stores.dht.clone(), setup.observable_faults());
+        let (dht, faults) = (setup.stores.of::<HashTable>().cloned(), setup.observable_faults());
         let duplicates = setup.budget.duplicates > 0;
         let repeats = setup.budget.timeouts + setup.budget.duplicates + setup.budget.node_losses > 0;
         let programs =
@@ -276,7 +186,7 @@ impl World {
         self.automaton.met_news()
     }
 
-    fn with(setup: Setup, automaton: Automaton) -> Self {
+    fn with(setup: Config, automaton: Automaton) -> Self {
         let followers = setup.followers;
         if followers > 0 && setup.calls_are_steps {
             Refusal::invalid_scenario("calls can be atomic only with one server", "remove `.calls_are_steps()`")
@@ -298,12 +208,14 @@ impl World {
             if automaton.starts_connected(client.program) {
                 ensemble.seed_session(who(slot, 1), client.server);
             }
-            words.push(clients.intern(Client::start(&automaton, client.program, slot, 1, 0, client.server)));
+            words.push(clients.intern(ClientState::start(&automaton, client.program, slot, 1, 0, client.server)));
         }
         let resource = setup.resource.then(Box::default);
         let (budget, faults) = setup.budget.pack();
-        let stores = setup.stores.clone();
-        let mut initial = vec![budget, services.intern(Services { ensemble, resource, stores, faults })];
+        let (stores, call_log) = (setup.stores.clone(), setup.records_calls.then(Box::default));
+        let (footprints, view) = Default::default();
+        let servers = ServerState { ensemble, resource, stores, faults, footprints, call_log, view };
+        let mut initial = vec![budget, services.intern(servers)];
         initial.extend(words);
         let (frames, outcomes) = Default::default();
         Self {
@@ -334,14 +246,20 @@ impl World {
 
     /// Whether any state visited so far had a key that can expire.
     pub fn ever_had_keys_that_expire(&self) -> bool {
-        let expires = |inner: &Inner| inner.fault() == Some(Fault::KeyExpiry);
+        let expires = |event: &AnyEvent| event.fault() == Some(Fault::KeyExpiry);
         let imagined = self.imagined_services.lock().expect("imagined services");
         let mut reached = (0..self.services.len() as u32).filter(|at| imagined.binary_search(at).is_err());
-        reached.any(|at| self.services.get(at).stores.inner().iter().any(expires))
+        reached.any(|at| self.services.get(at).stores.events().iter().any(expires))
     }
 
     /// The world's configuration.
     pub fn setup(&self) -> &Setup {
+        &self.setup
+    }
+
+    /// The same, with every kind of server.
+    #[doc(hidden)]
+    pub fn config(&self) -> &Config {
         &self.setup
     }
 
@@ -367,8 +285,8 @@ impl World {
 
     /// The approximate size in bytes of the tables that all searches share.
     pub fn bytes(&self) -> usize {
-        let service = 4 * size_of::<Services>() + 1536;
-        let client = 2 * size_of::<Client>() + 128;
+        let service = 4 * size_of::<ServerState>() + 1536;
+        let client = 2 * size_of::<ClientState>() + 128;
         self.services.len() * service + self.clients.len() * client + self.automaton.bytes()
     }
 

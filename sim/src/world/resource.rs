@@ -4,10 +4,10 @@ use std::hash::{Hash, Hasher};
 
 use smallvec::SmallVec;
 
-use super::client::Client;
+use super::client::ClientState;
 pub use crate::fenced_write::{Effect, Token};
 use crate::names::{Id, OwnerId, Text, VisitIds};
-use crate::program::{Automaton, Obs, OpView};
+use crate::program::{Automaton, Observation, Operation};
 use overtake_base::access_log;
 
 /// The resource's replies in flight to a client: for each pending write, whether it was accepted, or `None` if the
@@ -22,10 +22,10 @@ impl Hash for Receipts {
     }
 }
 
-impl Client {
+impl ClientState {
     /// Which of the open writes is at the position. Positions move as other operations end.
     fn nth_write(&self, automaton: &Automaton, pos: u8) -> usize {
-        automaton.node(self.node).ops[..pos.into()].iter().filter(|op| matches!(op, OpView::Effect(_))).count()
+        automaton.state(self.node).ops[..pos.into()].iter().filter(|op| matches!(op, Operation::Effect(_))).count()
     }
 
     /// Whether the write at the position was taken, if the answer is on its way.
@@ -41,12 +41,12 @@ impl Client {
     }
 
     /// Takes that answer off its way, for the program to observe.
-    pub(super) fn take_receipt(&mut self, automaton: &Automaton, pos: u8) -> Obs {
+    pub(super) fn take_receipt(&mut self, automaton: &Automaton, pos: u8) -> Observation {
         let taken = self.receipts.0.remove(self.nth_write(automaton, pos)).expect("the write is answered");
         while self.receipts.0.last() == Some(&None) {
             self.receipts.0.pop();
         }
-        Obs::Written(pos, taken)
+        Observation::Written(pos, taken)
     }
 }
 

@@ -3,10 +3,10 @@
 use overtake_platform::Refusal;
 use overtake_recipes::SessionState;
 
-use super::client::{self, Client, Frame, Link};
-use super::{Services, World};
+use super::client::{self, ClientState, Frame, Link};
+use super::{ServerState, World};
 use crate::names::{Id, OwnerId, PER_CLIENT, VisitIds, slot_of, who};
-use crate::program::{OpView, ProgramError};
+use crate::program::{Operation, ProgramError};
 use crate::world::resource::Effect;
 use crate::zookeeper::ensemble::{LEADER, Sent, Taken};
 use crate::zookeeper::{Refused, Reply, Request, Response};
@@ -16,9 +16,9 @@ pub(super) const LATE: u8 = 200;
 
 /// What a step of a server gives.
 pub(super) struct Served {
-    pub services: Services,
+    pub services: ServerState,
     /// The client whose step it is.
-    pub client: Option<Client>,
+    pub client: Option<ClientState>,
     /// What goes to clients, this one left out.
     pub sent: Vec<Sent>,
 }
@@ -35,7 +35,7 @@ impl World {
     }
 
     /// The session of the client at the slot, in the world's names; 0 for none.
-    pub(super) fn session_of(&self, client: &Client, slot: usize) -> OwnerId {
+    pub(super) fn session_of(&self, client: &ClientState, slot: usize) -> OwnerId {
         match client.session {
             0 => 0,
             session => who(slot, session as usize % 16),
@@ -74,7 +74,7 @@ impl World {
     }
 
     /// The session under which the oldest request of the client goes, in the world's names.
-    pub(super) fn requesting(&self, client: &Client, slot: usize) -> OwnerId {
+    pub(super) fn requesting(&self, client: &ClientState, slot: usize) -> OwnerId {
         match client.out.first() {
             Some(Request::OpenSession) => who(slot, usize::from(client.sessions + 1).min(PER_CLIENT as usize - 1)),
             _ => self.session_of(client, slot),
@@ -83,7 +83,7 @@ impl World {
 
     /// The writes that the server may still take after the connection of the client at the slot is gone, if it does so at all. (The end of a
     /// session comes by itself, and nothing behind it is taken.)
-    pub(super) fn adrift(&self, client: &Client, slot: usize) -> Vec<Request> {
+    pub(super) fn adrift(&self, client: &ClientState, slot: usize) -> Vec<Request> {
         if !self.setup.takes_adrift() {
             return Vec::new();
         }
@@ -95,8 +95,8 @@ impl World {
 
     /// The server takes the oldest request of the client. The answer is on the wire afterwards, or with the program at
     /// once where calls are steps, or still to come where the leader has to be asked.
-    pub(super) fn serve(&self, services: &Services, client: &Client, slot: usize) -> Served {
-        let (mut services, mut client) = (services.clone(), client.clone());
+    pub(super) fn serve(&self, before: &ServerState, client: &ClientState, slot: usize) -> Served {
+        let (mut services, mut client) = (before.clone(), client.clone());
         let mut sent = Vec::new();
         let mut request = client.out.remove(0);
         self.own_names(&mut request, slot, false);
@@ -121,8 +121,8 @@ impl World {
                 return Served { services, client: Some(client), sent };
             }
         };
-        if let (LEADER, Ok(response)) = (client.server, &reply.result) {
-            services.note_created(session, &request, response);
+        if client.server == LEADER {
+            services.note_decision(before, session, &request, &reply);
         }
         if !self.setup.calls_are_steps {
             // The event of a write of one's own comes before its reply.
@@ -141,7 +141,7 @@ impl World {
     }
 
     /// The library reaches the server again, or learns that its session is over.
-    pub(super) fn reconnect(&self, services: &Services, client: &Client, slot: usize, server: u8) -> Served {
+    pub(super) fn reconnect(&self, services: &ServerState, client: &ClientState, slot: usize, server: u8) -> Served {
         let (mut services, mut client) = (services.clone(), client.clone());
         let session = self.session_of(&client, slot);
         let mut watches = Vec::new();
@@ -167,7 +167,7 @@ impl World {
     }
 
     /// The servers that take the client of the slot back now. One of them tells it, if its session is over.
-    pub(super) fn reachable(&self, services: &Services, client: &Client, slot: usize) -> Vec<u8> {
+    pub(super) fn reachable(&self, services: &ServerState, client: &ClientState, slot: usize) -> Vec<u8> {
         let setup = &self.setup.clients[slot];
         let ensemble = &services.ensemble;
         let session = self.session_of(client, slot);
@@ -181,7 +181,13 @@ impl World {
     }
 
     /// The resource takes the write at the position, or refuses it.
-    pub(super) fn write(&self, services: &Services, client: &Client, slot: usize, pos: u8) -> (Services, bool) {
+    pub(super) fn write(
+        &self,
+        services: &ServerState,
+        client: &ClientState,
+        slot: usize,
+        pos: u8,
+    ) -> (ServerState, bool) {
         let mut services = services.clone();
         let effect = self.effect(client, slot, pos);
         let resource = services.resource.as_mut().unwrap_or_else(|| {
@@ -196,11 +202,11 @@ impl World {
     }
 
     /// The write at the position, in the world's names.
-    pub(super) fn effect(&self, client: &Client, slot: usize, pos: u8) -> Effect {
+    pub(super) fn effect(&self, client: &ClientState, slot: usize, pos: u8) -> Effect {
         let mut effect = match pos.checked_sub(LATE) {
             Some(at) => client.late[at as usize],
             None => {
-                let OpView::Effect(effect) = &self.automaton.node(client.node).ops[pos as usize] else {
+                let Operation::Effect(effect) = &self.automaton.state(client.node).ops[pos as usize] else {
                     unreachable!("there is no write at the position")
                 };
                 let mut effect = *effect;

@@ -1,12 +1,12 @@
 //! What the servers hold when no client is connected.
 
 use super::clock::START;
-use super::{Services, View, World};
+use super::{ServerState, View, World};
 use crate::names::{Id, OwnerId, PER_CLIENT, VisitIds, slot_of, who};
-use crate::stores::Stores;
 use crate::zookeeper::ZooKeeper;
 use overtake_base::footprints::Footprints;
 use overtake_base::record::{INITIAL_SLOT, Ignored, Record};
+use overtake_stores::server::ServerSet;
 
 const _: () = assert!(INITIAL_SLOT >= super::MOST_CLIENTS);
 
@@ -14,7 +14,7 @@ const _: () = assert!(INITIAL_SLOT >= super::MOST_CLIENTS);
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct ServerData {
     pub(super) zookeeper: ZooKeeper,
-    pub(super) stores: Stores,
+    pub(super) stores: ServerSet,
     pub(super) now: u64,
 }
 
@@ -23,7 +23,7 @@ impl ServerData {
     pub const START: i64 = START;
 
     /// The data with which a world starts.
-    pub fn initial(zookeeper: ZooKeeper, mut stores: Stores) -> Self {
+    pub fn initial(zookeeper: ZooKeeper, mut stores: ServerSet) -> Self {
         stores.forget_clients();
         stores.start_clocks(START);
         Self { zookeeper, stores, now: 0 }
@@ -31,7 +31,7 @@ impl ServerData {
 
     /// The data in a state, once every client's process is gone.
     pub fn of(view: &View<'_>) -> Self {
-        let (mut zookeeper, mut stores) = (view.zookeeper().clone(), view.stores().clone());
+        let (mut zookeeper, mut stores) = (view.zookeeper().clone(), view.servers().clone());
         zookeeper.end_sessions();
         stores.forget_clients();
         if !view.world().has_clock() {
@@ -59,7 +59,7 @@ impl ServerData {
     }
 
     /// What a program that ran alone has left, as the initial data of a world.
-    pub fn into_initial(mut self) -> (ZooKeeper, Stores) {
+    pub fn into_initial(mut self) -> (ZooKeeper, ServerSet) {
         self.give_ids_to(INITIAL_SLOT);
         self.stores.stop_clocks(START);
         (self.zookeeper, self.stores)
@@ -103,8 +103,8 @@ impl ServerData {
 impl World {
     /// Makes what each client has written part of the state. Call this before any search.
     pub fn track_writes(&mut self, ignored: Ignored) {
-        let mut services = Services::clone(self.services.get(self.initial[1]));
-        services.ensemble.footprints = Footprints::tracking(ignored);
+        let mut services = ServerState::clone(self.services.get(self.initial[1]));
+        services.footprints = Footprints::tracking(ignored);
         self.initial[1] = self.services.intern(services);
     }
 }
@@ -114,6 +114,6 @@ impl<'a> View<'a> {
     /// The [groups](Record::group) to which the client has written without taking it back, each with whether the
     /// records were lasting then. The world must [track writes](World::track_writes).
     pub fn written_by(&self, slot: usize) -> impl Iterator<Item = (&'a str, bool)> + use<'a> {
-        self.services().ensemble.footprints.of(slot)
+        self.services().footprints.of(slot)
     }
 }

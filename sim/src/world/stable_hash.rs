@@ -8,7 +8,7 @@ use rustc_hash::{FxBuildHasher, FxHasher};
 
 use super::{CRASHED, World};
 use crate::names::{Id, VisitIds};
-use crate::program::{Bind, NodeKey, OpView};
+use crate::program::{Bind, Operation, ProgramState};
 
 /// A value without its names: which they are depends on what a program remembers, and shows in what comes later.
 fn without_names<T: VisitIds>(mut value: T) -> T {
@@ -21,15 +21,15 @@ fn without_names<T: VisitIds>(mut value: T) -> T {
 }
 
 /// A hash of a client's marks and of the kinds of operations that it waits for, without ids, values and times.
-fn shape(key: &NodeKey) -> u64 {
+fn shape(key: &ProgramState) -> u64 {
     let mut hasher = FxHasher::default();
     key.marks.iter().for_each(|(name, _)| name.hash(&mut hasher));
     for op in &key.ops {
         discriminant(op).hash(&mut hasher);
         match op {
-            OpView::Request(request, _) => discriminant(request).hash(&mut hasher),
-            OpView::Work(label) => label.hash(&mut hasher),
-            OpView::Call(call, _) => call.hash_operation(&mut hasher),
+            Operation::Request(request, _) => discriminant(request).hash(&mut hasher),
+            Operation::Work(label) => label.hash(&mut hasher),
+            Operation::Call(call, _) => call.hash_operation(&mut hasher),
             _ => {}
         }
     }
@@ -75,22 +75,22 @@ impl World {
     /// Timers of the clients in `but` do not count.
     #[doc(hidden)]
     pub fn waits_for_time(&self, row: &[u32], but: &[usize]) -> bool {
-        let is_timed = |op: &OpView| matches!(op, OpView::Timer(_) | OpView::Work(_));
+        let is_timed = |op: &Operation| matches!(op, Operation::Timer(_) | Operation::Work(_));
         let view = self.view(row);
         let mut others = view.clients().filter(|client| !but.contains(&client.slot()));
-        others.any(|client| client.key().is_some_and(|key| key.ops.iter().any(is_timed)))
+        others.any(|client| client.state().is_some_and(|key| key.ops.iter().any(is_timed)))
             || self.clock(row).is_some_and(|clock| {
                 let mut clients = clock.clients.iter().enumerate();
                 clients.any(|(slot, client)| !but.contains(&slot) && !client.sessions.is_empty())
             })
-            || !view.stores().deadlines().is_empty()
+            || !view.servers().deadlines().is_empty()
     }
 
     /// A hash of the client's observable state: its pending operations, its marks and its messages in flight.
     pub fn client_outline(&self, cid: u32) -> u64 {
         let mut client = self.clients.get(cid).clone();
         client.bind = Bind::default();
-        let node = (client.node != CRASHED).then(|| without_names(self.automaton.node(client.node).seen()));
+        let node = (client.node != CRASHED).then(|| without_names(self.automaton.state(client.node).seen()));
         client.node = 0;
         FxBuildHasher.hash_one((node, without_names(client)))
     }

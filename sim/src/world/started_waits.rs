@@ -3,8 +3,8 @@
 use overtake_recipes::StoreError;
 
 use super::serve::LATE;
-use super::{Flight, Step, StepKind, World};
-use crate::program::{Obs, OpView};
+use super::{CallStatus, Step, StepKind, World};
+use crate::program::{Observation, Operation};
 
 /// Position of the operation, or number of the call.
 fn pos_of(step: Step) -> u8 {
@@ -30,18 +30,18 @@ impl World {
             StepKind::Deliver => client.deliver(&self.automaton, self.setup.quirks),
             StepKind::Write => {
                 let (_, taken) = self.write(self.services.get(words[1]), &client, slot, pos);
-                client.observe(&self.automaton, Obs::Written(pos, taken))
+                client.observe(&self.automaton, Observation::Written(pos, taken))
             }
             StepKind::Receipt => {
                 let obs = client.take_receipt(&self.automaton, pos);
                 client.observe(&self.automaton, obs)
             }
             StepKind::Answer => {
-                let Flight::Answered(result) = client.flights.get(usize::from(pos))?.clone() else { return None };
+                let CallStatus::Answered(result) = client.flights.get(usize::from(pos))?.clone() else { return None };
                 client.receive_answer(&self.automaton, pos.into(), result)
             }
             StepKind::NoAnswer => client.receive_answer(&self.automaton, pos.into(), Err(StoreError::Unknown)),
-            StepKind::Ring => client.observe(&self.automaton, Obs::Ring(step.arg)),
+            StepKind::Ring => client.observe(&self.automaton, Observation::Ring(step.arg)),
             StepKind::Call => {
                 let mut answer = self.call(self.services.get(words[1]), &client, slot, pos)?.answer?;
                 if let Ok(answer) = &mut answer {
@@ -50,8 +50,8 @@ impl World {
                 client.receive_answer(&self.automaton, pos.into(), answer)
             }
             _ => {
-                let choice = matches!(self.automaton.node(client.node).ops[usize::from(pos)], OpView::Choice(_));
-                let obs = if choice { Obs::Choice(pos, value) } else { Obs::Fire(pos) };
+                let choice = matches!(self.automaton.state(client.node).ops[usize::from(pos)], Operation::Choice(_));
+                let obs = if choice { Observation::Choice(pos, value) } else { Observation::Fire(pos) };
                 client.observe(&self.automaton, obs)
             }
         };

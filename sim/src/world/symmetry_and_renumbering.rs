@@ -7,8 +7,8 @@ use overtake_platform::Refusal;
 use rustc_hash::FxBuildHasher;
 use smallvec::SmallVec;
 
-use super::Services;
-use super::client::{CRASHED, Client};
+use super::ServerState;
+use super::client::{CRASHED, ClientState};
 use super::clock::Clock;
 use super::engine::{Engine, WORDS, Words};
 use super::{MOST_CLIENTS, World};
@@ -93,7 +93,7 @@ type Place = (u8, u64, u64, u8);
 
 impl Engine<'_> {
     /// Hashes the client's references to each `foreign` slot, in ascending slot order.
-    pub(super) fn mentions(&self, client: &Client, foreign: u16) -> SmallVec<[u64; 3]> {
+    pub(super) fn mentions(&self, client: &ClientState, foreign: u16) -> SmallVec<[u64; 3]> {
         let of = |slot: usize| {
             let mut client = client.clone();
             client.names(&mut |name| {
@@ -110,13 +110,13 @@ impl Engine<'_> {
     }
 
     /// Hashes a client's state. Unlike its automaton node ID, the hash is stable across runs.
-    fn content(&self, mut client: Client) -> u64 {
+    fn content(&self, mut client: ClientState) -> u64 {
         let node = if client.node == CRASHED { 0 } else { self.world.automaton.print(client.node) };
         client.node = 0;
         FxBuildHasher.hash_one((node, client))
     }
 
-    pub(super) fn client_masks(&self, client: &Client) -> (Masks, u16, u64) {
+    pub(super) fn client_masks(&self, client: &ClientState) -> (Masks, u16, u64) {
         let numbers =
             if self.reductions.renumber { masks(&mut client.clone(), self.literal) } else { Masks::default() };
         if !self.reductions.symmetry {
@@ -135,12 +135,12 @@ impl Engine<'_> {
         (numbers, foreign, self.content(bare))
     }
 
-    pub(super) fn service_masks(&self, service: &Services) -> Masks {
+    pub(super) fn service_masks(&self, service: &ServerState) -> Masks {
         if self.reductions.renumber { masks(&mut service.clone(), self.literal) } else { Masks::default() }
     }
 
     /// Hashes the service from each client's perspective.
-    pub(super) fn service_views(&self, service: &Services) -> SmallVec<[u64; 8]> {
+    pub(super) fn service_views(&self, service: &ServerState) -> SmallVec<[u64; 8]> {
         if !self.reductions.symmetry {
             return SmallVec::new();
         }
@@ -174,7 +174,7 @@ impl Engine<'_> {
 
     /// Renumbers a service whose own sequence numbers are all that exist, and which was the service `before`. Returns
     /// the renaming that the clients need, if any.
-    pub(super) fn close_gaps(&mut self, before: u32, service: &mut Services) -> Option<Masks> {
+    pub(super) fn close_gaps(&mut self, before: u32, service: &mut ServerState) -> Option<Masks> {
         let keep = Masks { seq: masks(service, self.literal).seq, zxid: 0 };
         let has_vanished = self.hot_service(before).seq & !keep.seq != 0;
         (has_vanished || !is_dense(keep.seq)).then(|| {

@@ -5,15 +5,16 @@ use std::time::Duration;
 use overtake_recipes::Value;
 
 use super::clock::Phase;
-use super::services::Services;
-use super::{Budget, CRASHED, Client, Fault, Flight, Frame, LateCall, Link, World};
+use super::server_state::ServerState;
+use super::{Budget, CRASHED, ClientState, Fault, Frame, Link, World};
 use crate::names::{OwnerId, Text};
-use crate::program::{HOLDER_MARKS, NodeKey, OpView, Outcome, Output};
-use crate::stores::{Call, Progress, Stores, inside, outside, redis};
+use crate::program::{HOLDER_MARKS, Operation, Outcome, Output, ProgramState};
 use crate::world::looks::{self, Named};
 use crate::world::resource::Resource;
 use crate::zookeeper::ensemble::Ensemble;
 use crate::zookeeper::{Request, ZooKeeper};
+use overtake_stores::server::{AnyProgress, AnyRequest, ServerSet};
+use overtake_stores::{inside, mongodb, outside};
 
 /// A read-only view of one state. Properties read the clients and the servers through it.
 #[derive(Clone, Copy, Debug)]
@@ -25,29 +26,21 @@ pub struct View<'a> {
 impl World {
     /// Whether the item that a property reads existed in any state visited so far.
     pub fn ever_had(&self, named: &Named) -> bool {
-        let met = |is_there: &dyn Fn(&Services) -> bool| {
+        let met = |is_there: &dyn Fn(&ServerState) -> bool| {
             (0..self.services.len() as u32).any(|number| is_there(self.services.get(number)))
         };
         match named {
             Named::Mark(name) => {
-                (0..self.automaton.len() as u32).any(|node| self.automaton.node(node).mark(name).is_some())
+                (0..self.automaton.len() as u32).any(|node| self.automaton.state(node).mark(name).is_some())
             }
             Named::Node(path) => met(&|services| services.zookeeper().node(*path).is_some()),
-            Named::Collection(name) => met(&|services| {
-                services.stores.documents.iter().flat_map(|store| store.collections()).any(|(other, _)| other == name)
-            }),
-            Named::Key(key) => met(&|services| {
-                let stores = &services.stores;
-                stores.dht.iter().flat_map(|table| table.items()).any(|(_, item)| item.key == *key)
-                    || stores.redis.iter().any(|redis| redis.items().any(|(_, name, _)| **name == *key.to_bytes()))
-            }),
+            Named::Collection(_) | Named::Key(_) | Named::Queue(_) => {
+                met(&|services| services.stores.iter().any(|server| server.has(named)))
+            }
             Named::Writes => {
                 met(&|services| services.resource.as_ref().is_some_and(|resource| resource.was_written()))
                     && !met(&|services| services.resource.as_ref().is_some_and(|resource| resource.has_unjudged))
             }
-            Named::Queue(name) => met(&|services| {
-                services.stores.messages.iter().flat_map(|queues| queues.queues()).any(|(other, _)| other == name)
-            }),
         }
     }
 
@@ -55,32 +48,23 @@ impl World {
     /// `true` for an item that is not data. Data that is merely missing does not count as a change if a fault can make
     /// a server lose it.
     pub fn ever_changed(&self, named: &Named) -> bool {
-        let data = |number: u32| -> Vec<_> {
-            let stores = &self.services.get(number).stores;
-            match named {
-                Named::Collection(name) => stores.documents.iter().flat_map(|store| store.all(name)).collect(),
-                Named::Key(key) => {
-                    let items = stores.dht.iter().flat_map(|table| table.items());
-                    items.filter(|(_, item)| item.key == *key).map(|(_, item)| &item.data).collect()
-                }
-                _ => Vec::new(),
-            }
+        let data = |number: u32| -> Option<Vec<_>> {
+            let values = self.services.get(number).stores.iter().map(|server| server.values(named));
+            Some(values.collect::<Option<Vec<_>>>()?.concat())
         };
-        let is_data = matches!(named, Named::Collection(_) | Named::Key(_)) && self.setup.stores.redis.is_empty();
+        let Some(first) = data(0).filter(|_| matches!(named, Named::Collection(_) | Named::Key(_))) else {
+            return true;
+        };
         let losses = [Fault::KeyExpiry, Fault::Eviction, Fault::NodeLoss, Fault::NodeRestart];
         let may_lose = self.setup.budget.iter().any(|(fault, most)| most > 0 && losses.contains(&fault));
-        let first = data(0);
-        let is_other = |now: Vec<_>| now.iter().any(|one| !first.contains(one));
-        !is_data || (1..self.services.len() as u32).any(|at| is_other(data(at)) || !may_lose && data(at) != first)
+        let differs = |now: Vec<_>| now.iter().any(|one| !first.contains(one)) || !may_lose && now != first;
+        (1..self.services.len() as u32).filter_map(data).any(differs)
     }
 
     /// Whether a client had set the expiration of a key in any state so far. A hash table knows this only if it
     /// [tracks holders](crate::stores::HashTable::tracking_holders).
     pub fn ever_had_a_held_key(&self) -> bool {
-        (0..self.services.len() as u32).map(|number| &self.services.get(number).stores).any(|stores| {
-            let mut in_redis = stores.redis.iter().flat_map(|redis| redis.items());
-            in_redis.any(|(_, _, item)| item.holder.is_some()) || stores.dht.iter().any(|table| table.has_held_key())
-        })
+        (0..self.services.len() as u32).any(|at| self.services.get(at).stores.iter().any(|it| it.has_held_key()))
     }
 
     /// Returns the fault that was injected between two consecutive states, if any.
@@ -94,7 +78,7 @@ impl World {
 #[derive(Clone, Copy, Debug)]
 pub struct ClientView<'a> {
     world: &'a World,
-    client: &'a Client,
+    pub(crate) client: &'a ClientState,
     slot: usize,
     words: &'a [u32],
 }
@@ -134,7 +118,8 @@ impl<'a> View<'a> {
     }
 
     /// The servers other than ZooKeeper.
-    pub fn stores(&self) -> &'a Stores {
+    #[doc(hidden)]
+    pub fn servers(&self) -> &'a ServerSet {
         &self.services().stores
     }
 
@@ -143,7 +128,7 @@ impl<'a> View<'a> {
     /// # Panics
     /// If the scenario has no hash table.
     pub fn item(&self, key: &str) -> Option<Value> {
-        self.stores().dht.as_ref().expect("the world has a hash table").value(key)
+        self.servers().released().dht.as_ref().expect("the world has a hash table").value(key)
     }
 
     /// Returns the committed documents of a collection, in insertion order.
@@ -151,7 +136,7 @@ impl<'a> View<'a> {
     /// # Panics
     /// If the scenario has no document store.
     pub fn documents(&self, collection: &str) -> Vec<Value> {
-        let store = self.stores().documents.as_ref().expect("the world has a document store");
+        let store = self.servers().released().documents.as_ref().expect("the world has a document store");
         store.all(collection).iter().cloned().map(outside).collect()
     }
 
@@ -160,34 +145,10 @@ impl<'a> View<'a> {
     /// # Panics
     /// If the scenario has no document store.
     pub fn document(&self, collection: &str, id: impl Into<Value>) -> Option<Value> {
-        let store = self.stores().documents.as_ref().expect("the world has a document store");
+        let store = self.servers().released().documents.as_ref().expect("the world has a document store");
         let id = inside(id.into());
-        let is_it = |other| crate::stores::documents::same(other, &id);
+        let is_it = |other| mongodb::same(other, &id);
         store.all(collection).iter().find(|document| document.at("_id").is_some_and(is_it)).cloned().map(outside)
-    }
-
-    /// Returns the string value of a key on the first Redis server.
-    ///
-    /// # Panics
-    /// If the scenario has no Redis server.
-    pub fn redis(&self, key: &str) -> Option<String> {
-        self.stores().redis.first().expect("the world has a Redis server").get(key)
-    }
-
-    /// Returns the items stored under a key on all Redis servers, each with the index of its database.
-    pub fn redis_items(&self, key: &str) -> Vec<(usize, &'a redis::Item)> {
-        looks::key(Text::new(key));
-        let items = self.stores().redis.iter().flat_map(|redis| redis.items());
-        items.filter(|(_, name, _)| ***name == *key.as_bytes()).map(|(database, _, item)| (database, item)).collect()
-    }
-
-    /// Returns the keys with this prefix on the first Redis server.
-    ///
-    /// # Panics
-    /// If the scenario has no Redis server.
-    pub fn redis_keys(&self, prefix: &str) -> Vec<String> {
-        let redis = self.stores().redis.first().expect("the world has a Redis server");
-        redis.items().map(|(_, key, _)| key.text().into_owned()).filter(|key| key.starts_with(prefix)).collect()
     }
 
     /// Returns the bodies of a queue's unacknowledged messages, oldest first.
@@ -195,11 +156,11 @@ impl<'a> View<'a> {
     /// # Panics
     /// If the scenario has no queues.
     pub fn messages(&self, queue: &str) -> Vec<Value> {
-        let queues = self.stores().messages.as_ref().expect("the world has queues");
+        let queues = self.servers().released().messages.as_ref().expect("the world has queues");
         queues.unacknowledged(queue).map(|message| outside(message.body)).collect()
     }
 
-    pub(super) fn services(&self) -> &'a Services {
+    pub(crate) fn services(&self) -> &'a ServerState {
         self.world.services.get(self.words[1])
     }
 
@@ -309,12 +270,13 @@ impl<'a> ClientView<'a> {
     }
 
     /// The client's node in the automaton, or `None` if the client has crashed.
-    pub fn key(&self) -> Option<&'a NodeKey> {
+    #[doc(hidden)]
+    pub fn state(&self) -> Option<&'a ProgramState> {
         looks::details();
         self.stands()
     }
 
-    fn stands(&self) -> Option<&'a NodeKey> {
+    fn stands(&self) -> Option<&'a ProgramState> {
         self.client.key(&self.world.automaton)
     }
 
@@ -372,13 +334,13 @@ impl<'a> ClientView<'a> {
     /// The number of requests since the last event or change of marks, up to 15. This is 0 unless the scenario counts
     /// requests.
     pub fn requests_since_event(&self) -> u8 {
-        self.key().map_or(0, |key| key.since)
+        self.state().map_or(0, |key| key.since)
     }
 
     /// The client's pending operations, in the world's names.
     #[doc(hidden)]
-    pub fn operations(&self) -> impl Iterator<Item = OpView> {
-        self.key().into_iter().flat_map(|key| &key.ops).map(|op| {
+    pub fn operations(&self) -> impl Iterator<Item = Operation> {
+        self.state().into_iter().flat_map(|key| &key.ops).map(|op| {
             let mut op = op.clone();
             self.client.resolve(&self.world.automaton, &mut op);
             self.world.own_names(&mut op, self.slot, false);
@@ -390,17 +352,19 @@ impl<'a> ClientView<'a> {
     pub fn waits_for(&self) -> Vec<String> {
         let ops = self.operations().filter_map(|op| {
             Some(match op {
-                OpView::Request(request, _) => format!("the reply to {request}"),
-                OpView::Watch(Some(_), path, _) => format!("an event on {}", path.short()),
-                OpView::Watch(None, ..) | OpView::Interrupt => return None,
-                OpView::Ready(_) => "nothing (an answer is there)".into(),
+                Operation::Request(request, _) => format!("the reply to {request}"),
+                Operation::Watch(Some(_), path, _) => format!("an event on {}", path.short()),
+                Operation::Watch(None, ..) | Operation::Interrupt => return None,
+                Operation::Ready(_) => "nothing (an answer is there)".into(),
                 // A client that has stalled with a timer only sends heartbeats.
-                OpView::Timer(_) if self.world.clock(self.words).is_some_and(|clock| clock.is_stalled) => return None,
-                OpView::Timer(_) => "a timer".into(),
-                OpView::Work(label) => format!("its own work ({label})"),
-                OpView::Choice(_) => "a choice".into(),
-                OpView::Call(call, _) => format!("the answer to {call}"),
-                OpView::Effect(effect) => format!("the storage to answer its write ({})", effect.token),
+                Operation::Timer(_) if self.world.clock(self.words).is_some_and(|clock| clock.is_stalled) => {
+                    return None;
+                }
+                Operation::Timer(_) => "a timer".into(),
+                Operation::Work(label) => format!("its own work ({label})"),
+                Operation::Choice(_) => "a choice".into(),
+                Operation::Call(call, _) => format!("the answer to {call}"),
+                Operation::Effect(effect) => format!("the storage to answer its write ({})", effect.token),
             })
         });
         ops.collect()
@@ -410,7 +374,7 @@ impl<'a> ClientView<'a> {
     #[doc(hidden)]
     pub fn has_pending_write(&self) -> bool {
         looks::details();
-        self.key().is_some_and(|key| key.ops.iter().any(|op| matches!(op, OpView::Effect(_))))
+        self.state().is_some_and(|key| key.ops.iter().any(|op| matches!(op, Operation::Effect(_))))
     }
 
     /// The paths that the client watches, with the world's ids.
@@ -422,13 +386,13 @@ impl<'a> ClientView<'a> {
         paths
     }
 
-    /// The frames in flight from ZooKeeper to the client. The client's own ids are in the relative form of [`Client`].
+    /// The frames in flight from ZooKeeper to the client. The client's own ids are in the relative form of [`Client`](super::Client).
     pub fn frames(&self) -> &'a [Frame] {
         looks::details();
         &self.client.incoming
     }
 
-    /// The requests that ZooKeeper has not served yet. The client's own ids are in the relative form of [`Client`].
+    /// The requests that ZooKeeper has not served yet. The client's own ids are in the relative form of [`Client`](super::Client).
     pub fn requests(&self) -> &'a [Request] {
         looks::details();
         &self.client.out
@@ -442,31 +406,12 @@ impl<'a> ClientView<'a> {
         calls.map(|call| call.to_string()).collect()
     }
 
-    /// The client's store calls to which no store has replied yet, with the world's ids, oldest first.
-    pub fn unanswered(&self) -> impl Iterator<Item = Call> + '_ {
-        looks::details();
-        let open = |(_, flight): &(usize, &Flight)| !matches!(flight, Flight::Answered(_));
-        let calls = self.client.flights.iter().enumerate().filter(open);
-        calls.map(|(at, _)| self.world.call_at(self.client, self.slot, at as u8).0.without_options())
-    }
-
     /// Returns the pending store call at this index, with the world's ids, and the store's progress on it.
-    pub fn call(&self, at: usize) -> Option<(Call, Option<Progress>)> {
+    #[doc(hidden)]
+    pub fn pending_call(&self, at: usize) -> Option<(AnyRequest, Option<AnyProgress>)> {
         looks::details();
         let open = (at < self.client.flights.len()).then(|| self.world.call_at(self.client, self.slot, at as u8));
         open.map(|(call, progress)| (call.without_options(), progress))
-    }
-
-    /// The status of each pending store call, oldest first.
-    pub fn flights(&self) -> &'a [Flight] {
-        looks::details();
-        &self.client.flights
-    }
-
-    /// The store calls that are still in flight although the client no longer waits for them.
-    pub fn late_calls(&self) -> &'a [LateCall] {
-        looks::details();
-        &self.client.late_calls
     }
 
     /// The frames in flight from ZooKeeper to the client, with the world's ids, in delivery order.

@@ -19,6 +19,7 @@
 mod display;
 pub mod ensemble;
 mod handover;
+mod kind;
 mod order;
 mod protocol;
 mod reconnect;
@@ -30,6 +31,8 @@ mod tree;
 mod watches;
 mod writes;
 
+#[doc(hidden)]
+pub use kind::KIND;
 pub use order::orders;
 pub use protocol::{Failure, MultiResult, Notification, Reply, Request, Response, Stat, WatchTable, Write};
 pub use reconnect::Refused;

@@ -24,7 +24,7 @@ impl ZooKeeper {
     }
 
     /// Credits what has changed since `before` to the client at `slot`.
-    pub(super) fn note_writes(&self, before: &Self, slot: usize, request: &Request, footprints: &mut Footprints) {
+    pub(crate) fn note_writes(&self, before: &Self, slot: usize, request: &Request, footprints: &mut Footprints) {
         let Some(ignored) = footprints.ignored().cloned() else { return };
         let was_set = |node: &&Node| before.find(node.path).is_some_and(|at| before.nodes[at].version != node.version);
         let accepted = self.nodes.iter().filter(was_set).map(|node| Ignored::path(node.path)).collect();

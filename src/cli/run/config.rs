@@ -6,6 +6,7 @@ use overtake_checker::Scenario;
 use serde::{Deserialize, Serialize};
 
 use super::definition::Definition;
+use super::servers::Servers;
 use crate::cli::exit::{Failure, Outcome};
 use crate::cli::files;
 use crate::cli::wording::{SOURCE, Source};
@@ -26,13 +27,14 @@ pub fn load(path: &Path, memory: usize) -> Outcome<Vec<Scenario>> {
         return Err(Failure::bad_input(format!("{}: there is no `[[scenario]]`", path.display())));
     }
     let base = Path::new(".").join(path.parent().unwrap_or(path));
-    let build = |definition: &Definition| {
+    let build = |mut definition: Definition| {
+        definition.servers = Servers::take_from(&mut definition.bounds);
         let place = format!("{}: scenario {:?}", path.display(), definition.name);
         definition
             .scenario(&base, memory)
             .map_err(|failure| Failure::bad_input(format!("{place}: {}", failure.sentence)))
     };
-    config.scenario.iter().map(build).collect()
+    config.scenario.into_iter().map(build).collect()
 }
 
 /// The text of a file with one scenario.

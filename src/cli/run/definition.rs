@@ -10,6 +10,7 @@ use overtake_sim::program::Program;
 use serde::{Deserialize, Serialize};
 
 use super::locks::nobody_takes_anothers_lock;
+use super::servers::Servers;
 use crate::cli::bounds::Bounds;
 use crate::cli::exit::{Failure, Outcome};
 use crate::cli::wording::COMMANDS;
@@ -24,14 +25,6 @@ pub enum Words {
     /// Split as a shell would, but without expansions or operators.
     Line(String),
     List(Vec<String>),
-}
-
-/// Whether there is a kind of server, or how many.
-#[derive(Clone, Copy, Debug, Deserialize, Serialize)]
-#[serde(untagged, expecting = "true, false or a number of servers up to 255")]
-pub enum Servers {
-    Flag(bool),
-    Count(u8),
 }
 
 /// A property that is checked unless it is turned off.
@@ -59,12 +52,9 @@ pub struct Definition {
     pub violates: Option<String>,
     /// Relative to the file.
     pub directory: Option<PathBuf>,
-    pub redis: Option<Servers>,
-    pub memcached: Option<Servers>,
-    #[serde(default, skip_serializing_if = "is_default")]
-    pub mongodb: bool,
-    #[serde(default, skip_serializing_if = "is_default")]
-    pub zookeeper: bool,
+    /// Their keys are read into `bounds` first.
+    #[serde(flatten, skip_deserializing)]
+    pub servers: Servers,
     #[serde(default, skip_serializing_if = "is_default")]
     pub zxids: bool,
     pub command: Option<Words>,
@@ -108,14 +98,6 @@ fn is_default<T: Default + PartialEq>(value: &T) -> bool {
     *value == T::default()
 }
 
-fn count(servers: Option<Servers>) -> u8 {
-    match servers {
-        None => 0,
-        Some(Servers::Flag(has)) => has.into(),
-        Some(Servers::Count(count)) => count,
-    }
-}
-
 impl Words {
     fn split(&self) -> Outcome<Vec<String>> {
         let words = match self {
@@ -152,27 +134,6 @@ impl Definition {
             (None, [_, ..]) if self.clients.is_none() => Ok(self.client.clone()),
             _ => Err(Failure::bad_input("give either `command` and `clients`, or `[[scenario.client]]` tables")),
         }
-    }
-
-    fn with_servers(&self, mut scenario: Scenario) -> Outcome<Scenario> {
-        let (redis, memcached) = (count(self.redis), count(self.memcached));
-        if redis == 0 && memcached == 0 && !self.mongodb && !self.zookeeper {
-            return Err(Failure::bad_input("there is no server; add `redis`, `zookeeper`, `mongodb` or `memcached`"));
-        }
-        if redis > 0 {
-            scenario = scenario.redis_servers(redis.into());
-        }
-        if memcached > 0 {
-            scenario = scenario.memcached(memcached);
-        }
-        if self.mongodb {
-            scenario = scenario.mongodb();
-        }
-        if self.zookeeper {
-            // Programs parse sequence numbers, as in a fencing token.
-            scenario = scenario.zookeeper().literal_numbers();
-        }
-        Ok(if self.zxids { scenario.zxids() } else { scenario })
     }
 
     fn with_properties(&self, mut scenario: Scenario) -> Scenario {
@@ -219,7 +180,8 @@ impl Definition {
             Ok(command.into_program())
         };
         let scenario = scenario(&self.name).about(self.about.clone().unwrap_or_default()).subject(COMMANDS);
-        let mut scenario = self.with_servers(scenario)?;
+        let scenario = self.servers.apply(scenario)?;
+        let mut scenario = if self.zxids { scenario.zxids() } else { scenario };
         for group in &groups {
             let (program, count) = (program(&group.command, &group.env, Role::Client)?, group.count.unwrap_or(1));
             scenario = scenario.clients_running(count, program).named(group.name.as_deref().unwrap_or("client"));

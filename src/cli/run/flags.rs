@@ -5,7 +5,8 @@ use std::hash::{DefaultHasher, Hash, Hasher};
 use std::path::{Component, Path, PathBuf};
 
 use super::config;
-use super::definition::{DefaultProperty, Definition, Servers, Words};
+use super::definition::{DefaultProperty, Definition, Words};
+use super::servers::Servers;
 use crate::cli::args::{Output, Search};
 use crate::cli::bounds::{self, Bounds};
 use crate::cli::check::Demands;
@@ -16,25 +17,12 @@ use crate::cli::{CommandLine, check, files};
 use crate::traces::slug;
 
 #[derive(Debug, clap::Args)]
-#[command(group(clap::ArgGroup::new("server").required(true).multiple(true)))]
 pub struct Running {
     /// The command of one client, after `--`
     #[arg(last = true, required = true)]
     command: Vec<String>,
-    /// Simulate Redis at REDIS_URL and localhost:6379, or N independent servers
-    #[arg(long, group = "server", value_name = "N", num_args = 0..=1, default_missing_value = "1")]
-    #[arg(help_heading = "Servers")]
-    redis: Option<u8>,
-    /// Simulate ZooKeeper at ZOOKEEPER and localhost:2181
-    #[arg(long, group = "server", help_heading = "Servers")]
-    zookeeper: bool,
-    /// Simulate MongoDB at MONGODB_URI and localhost:27017
-    #[arg(long, group = "server", help_heading = "Servers")]
-    mongodb: bool,
-    /// Simulate memcached at MEMCACHED and localhost:11211, or N nodes
-    #[arg(long, group = "server", value_name = "N", num_args = 0..=1, default_missing_value = "1")]
-    #[arg(help_heading = "Servers")]
-    memcached: Option<u8>,
+    #[command(flatten)]
+    servers: Servers,
     /// Show ZooKeeper's transaction ids to a client that reads czxid or mzxid
     #[arg(long, requires = "zookeeper", help_heading = "Servers")]
     zxids: bool,
@@ -82,10 +70,7 @@ impl Running {
         Ok(Definition {
             name: self.name.clone().unwrap_or_else(|| self.command.join(" ")),
             directory: way_back(self.save.as_deref().and_then(Path::parent).unwrap_or(&self.output.out), directory),
-            redis: self.redis.map(Servers::Count),
-            memcached: self.memcached.map(Servers::Count),
-            mongodb: self.mongodb,
-            zookeeper: self.zookeeper,
+            servers: self.servers.clone(),
             zxids: self.zxids,
             command: Some(Words::List(self.command.clone())),
             clients: self.bounds.clients(),

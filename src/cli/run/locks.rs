@@ -20,7 +20,6 @@ pub fn nobody_takes_anothers_lock() -> Property {
 }
 
 fn has_seized_a_lock(view: &View<'_>) -> bool {
-    let stores = view.stores();
-    let seized = stores.redis.iter().find_map(|redis| redis.seized()).or_else(|| stores.dht.as_ref()?.seized());
-    seized.is_some_and(|seized| stores.is_lock(&seized.key))
+    let seized = view.servers().iter().find_map(|server| server.seized());
+    seized.is_some_and(|seized| view.servers().iter().any(|server| server.is_lock(&seized.key)))
 }

@@ -4,6 +4,7 @@ mod config;
 mod definition;
 mod flags;
 mod locks;
+mod servers;
 
 pub(super) use config::load;
 pub(super) use flags::{Running, run};

@@ -45,8 +45,7 @@ impl HashTable {
         Some(&mut self.holders.as_mut()?.locks)
     }
 
-    #[doc(hidden)]
-    pub fn has_held_key(&self) -> bool {
+    pub(super) fn has_held_key(&self) -> bool {
         self.holders.as_ref().is_some_and(|holders| !holders.held.is_empty())
     }
 }

@@ -4,6 +4,7 @@
 //! not reply and keeps its data. A restarted node is empty, and its versions restart.
 
 mod deadlines;
+mod engine;
 mod handover;
 mod holders;
 #[doc(hidden)]
@@ -21,13 +22,15 @@ use overtake_recipes::client::stores::dht::{self as wire, Expiration, Node};
 use overtake_recipes::client::stores::{self as plain, Texts};
 
 use self::deadlines::Deadlines;
+#[doc(hidden)]
+pub use self::engine::KIND;
 use self::holders::Holders;
 pub use self::node::{Item, NodeState};
 pub use self::ring::{Ring, RingVersion};
 use self::rules::Rules;
 pub use self::rules::{Versions, exptime};
 use super::value::{inside, outside};
-use super::{Served, Service, Value};
+use super::{Served, Value};
 use overtake_base::access_log as looks;
 use overtake_base::fault::Fault;
 use overtake_base::names::{Id, OwnerId, Text, VisitIds, slot_of};
@@ -268,13 +271,13 @@ impl HashTable {
     }
 }
 
-impl Service for HashTable {
-    type Request = Request;
-    type Response = Response;
-    type Progress = Progress;
-    type Inner = Inner;
-
-    fn serve(&mut self, caller: OwnerId, request: &Request, progress: Option<&Progress>) -> Served<Response, Progress> {
+impl HashTable {
+    pub(crate) fn serve(
+        &mut self,
+        caller: OwnerId,
+        request: &Request,
+        progress: Option<&Progress>,
+    ) -> Served<Response, Progress> {
         if self.rules.counts && progress.is_none() {
             self.count(caller);
         }
@@ -306,14 +309,14 @@ impl Service for HashTable {
         }
     }
 
-    fn normalise(&mut self) {
+    pub(crate) fn normalise(&mut self) {
         self.nodes.iter_mut().for_each(NodeState::normalise);
         self.calls.sort_unstable();
         self.holders.iter_mut().for_each(|holders| holders.normalise());
         self.deadlines.iter_mut().for_each(|deadlines| deadlines.normalise());
     }
 
-    fn inner(&self) -> Vec<Inner> {
+    pub(crate) fn inner(&self) -> Vec<Inner> {
         let mut inner = Vec::new();
         for (node, at) in self.nodes.iter().zip(0..).map(|(node, at)| (node, Node(at))) {
             if node.is_lost() {
@@ -334,7 +337,7 @@ impl Service for HashTable {
         inner
     }
 
-    fn fault(inner: &Inner) -> Option<Fault> {
+    pub(crate) fn fault(inner: &Inner) -> Option<Fault> {
         Some(match inner {
             Inner::Expires(..) => Fault::KeyExpiry,
             Inner::IsEvicted(..) => Fault::Eviction,
@@ -344,7 +347,7 @@ impl Service for HashTable {
         })
     }
 
-    fn take(&mut self, inner: &Inner) {
+    pub(crate) fn take(&mut self, inner: &Inner) {
         let (Inner::Expires(node, _)
         | Inner::IsEvicted(node, _)
         | Inner::IsLost(node)
@@ -363,7 +366,7 @@ impl Service for HashTable {
         self.deadlines.iter_mut().for_each(|deadlines| deadlines.forget_missing(&self.nodes));
     }
 
-    fn describe(&self, inner: &Inner) -> String {
+    pub(crate) fn describe(&self, inner: &Inner) -> String {
         let at = |node: &Node| if self.nodes.len() == 1 { String::new() } else { format!(" at node {}", node.0 + 1) };
         match inner {
             Inner::Expires(node, key) => format!("{} expires{}", key.short(), at(node)),

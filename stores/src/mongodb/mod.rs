@@ -8,7 +8,8 @@
 //! outcomes.
 
 mod catalog;
-pub(super) mod describe;
+mod describe;
+mod engine;
 mod expressions;
 mod extra_operators_and_stages;
 mod filter;
@@ -35,9 +36,10 @@ mod update_operators;
 mod upsert;
 mod write_many;
 mod write_one;
+mod writes;
 
-pub(super) use self::filter::asked;
-pub(super) use self::update_operators::{field, overlap};
+#[doc(hidden)]
+pub use self::engine::KIND;
 
 use std::collections::BTreeMap;
 
@@ -57,7 +59,6 @@ use overtake_base::names::{OwnerId, Text};
 #[doc(hidden)]
 pub use self::filter::same;
 pub use self::filter::{Filter, matches};
-pub(crate) use self::ttl::TTL_MONITOR_PERIOD;
 pub use self::update_operators::{Change, NOW};
 
 /// A request.

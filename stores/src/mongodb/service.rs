@@ -4,7 +4,7 @@ use overtake_recipes::StoreError;
 use overtake_recipes::client::stores::Texts;
 use overtake_recipes::client::stores::documents::Op;
 
-use super::super::{Served, Service};
+use super::super::Served;
 use super::filter::is_malformed;
 use super::index::{Index, sort};
 use super::options::Command;
@@ -126,13 +126,13 @@ impl Documents {
     }
 }
 
-impl Service for Documents {
-    type Request = Request;
-    type Response = Response;
-    type Progress = Progress;
-    type Inner = Inner;
-
-    fn serve(&mut self, caller: OwnerId, request: &Request, progress: Option<&Progress>) -> Served<Response, Progress> {
+impl Documents {
+    pub(crate) fn serve(
+        &mut self,
+        caller: OwnerId,
+        request: &Request,
+        progress: Option<&Progress>,
+    ) -> Served<Response, Progress> {
         let at = progress.map(|progress| &progress.at);
         if let Some(progress) = progress.filter(|progress| progress.life != self.life) {
             return Served::Done(Err(Self::stopped(request, &progress.at)));
@@ -182,7 +182,7 @@ impl Service for Documents {
         self.answer(request, Err(error), detail)
     }
 
-    fn inner(&self) -> Vec<Inner> {
+    pub(crate) fn inner(&self) -> Vec<Inner> {
         let lags = self.replica.as_ref().is_some_and(|replica| !replica.log.is_empty());
         let replicate = lags.then_some(Inner::Replicate);
         let orphans = self.open.iter().filter(|open| open.orphan);
@@ -190,11 +190,11 @@ impl Service for Documents {
         replicate.into_iter().chain(self.can_apply().then_some(APPLY)).chain(aborts).chain([Inner::Stop]).collect()
     }
 
-    fn fault(inner: &Inner) -> Option<Fault> {
+    pub(crate) fn fault(inner: &Inner) -> Option<Fault> {
         matches!(inner, Inner::Stop).then_some(Fault::NodeLoss)
     }
 
-    fn take(&mut self, inner: &Inner) {
+    pub(crate) fn take(&mut self, inner: &Inner) {
         match inner {
             Inner::Replicate => self.replicate(),
             &APPLY => self.apply_backlog(),
@@ -203,7 +203,7 @@ impl Service for Documents {
         }
     }
 
-    fn describe(&self, inner: &Inner) -> String {
+    pub(crate) fn describe(&self, inner: &Inner) -> String {
         match inner {
             Inner::Replicate => "the replica applies the next write".to_owned(),
             &APPLY => "the next write becomes visible on the secondary".to_owned(),

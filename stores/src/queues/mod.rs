@@ -12,6 +12,8 @@
 //! receiver is alive, even right after a renewal, and always happens once it has crashed. A delivery's receipt is its
 //! number, counted from 1, and only the latest is valid. A message in a session is covered by the session's lock.
 
+mod engine;
+
 use std::collections::BTreeMap;
 use std::convert::Infallible;
 
@@ -20,8 +22,10 @@ use overtake_recipes::StoreError;
 use overtake_recipes::client::stores::messages as wire;
 use overtake_recipes::client::stores::messages::Settle;
 
+#[doc(hidden)]
+pub use self::engine::KIND;
 use super::value::inside;
-use super::{Served, Service, Value};
+use super::{Served, Value};
 use overtake_base::access_log as looks;
 use overtake_base::fault::Fault;
 use overtake_base::names::{Id, OwnerId, Text, VisitIds};
@@ -320,14 +324,13 @@ impl Kept {
     }
 }
 
-impl Service for Queues {
-    type Request = Request;
-    type Response = Response;
-    /// Every call is one step.
-    type Progress = Infallible;
-    type Inner = Inner;
-
-    fn serve(&mut self, caller: OwnerId, request: &Request, _: Option<&Infallible>) -> Served<Response, Infallible> {
+impl Queues {
+    pub(crate) fn serve(
+        &mut self,
+        caller: OwnerId,
+        request: &Request,
+        _: Option<&Infallible>,
+    ) -> Served<Response, Infallible> {
         let (Request::Send(name, ..)
         | Request::Receive(name)
         | Request::TryReceive(name)
@@ -368,7 +371,7 @@ impl Service for Queues {
         }))
     }
 
-    fn inner(&self) -> Vec<Inner> {
+    pub(crate) fn inner(&self) -> Vec<Inner> {
         let of = |(name, queue): (&&'static str, &Queue)| {
             let name = *name;
             let of_message = |(id, kept): (&u32, &Kept)| match kept.place {
@@ -386,7 +389,7 @@ impl Service for Queues {
         self.queues.iter().flat_map(of).collect()
     }
 
-    fn fault(inner: &Inner) -> Option<Fault> {
+    pub(crate) fn fault(inner: &Inner) -> Option<Fault> {
         match inner {
             // What a dead process had comes back in any case.
             Inner::Redeliver(_, _, is_held) | Inner::LoseSession(_, _, is_held) => is_held.then_some(Fault::Redelivery),
@@ -394,7 +397,7 @@ impl Service for Queues {
         }
     }
 
-    fn take(&mut self, inner: &Inner) {
+    pub(crate) fn take(&mut self, inner: &Inner) {
         let (Inner::Redeliver(name, at, _) | Inner::LoseSession(name, at, _) | Inner::Due(name, at)) = *inner;
         let queue = self.queues.get_mut(name).expect("it is there");
         let most = queue.most_deliveries;
@@ -408,7 +411,7 @@ impl Service for Queues {
         }
     }
 
-    fn describe(&self, inner: &Inner) -> String {
+    pub(crate) fn describe(&self, inner: &Inner) -> String {
         match inner {
             Inner::Redeliver(queue, id, is_held) => {
                 let why = if *is_held { "unacknowledged" } else { "its receiver is dead" };

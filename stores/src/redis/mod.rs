@@ -8,6 +8,7 @@ mod acquisition;
 mod bits;
 mod client;
 mod connection;
+mod engine;
 mod expiry;
 mod handover;
 mod hashes;
@@ -15,10 +16,12 @@ mod keys;
 mod lists;
 mod numbers;
 mod pubsub;
+mod records;
 mod replica;
 mod reply;
 #[cfg(feature = "lua")]
 mod script;
+mod sequential;
 mod server;
 mod service;
 mod sets;
@@ -36,6 +39,8 @@ mod writes;
 use std::collections::{BTreeMap, BTreeSet};
 
 pub use self::connection::{About, Connection};
+#[doc(hidden)]
+pub use self::engine::KIND;
 use self::replica::{Databases, Replica};
 pub use self::reply::{Reply, Score, list};
 pub use self::service::{Ask, Inner, Progress, Request, Response};

@@ -6,7 +6,7 @@ use super::replica::Replica;
 use super::table::find;
 use super::turn::{READS, WRITES};
 use super::{Command, ConnectionId, Redis, Reply, Seized, Value, reply};
-use crate::{Call, Served, Service};
+use crate::Served;
 use overtake_base::fault::Fault;
 use overtake_base::names::{Data, Id, OwnerId, VisitIds};
 
@@ -94,13 +94,13 @@ pub enum Inner {
     FailsOver(bool),
 }
 
-impl Service for Redis {
-    type Request = Request;
-    type Response = Response;
-    type Progress = Progress;
-    type Inner = Inner;
-
-    fn serve(&mut self, caller: OwnerId, request: &Request, progress: Option<&Progress>) -> Served<Response, Progress> {
+impl Redis {
+    pub(crate) fn serve(
+        &mut self,
+        caller: OwnerId,
+        request: &Request,
+        progress: Option<&Progress>,
+    ) -> Served<Response, Progress> {
         let of = (caller, request.connection);
         self.seized = None;
         if !matches!(request.ask, Ask::Close { .. }) && self.connection(of).is_some_and(|connection| connection.is_cut)
@@ -161,7 +161,7 @@ impl Service for Redis {
         Served::Done(Ok(replies))
     }
 
-    fn inner(&self) -> Vec<Inner> {
+    pub(crate) fn inner(&self) -> Vec<Inner> {
         let inner = self.items().flat_map(|(db, key, item)| {
             let is_left = item.holder.is_some_and(|holder| self.dead.contains(&holder));
             let kind = if is_left && !self.transient.follows_clock { Inner::Lapses } else { Inner::Expires };
@@ -178,7 +178,7 @@ impl Service for Redis {
         inner.chain(fails.iter().cloned()).collect()
     }
 
-    fn fault(inner: &Inner) -> Option<Fault> {
+    pub(crate) fn fault(inner: &Inner) -> Option<Fault> {
         match inner {
             Inner::Expires(..) | Inner::Idles(..) => Some(Fault::KeyExpiry),
             Inner::FallsBehind => Some(Fault::NodeLoss),
@@ -186,7 +186,7 @@ impl Service for Redis {
         }
     }
 
-    fn take(&mut self, inner: &Inner) {
+    pub(crate) fn take(&mut self, inner: &Inner) {
         self.seized = None;
         match inner {
             Inner::Expires(db, key) | Inner::Lapses(db, key) => self.expire((*db).into(), key),
@@ -201,7 +201,7 @@ impl Service for Redis {
         }
     }
 
-    fn describe(&self, inner: &Inner) -> String {
+    pub(crate) fn describe(&self, inner: &Inner) -> String {
         match inner {
             Inner::Expires(_, key) | Inner::Lapses(_, key) => format!("{} expires", key.short()),
             Inner::Idles(_, key) => format!("what was delivered from {} is not acknowledged for long", key.short()),
@@ -211,7 +211,7 @@ impl Service for Redis {
         }
     }
 
-    fn normalise(&mut self) {
+    pub(crate) fn normalise(&mut self) {
         self.connections.sort_unstable_by_key(|connection| connection.of);
         self.dead.sort_unstable();
     }
@@ -233,20 +233,13 @@ impl Redis {
     }
 
     /// If `request` closes a connection on which one of the `late` calls travels, keeps what that call depends on.
-    pub(crate) fn expect_late_calls<'a>(
-        &mut self,
-        caller: OwnerId,
-        request: &Request,
-        mut late: impl Iterator<Item = &'a Call>,
-    ) {
-        let is_overtaken = |call: &Call| match call {
-            Call::Redis(Request { server, connection, ask: Ask::Commands(_) }) => {
-                (*server, *connection) == (request.server, request.connection)
-            }
-            _ => false,
+    pub(super) fn expect_late_calls(&mut self, caller: OwnerId, request: &Request, late: &[&Request]) {
+        let is_overtaken = |late: &&Request| {
+            matches!(late.ask, Ask::Commands(_))
+                && (late.server, late.connection) == (request.server, request.connection)
         };
         let of = (caller, request.connection);
-        if matches!(request.ask, Ask::Close { .. }) && self.waits(of).is_none() && late.any(is_overtaken) {
+        if matches!(request.ask, Ask::Close { .. }) && self.waits(of).is_none() && late.iter().any(is_overtaken) {
             self.leaves(of);
         }
     }

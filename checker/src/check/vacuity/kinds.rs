@@ -171,7 +171,7 @@ impl Untested {
                     Unused::ZooKeeper => ("no client uses ZooKeeper", OWN),
                     Unused::MarkedNodes => ("no mark names a node", "pass the node's path to `ctx.mark_with`"),
                     Unused::ExpiringKeys => ("no client sets a key with an expiration", OWN),
-                    Unused::RecordedCalls => ("no client calls a hash table or a document store", OWN),
+                    Unused::RecordedCalls => ("no client calls a store of keys or documents", OWN),
                 };
                 (format!("cannot fail, because {cause}"), help.into())
             }

@@ -3,8 +3,7 @@
 mod kinds;
 mod properties;
 
-use overtake_sim::program::{NodeId, NodeKey, Outcome};
-use overtake_sim::stores::Call;
+use overtake_sim::program::{NodeId, Outcome, ProgramState};
 use overtake_sim::world::{Fault, World};
 
 pub(crate) use self::kinds::Vacuity;
@@ -27,7 +26,7 @@ fn unused_faults(scenario: &Scenario, world: &World, space: &WorldSpace<'_>) -> 
     let affects_a_client = |fault| match fault {
         Fault::Expiry | Fault::Disconnect => world.automaton().uses_zookeeper(),
         Fault::Eviction => {
-            client_states(world).flat_map(NodeKey::calls).any(|call| matches!(call.1, Call::HashTable(_)))
+            client_states(world).flat_map(ProgramState::calls).any(|call| call.1.kind().faults.contains(&fault))
         }
         _ => true,
     };
@@ -64,8 +63,8 @@ fn spared_by_mistake(world: &World) -> Option<Vacuity> {
     })
 }
 
-fn client_states(world: &World) -> impl Iterator<Item = &NodeKey> {
-    (0..world.automaton().len() as NodeId).map(|id| world.automaton().node(id))
+fn client_states(world: &World) -> impl Iterator<Item = &ProgramState> {
+    (0..world.automaton().len() as NodeId).map(|id| world.automaton().state(id))
 }
 
 /// Whether the program ever sets one of the marks.

@@ -20,7 +20,7 @@ impl FinalCheck {
     /// The setup's only client is the check.
     pub fn new(setup: Setup, end: Option<End>) -> Self {
         let name = setup.programs[0].name().into();
-        Self { name, solo: Solo::new(setup).verifying().until(end), known: FxHashMap::default() }
+        Self { name, solo: Solo::new(setup.into()).verifying().until(end), known: FxHashMap::default() }
     }
 
     pub(super) fn judge(&mut self, view: &View<'_>) -> Judgement {

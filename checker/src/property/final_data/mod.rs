@@ -52,7 +52,7 @@ impl Judges {
 
     /// The data that the comparisons with serial orders have ignored.
     pub fn left_out(world: &World) -> Vec<String> {
-        Self::serial(world).map_or_else(Vec::new, |serial| serial.left_out(world.setup()))
+        Self::serial(world).map_or_else(Vec::new, |serial| serial.left_out(world.config()))
     }
 
     /// Whether a final state has matched a serial order only with this leniency.

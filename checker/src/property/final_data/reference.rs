@@ -4,7 +4,7 @@
 //! times and the orders of a client's own requests need new runs, and are tried only when no plain order fits.
 
 use overtake_sim::program::{End, ProgramError};
-use overtake_sim::world::{Ignored, ServerData, Setup, Solo, World};
+use overtake_sim::world::{Config, Ignored, ServerData, Solo, World};
 
 use super::compare::{Comparison, Contents, Losses};
 use super::groups::{Group, any_order, schedules};
@@ -33,7 +33,7 @@ enum Stage {
 /// The serial orders to try for the outcome of a run.
 #[derive(Clone, Copy)]
 pub(super) struct Query<'a> {
-    pub setup: &'a Setup,
+    pub setup: &'a Config,
     pub actual: &'a Contents,
     pub losses: Losses,
     pub groups: &'a [Group],
@@ -66,11 +66,11 @@ pub(super) struct Reference {
     random: Option<Orders>,
 }
 
-fn initial_data(setup: &Setup) -> ServerData {
+fn initial_data(setup: &Config) -> ServerData {
     ServerData::initial(setup.zookeeper.clone(), setup.stores.clone())
 }
 
-fn draws_numbers(setup: &Setup) -> bool {
+fn draws_numbers(setup: &Config) -> bool {
     setup.programs.iter().any(|program| program.draws_numbers())
 }
 
@@ -82,7 +82,7 @@ fn twin_of(orders: &mut Orders, turns: &[Turn], breadth: Breadth, at: usize) -> 
 
 impl Reference {
     pub fn new(world: &World, ignored: Ignored, skew: u64, end: Option<End>) -> Self {
-        let plain = Orders::new(Solo::beside(world).until(end.clone()), initial_data(world.setup()), ignored.clone());
+        let plain = Orders::new(Solo::beside(world).until(end.clone()), initial_data(world.config()), ignored.clone());
         // Without a shared clock, each client has its own time.
         let skew = if world.has_clock() { skew } else { u32::MAX.into() };
         Self { ignored, skew, end, plain, random: None }
@@ -155,10 +155,12 @@ impl Reference {
         Ok((expected, Comparison { opaque, ..comparison }))
     }
 
-    fn random(&mut self, setup: &Setup) -> &mut Orders {
+    fn random(&mut self, setup: &Config) -> &mut Orders {
         self.random.get_or_insert_with(|| {
             let programs = setup.programs.iter().map(|it| it.with_stream(OTHER_STREAM).unwrap_or_else(|| it.clone()));
-            let solo = Solo::new(Setup { programs: programs.collect(), ..setup.clone() });
+            let mut reseeded = setup.clone();
+            reseeded.programs = programs.collect();
+            let solo = Solo::new(reseeded);
             Orders::new(solo.until(self.end.clone()), initial_data(setup), self.ignored.clone())
         })
     }

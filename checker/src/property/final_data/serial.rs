@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use overtake_platform::Diagnostic;
 use overtake_platform::advice::{Setting, Source};
 use overtake_sim::program::{End, Outcome, ProgramError};
-use overtake_sim::world::{ClientView, Fault, Ignored, Interleavings, ServerData, Setup, View, World};
+use overtake_sim::world::{ClientView, Config, Fault, Ignored, Interleavings, ServerData, View, World};
 use rustc_hash::FxHashMap;
 
 use super::compare::{Contents, Losses};
@@ -90,7 +90,7 @@ impl SerialOrders {
     /// Why no serial order fits the state, however lenient the comparison is.
     pub(super) fn judge(&mut self, view: &View<'_>) -> Judgement {
         let (case, actual) = self.case(view)?;
-        let fit = match self.fit(view.world().setup(), &case, &actual)? {
+        let fit = match self.fit(view.world().config(), &case, &actual)? {
             Ok(fit) => fit,
             Err(violation) => return Ok(Some(violation)),
         };
@@ -105,7 +105,7 @@ impl SerialOrders {
     /// Why a serial order fits the state only with this leniency.
     pub(super) fn judge_without(&mut self, view: &View<'_>, leniency: Leniency) -> Judgement {
         let (case, actual) = self.case(view)?;
-        match self.fit(view.world().setup(), &case, &actual)? {
+        match self.fit(view.world().config(), &case, &actual)? {
             Ok(fit) => self.warning(view, (&case, &actual, &fit), leniency),
             Err(_) => Ok(None),
         }
@@ -140,7 +140,7 @@ impl SerialOrders {
         Ok(has_results)
     }
 
-    fn fit(&mut self, setup: &Setup, case: &Case, actual: &Contents) -> Result<Result<Fit, String>, ProgramError> {
+    fn fit(&mut self, setup: &Config, case: &Case, actual: &Contents) -> Result<Result<Fit, String>, ProgramError> {
         if let Some(known) = self.known.get(case) {
             return Ok(known.clone());
         }
@@ -168,7 +168,7 @@ impl SerialOrders {
     }
 
     fn warning(&mut self, view: &View<'_>, judged: (&Case, &Contents, &Fit), leniency: Leniency) -> Judgement {
-        let (setup, (case, actual, fit)) = (view.world().setup(), judged);
+        let (setup, (case, actual, fit)) = (view.world().config(), judged);
         let groups = match leniency {
             Leniency::Output if self.compares_output && case.results.is_none() => return self.output(view),
             Leniency::OwnConcurrency if self.is_one_concurrent_client(setup) => {
@@ -241,12 +241,12 @@ impl SerialOrders {
         Ok(self.reference.plain.outcomes(turns, breadth)?.iter().map(sum).collect())
     }
 
-    fn is_one_concurrent_client(&self, setup: &Setup) -> bool {
+    fn is_one_concurrent_client(&self, setup: &Config) -> bool {
         setup.clients.len() == 1
             && self.reference.plain.measures.get(&0).is_some_and(|it| it.is_concurrent && it.writes)
     }
 
-    fn no_order_ends(&self, setup: &Setup) -> ProgramError {
+    fn no_order_ends(&self, setup: &Config) -> ProgramError {
         let (slot, why) = self.reference.plain.first_hang.clone().unwrap_or_default();
         let client = &setup.clients[slot];
         let check = self.wording.name(Setting::Check);
@@ -262,7 +262,7 @@ impl SerialOrders {
         ProgramError::Limit { program, what: diagnostic.to_string() }
     }
 
-    pub(super) fn left_out(&self, setup: &Setup) -> Vec<String> {
+    pub(super) fn left_out(&self, setup: &Config) -> Vec<String> {
         let mut kinds = BTreeMap::<_, Vec<_>>::new();
         self.left_out.iter().for_each(|(kind, name)| kinds.entry(*kind).or_default().push(name.as_str()));
         let kinds = kinds.into_iter().map(|(kind, mut names)| {

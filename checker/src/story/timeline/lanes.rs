@@ -72,7 +72,7 @@ pub(super) fn client_lane(views: &[View<'_>], moments: &[Moment<'_>], slot: usiz
     }));
     let away =
         |view: &View<'_>| (view.client(slot).link() != Link::Up && !view.client(slot).is_crashed()).then_some(());
-    if !views[0].world().setup().only_stores() {
+    if !views[0].world().config().only_stores() {
         lane.gaps = spans(views.iter().map(away)).into_iter().map(|(from, to, ())| (from, to)).collect();
     }
     lane.notes.extend(moments.iter().filter_map(|moment| clock::note(moment, slot)));
@@ -238,7 +238,7 @@ pub(super) fn content_lanes(contents: &[BTreeMap<String, String>], because: &str
 
 /// The lanes for the records in the stores.
 pub(super) fn stores_lanes(views: &[View<'_>], moments: &[Moment<'_>], because: &str) -> Vec<Lane> {
-    let contents: Vec<_> = views.iter().map(|view| view.stores().contents().into_iter().collect()).collect();
+    let contents: Vec<_> = views.iter().map(|view| view.servers().contents().into_iter().collect()).collect();
     let most = 5_usize.saturating_sub(views[0].clients().count()).clamp(1, 3);
     let mut lanes = content_lanes(&contents, because, most);
     if lanes.is_empty() {

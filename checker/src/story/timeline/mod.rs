@@ -109,8 +109,8 @@ impl Timeline {
         timeline.cycle = (cycle > 0).then(|| taken.len() - cycle + 1);
         timeline.clients = world.setup().clients.len();
         timeline.lanes.extend((0..timeline.clients).map(|slot| client_lane(&views, &moments, slot)));
-        timeline.lanes.extend((!world.setup().only_stores()).then(|| zookeeper_lane(&views, &moments)));
-        if views[0].stores().any() {
+        timeline.lanes.extend((!world.config().only_stores()).then(|| zookeeper_lane(&views, &moments)));
+        if !views[0].servers().is_empty() {
             timeline.lanes.extend(stores_lanes(&views, &moments, because));
         } else if views[0].resource().is_some() {
             timeline.lanes.push(Lane::new("storage"));
@@ -284,7 +284,7 @@ impl Timeline {
                     {
                         take(call);
                     }
-                    Action::Call { call, outcome, .. } if moment.before.stores().any() => {
+                    Action::Call { call, outcome, .. } if !moment.before.servers().is_empty() => {
                         let from = take(call).unwrap_or(at);
                         let text = outcome.as_ref().map_or(call.clone(), |outcome| format!("{call}: {outcome}"));
                         let text = self.without_documents(at, without_info(&text));

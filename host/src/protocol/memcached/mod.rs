@@ -7,15 +7,13 @@ mod backend;
 mod classic;
 mod connection;
 mod meta;
-pub(super) mod port;
+pub(crate) mod port;
 mod request;
-pub(super) mod search;
-
-use overtake_sim::stores::deployment::Endpoint;
+pub(crate) mod search;
 
 pub use self::backend::Ask;
 pub use self::request::{Command, next};
 pub use self::search::answer;
 
 /// Memcached's default port. In a check it reaches the first node, and the others follow.
-pub const PORT: u16 = Endpoint::MEMCACHED.default_port;
+pub const PORT: u16 = overtake_sim::stores::memcached::KIND.endpoint().default_port;

@@ -5,7 +5,6 @@ use std::collections::BTreeMap;
 use bson::Bson;
 use overtake_recipes::client::stores::Value;
 use overtake_recipes::client::stores::documents::Filter;
-use overtake_sim::stores::deployment::Endpoint;
 
 use super::concerns::Concerns;
 use super::sessions::Session;
@@ -41,7 +40,7 @@ impl Client {
     pub fn new(store: impl Store + 'static) -> Self {
         Self {
             store: Box::new(store),
-            port: Endpoint::MONGODB.default_port,
+            port: overtake_sim::stores::mongodb::KIND.endpoint().default_port,
             ids: Ids::default(),
             sessions: Vec::new(),
             cursors: BTreeMap::new(),

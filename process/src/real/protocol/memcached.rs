@@ -3,8 +3,8 @@
 use std::path::Path;
 use std::process::Command;
 
-use overtake_sim::stores::deployment::Endpoint;
 use overtake_sim::stores::dht::metadata::{flags, payload};
+use overtake_sim::stores::server::Endpoint;
 use overtake_sim::world::{ServerData, View};
 
 use super::{Clock, Expect, Protocol, Request, clock_runs, line, number};
@@ -54,8 +54,8 @@ impl Protocol for Memcached {
         "memcached"
     }
 
-    fn endpoint(&self) -> Endpoint {
-        Endpoint::MEMCACHED
+    fn endpoint(&self) -> &'static Endpoint {
+        overtake_sim::stores::memcached::KIND.endpoint()
     }
 
     fn request_len(&self, bytes: &[u8]) -> Option<usize> {

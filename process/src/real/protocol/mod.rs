@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 use std::process::Command;
 
-use overtake_sim::stores::deployment::Endpoint;
+use overtake_sim::stores::server::Endpoint;
 use overtake_sim::world::View;
 
 use super::data::Entry;
@@ -104,7 +104,7 @@ pub enum Clock {
 
 pub trait Protocol {
     fn name(&self) -> &'static str;
-    fn endpoint(&self) -> Endpoint;
+    fn endpoint(&self) -> &'static Endpoint;
 
     /// The length of the first request, once all of it is there.
     fn request_len(&self, bytes: &[u8]) -> Option<usize>;

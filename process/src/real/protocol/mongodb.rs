@@ -8,7 +8,7 @@ use bson::spec::BinarySubtype;
 use bson::{Bson, Document, doc};
 use overtake_recipes::client::stores::Value;
 use overtake_sim::stores::StoredValue;
-use overtake_sim::stores::deployment::Endpoint;
+use overtake_sim::stores::server::Endpoint;
 use overtake_sim::world::{ServerData, View};
 
 use super::{Clock, Expect, Protocol, Request, unexpected};
@@ -156,8 +156,8 @@ impl Protocol for MongoDb {
         "MongoDB"
     }
 
-    fn endpoint(&self) -> Endpoint {
-        Endpoint::MONGODB
+    fn endpoint(&self) -> &'static Endpoint {
+        overtake_sim::stores::mongodb::KIND.endpoint()
     }
 
     fn request_len(&self, bytes: &[u8]) -> Option<usize> {

@@ -9,7 +9,7 @@ use std::process::Command;
 
 use overtake_host::resp;
 use overtake_sim::names::Data;
-use overtake_sim::stores::deployment::Endpoint;
+use overtake_sim::stores::server::Endpoint;
 use overtake_sim::stores::{self, redis::Reply};
 use overtake_sim::world::{ServerData, View};
 
@@ -84,8 +84,8 @@ impl Protocol for Redis {
         "Redis"
     }
 
-    fn endpoint(&self) -> Endpoint {
-        Endpoint::REDIS
+    fn endpoint(&self) -> &'static Endpoint {
+        overtake_sim::stores::redis::KIND.endpoint()
     }
 
     fn request_len(&self, bytes: &[u8]) -> Option<usize> {

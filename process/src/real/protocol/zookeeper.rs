@@ -6,7 +6,7 @@ use std::path::Path;
 use std::process::Command;
 use std::time::Duration;
 
-use overtake_sim::stores::deployment::Endpoint;
+use overtake_sim::stores::server::Endpoint;
 use overtake_sim::world::View;
 
 use super::{Clock, Expect, Protocol, Request};
@@ -172,8 +172,8 @@ impl Protocol for ZooKeeper {
         "ZooKeeper"
     }
 
-    fn endpoint(&self) -> Endpoint {
-        Endpoint::ZOOKEEPER
+    fn endpoint(&self) -> &'static Endpoint {
+        overtake_sim::zookeeper::KIND.endpoint()
     }
 
     fn request_len(&self, bytes: &[u8]) -> Option<usize> {

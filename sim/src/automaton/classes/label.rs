@@ -6,13 +6,13 @@ use smallvec::SmallVec;
 
 use super::Live;
 use crate::automaton::table::{Edge, EdgeKey, NodeId};
-use crate::client::observation::Obs;
+use crate::client::observation::Observation;
 use crate::names::{Id, PER_CLIENT, VisitIds, slot_of, who};
 
 /// An input symbol: an observation, and the ranks of the live ids among the observed ones.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Label {
-    pub obs: Obs,
+    pub obs: Observation,
     pub seq: SmallVec<[u8; 6]>,
     pub zxid: SmallVec<[u8; 2]>,
     /// The total numbers of sequence numbers, zxids and owners.

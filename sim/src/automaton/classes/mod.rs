@@ -19,7 +19,7 @@ use self::refine::Learner;
 use crate::automaton::bind::Bind;
 use crate::automaton::table::{NodeId, Table};
 use crate::names::{GONE, Id, PER_CLIENT, VisitIds, slot_of, who};
-use crate::runner::state::NodeKey;
+use crate::runner::state::ProgramState;
 
 /// The number of members explored per class when states never repeat.
 const MAX_EXPLORED_MEMBERS: usize = 8;
@@ -52,7 +52,7 @@ struct Member {
 
 /// An equivalence class.
 struct Class {
-    key: NodeKey,
+    key: ProgramState,
     print: u64,
     /// The member on which the search takes the steps of the class.
     representative: NodeId,
@@ -71,7 +71,7 @@ pub(super) struct Classes {
 }
 
 /// The observable state of a node, with ids ranked among the live ones only.
-fn key_of(table: &Table, node: NodeId, live: &Live) -> NodeKey {
+fn key_of(table: &Table, node: NodeId, live: &Live) -> ProgramState {
     let naming = table.naming();
     let mut key = table.nodes[node as usize].key.seen();
     let place = |list: &[u8], at: usize| list.iter().position(|v| usize::from(*v) == at).expect("what is seen matters");
@@ -117,7 +117,7 @@ impl Classes {
         table.stats.runs.load(Ordering::Relaxed) != self.runs
     }
 
-    pub fn node(&self, class: NodeId) -> &NodeKey {
+    pub fn node(&self, class: NodeId) -> &ProgramState {
         &self.classes[class as usize].key
     }
 

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use super::label::Label;
 use super::{Live, NOBODY};
 use crate::automaton::bind::{Bind, OWN};
-use crate::client::observation::Obs;
+use crate::client::observation::Observation;
 use crate::names::{Id, PER_CLIENT, VisitIds, slot_of, who};
 
 /// The maximum number of placements to try. With more, all ids are treated as live.
@@ -80,7 +80,7 @@ pub fn placements(
     label: &Label,
     numbers: bool,
     tells_owners: bool,
-) -> Option<(Obs, Vec<Bind>)> {
+) -> Option<(Observation, Vec<Bind>)> {
     let seqs = orders(names[0], &live.seq, &label.seq, label.all[0])?;
     let zxids = orders(names[1], &live.zxid, &label.zxid, label.all[1])?;
     let whos = owners(names[2], &live.who, label.all[2])?;

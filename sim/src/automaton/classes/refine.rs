@@ -14,10 +14,10 @@ use super::label::{Label, Output, add, differing, project};
 use super::placements::placements;
 use super::{Classes, Effort, Live, Member, key_of};
 use crate::automaton::table::{Faults, Known, Node, NodeId, Table};
-use crate::client::observation::{IDLE_TIMER, Obs, OpView};
+use crate::client::observation::{IDLE_TIMER, Observation, Operation};
 use crate::names::{Id, VisitIds, slot_of};
 use crate::runner::Profile;
-use crate::runner::state::NodeKey;
+use crate::runner::state::ProgramState;
 use crate::zookeeper::Request;
 
 /// The budget of replayed observations. Beyond it, states never repeat or learning costs more than it saves.
@@ -74,7 +74,7 @@ pub struct Learner<'t> {
     outputs: FxHashMap<Output, u32>,
     /// The observable state of each node, cached until its live ids change.
     shape: Vec<Option<u32>>,
-    shapes: FxHashMap<(NodeKey, [usize; 3]), u32>,
+    shapes: FxHashMap<(ProgramState, [usize; 3]), u32>,
     class: Vec<u32>,
     /// For each node, the minimum number of faults of each kind on a path to it.
     least: Vec<[u8; 4]>,
@@ -306,7 +306,8 @@ impl<'t> Learner<'t> {
         let max = self.max_faults();
         let mut found = false;
         let mut followed: FxHashMap<u32, usize> = FxHashMap::default();
-        let mut by_outline: FxHashMap<NodeKey, NodeId> = FxHashMap::default();
+        #[expect(clippy::mutable_key_type, reason = "a cached view is not part of the key")]
+        let mut by_outline: FxHashMap<ProgramState, NodeId> = FxHashMap::default();
         for node in (0..self.live.len()).filter(|&node| !self.edges[node].is_empty()) {
             by_outline.entry(self.outline(node as NodeId)).or_insert(node as NodeId);
         }
@@ -360,7 +361,7 @@ impl<'t> Learner<'t> {
     }
 
     /// The observable state of a node, independent of liveness.
-    fn outline(&self, node: NodeId) -> NodeKey {
+    fn outline(&self, node: NodeId) -> ProgramState {
         key_of(self.table, node, &self.visible(node as usize))
     }
 
@@ -398,9 +399,9 @@ impl<'t> Learner<'t> {
         for (at, op) in self.table.nodes[node as usize].key.ops.iter().enumerate() {
             let at = at as u8;
             let steps = match op {
-                OpView::Timer(IDLE_TIMER) => Vec::new(),
-                OpView::Timer(_) | OpView::Work(_) => vec![Obs::Fire(at)],
-                OpView::Choice(max) => (0..*max).map(|value| Obs::Choice(at, value)).collect(),
+                Operation::Timer(IDLE_TIMER) => Vec::new(),
+                Operation::Timer(_) | Operation::Work(_) => vec![Observation::Fire(at)],
+                Operation::Choice(max) => (0..*max).map(|value| Observation::Choice(at, value)).collect(),
                 _ => Vec::new(),
             };
             for obs in steps {
@@ -416,22 +417,22 @@ impl<'t> Learner<'t> {
         let Faults { disconnected, expired, interrupted, unanswered } = self.table.faults;
         // Closing a session with further requests in flight also breaks the connection.
         let closes =
-            |node: &Node| node.key.ops.iter().any(|op| matches!(op, OpView::Request(Request::CloseSession, _)));
+            |node: &Node| node.key.ops.iter().any(|op| matches!(op, Operation::Request(Request::CloseSession, _)));
         let closes = self.table.nodes.iter().any(|(_, node)| closes(node));
         [if closes { u8::MAX } else { disconnected }, expired, interrupted, unanswered]
     }
 
     /// The kind of fault that causes the observation, if any.
-    fn fault(&self, node: NodeId, obs: &Obs) -> Option<usize> {
+    fn fault(&self, node: NodeId, obs: &Observation) -> Option<usize> {
         match obs {
-            Obs::Session(SessionState::Disconnected) => Some(0),
-            Obs::Session(SessionState::Expired) => Some(1),
-            Obs::Fire(at) => {
+            Observation::Session(SessionState::Disconnected) => Some(0),
+            Observation::Session(SessionState::Expired) => Some(1),
+            Observation::Fire(at) => {
                 let op = &self.table.nodes[node as usize].key.ops[*at as usize];
-                matches!(op, OpView::Interrupt).then_some(2)
+                matches!(op, Operation::Interrupt).then_some(2)
             }
-            Obs::Answer(_, Some(Err(StoreError::Unknown))) => Some(3),
-            Obs::Unpolled(obs) => self.fault(node, obs),
+            Observation::Answer(_, Some(Err(StoreError::Unknown))) => Some(3),
+            Observation::Unpolled(obs) => self.fault(node, obs),
             _ => None,
         }
     }

@@ -13,10 +13,10 @@ use overtake_recipes::EventKind;
 use rustc_hash::{FxHashSet, FxHasher};
 
 use super::{EdgeKey, Known, Node, Replay, Table};
-use crate::client::observation::{Obs, OpView};
+use crate::client::observation::{Observation, Operation};
 use crate::runner::RunReport;
 use crate::runner::history::History;
-use crate::runner::state::NodeKey;
+use crate::runner::state::ProgramState;
 use crate::zookeeper::WatchTable;
 
 /// The sites at which a client behaves differently if two observations share a wake-up.
@@ -28,7 +28,7 @@ pub struct Coalesced {
 
 impl Coalesced {
     /// Similar nodes share a site. This over-approximation adds states but misses none.
-    fn place(key: &NodeKey, obs: &Obs) -> u64 {
+    fn place(key: &ProgramState, obs: &Observation) -> u64 {
         let mut hash = FxHasher::default();
         (key.program, discriminant(obs), key.ops.len(), key.unpolled).hash(&mut hash);
         key.ops.iter().for_each(|op| discriminant(op).hash(&mut hash));
@@ -37,7 +37,7 @@ impl Coalesced {
     }
 
     /// Whether coalescing is explored for this node and observation.
-    pub fn at(&self, key: &NodeKey, obs: &Obs) -> bool {
+    pub fn at(&self, key: &ProgramState, obs: &Observation) -> bool {
         self.everywhere.load(Ordering::Relaxed) || {
             let places = self.places.read().expect("places");
             !places.is_empty() && places.contains(&Self::place(key, obs))
@@ -103,7 +103,7 @@ impl Table {
         }
         // The new indices of the operations that were pending when the first observation arrived.
         let Ok(RunReport { places, .. }) = self.follow(node, &history, Replay::Observable) else { return false };
-        let differs = |both: &History, early: Obs, turn: &[Obs], after: &[Known]| {
+        let differs = |both: &History, early: Observation, turn: &[Observation], after: &[Known]| {
             self.differs(node, both, &early, turn, &self.after(both, after)).unwrap_or(false)
         };
         comes_after.any(|second| {
@@ -122,10 +122,10 @@ impl Table {
 
     /// Continuations of a history in breadth-first order: all of length one, and some longer ones. `known` holds the
     /// edges of the history's final node.
-    fn after(&self, history: &History, known: &[Known]) -> Vec<Vec<Obs>> {
+    fn after(&self, history: &History, known: &[Known]) -> Vec<Vec<Observation>> {
         const MAX_CONTINUATIONS: usize = 12;
         const DEPTH: usize = 4;
-        let mut all: Vec<Vec<Obs>> = Vec::new();
+        let mut all: Vec<Vec<Observation>> = Vec::new();
         let mut open = VecDeque::from([(history.clone(), Vec::new(), known.to_vec())]);
         while let Some((history, before, known)) = open.pop_front() {
             for known in known {
@@ -133,7 +133,7 @@ impl Table {
                     return all;
                 }
                 let mut next = self.extended(&history, &known.0);
-                let after: Vec<Obs> = before.iter().chain(next.observations.last()).cloned().collect();
+                let after: Vec<Observation> = before.iter().chain(next.observations.last()).cloned().collect();
                 all.push(after.clone());
                 if after.len() < DEPTH {
                     next.keep(&known.1.seq, &known.1.zxid, &known.1.who);
@@ -146,39 +146,46 @@ impl Table {
     }
 
     /// The observations that can be concurrent with `first`: the node's other edges, and one event per watch.
-    fn concurrent(&self, node: &Node, known: &[Known], first: &EdgeKey) -> Vec<Obs> {
+    fn concurrent(&self, node: &Node, known: &[Known], first: &EdgeKey) -> Vec<Observation> {
         let others = |at: &u8| !first.obs.places().contains(at);
         let known = known
             .iter()
             .filter(|second| is_asynchronous(&node.key, &second.0.obs) && second.0.obs.places().iter().all(others));
         let known = known.map(|second| self.extended(&node.history, &second.0).observations.pop().expect("the second"));
         let events = (0u8..).zip(&node.key.ops).filter_map(|(at, op)| {
-            let OpView::Watch(Some(table), ..) = op else { return None };
+            let Operation::Watch(Some(table), ..) = op else { return None };
             let (kind, lasts) = match table {
                 WatchTable::Data => (EventKind::DataChanged, false),
                 WatchTable::Exist => (EventKind::Created, false),
                 WatchTable::Child => (EventKind::ChildrenChanged, false),
                 WatchTable::Persistent | WatchTable::Recursive => (EventKind::DataChanged, true),
             };
-            (lasts || others(&at)).then(|| Obs::Event([at].into_iter().collect(), kind, None))
+            (lasts || others(&at)).then(|| Observation::Event([at].into_iter().collect(), kind, None))
         });
         known.chain(events).collect()
     }
 
     /// Whether coalescing the last observation of `both` with `early` matches neither sequential order. `turn` is the
     /// sequential delivery, and `later` holds the continuations to compare.
-    fn differs(&self, node: &Node, both: &History, early: &Obs, turn: &[Obs], later: &[Vec<Obs>]) -> Option<bool> {
+    fn differs(
+        &self,
+        node: &Node,
+        both: &History,
+        early: &Observation,
+        turn: &[Observation],
+        later: &[Vec<Observation>],
+    ) -> Option<bool> {
         let (first, before) = both.observations.split_last()?;
-        let replay = |last: &[Obs], how: Replay| -> Option<RunReport> {
+        let replay = |last: &[Observation], how: Replay| -> Option<RunReport> {
             let observations = [before, last].concat();
             self.follow(node, &History { observations, ..both.clone() }, how).ok()
         };
-        let run = |last: &[Obs]| replay(last, Replay::Exact);
-        let at_once = [Obs::Unpolled(first.clone().into()), early.clone()];
+        let run = |last: &[Observation]| replay(last, Replay::Exact);
+        let at_once = [Observation::Unpolled(first.clone().into()), early.clone()];
         let end = run(&at_once)?;
         // Snapshots may differ in dead data, so compare the continuations as well.
-        let is_equivalent = |in_turn: &[Obs]| {
-            let after = |last: &[Obs], later: &[Obs]| {
+        let is_equivalent = |in_turn: &[Observation]| {
+            let after = |last: &[Observation], later: &[Observation]| {
                 replay(&[last, later].concat(), Replay::Observable).map(|end| end.key.seen())
             };
             run(in_turn).is_some_and(|other| {
@@ -192,22 +199,25 @@ impl Table {
         }
         // Try the opposite order if it can occur. The first observation is omitted if it is no longer awaited.
         let known = node.known.lock().expect("known edges").clone();
-        let is_early = |obs: &Obs| discriminant(obs) == discriminant(early) && obs.places() == early.places();
+        let is_early = |obs: &Observation| discriminant(obs) == discriminant(early) && obs.places() == early.places();
         if !known.iter().any(|other| is_early(&other.0.obs)) {
             return Some(true);
         }
         let places = run(std::slice::from_ref(early))?.places;
         let late = first.clone().moved(|at| *places.get(usize::from(at))?);
-        let swapped: Vec<Obs> = [early.clone()].into_iter().chain(late).collect();
+        let swapped: Vec<Observation> = [early.clone()].into_iter().chain(late).collect();
         Some(!is_equivalent(&swapped))
     }
 }
 
 /// Whether the observation arrives asynchronously.
-fn is_asynchronous(key: &NodeKey, obs: &Obs) -> bool {
+fn is_asynchronous(key: &ProgramState, obs: &Observation) -> bool {
     match obs {
-        Obs::Reply(_, Some(_)) | Obs::Answer(_, Some(_)) | Obs::Event(..) | Obs::Written(..) => true,
-        Obs::Fire(at) => matches!(key.ops[usize::from(*at)], OpView::Timer(_) | OpView::Work(_)),
+        Observation::Reply(_, Some(_))
+        | Observation::Answer(_, Some(_))
+        | Observation::Event(..)
+        | Observation::Written(..) => true,
+        Observation::Fire(at) => matches!(key.ops[usize::from(*at)], Operation::Timer(_) | Operation::Work(_)),
         _ => false,
     }
 }

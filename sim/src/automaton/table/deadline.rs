@@ -3,7 +3,7 @@
 use super::{NodeId, Table};
 use crate::runner::ProgramError;
 use crate::runner::history::History;
-use crate::runner::state::NodeKey;
+use crate::runner::state::ProgramState;
 
 impl Table {
     /// Fails if clients must not be run any more.
@@ -16,6 +16,6 @@ impl Table {
 
     /// A terminal node that stands in for a client that cannot be checked.
     pub(super) fn broken(&self, program: u16) -> NodeId {
-        self.intern(NodeKey::exited(program), History::default())
+        self.intern(ProgramState::exited(program), History::default())
     }
 }

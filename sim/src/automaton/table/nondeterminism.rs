@@ -13,7 +13,7 @@ use crate::runner::Cost;
 use crate::runner::ProgramError;
 use crate::runner::RunReport;
 use crate::runner::history::History;
-use crate::runner::state::NodeKey;
+use crate::runner::state::ProgramState;
 
 impl Table {
     /// The perturbation variants to replay before a proof is reported.
@@ -219,7 +219,7 @@ impl Table {
     }
 
     /// The observable state of an edge's target.
-    pub(super) fn seen(&self, edge: &Edge) -> NodeKey {
+    pub(super) fn seen(&self, edge: &Edge) -> ProgramState {
         seen(&self.nodes[edge.to as usize].key, self.naming, (&edge.seq, &edge.zxid, &edge.who))
     }
 
@@ -227,8 +227,8 @@ impl Table {
         &self,
         program: u16,
         observation: String,
-        first: &NodeKey,
-        second: &NodeKey,
+        first: &ProgramState,
+        second: &ProgramState,
     ) -> ProgramError {
         ProgramError::NotDeterministic {
             program: self.program_name(program).into(),
@@ -244,8 +244,8 @@ impl Table {
         clock: bool,
         program: u16,
         observation: String,
-        first: &NodeKey,
-        second: &NodeKey,
+        first: &ProgramState,
+        second: &ProgramState,
     ) -> ProgramError {
         ProgramError::DependsOnSurroundings {
             program: self.program_name(program).into(),

@@ -7,15 +7,15 @@ use std::hash::{Hash, Hasher};
 
 use rustc_hash::FxHashMap;
 
-use crate::client::observation::OpView;
+use crate::client::observation::Operation;
 use crate::names::Text;
-use crate::runner::state::{NodeKey, Outcome};
+use crate::runner::state::{Outcome, ProgramState};
 use crate::zookeeper::{Request, Write};
 
 /// Whether replacing each string of `second` with one string of `first` makes the states equal.
 ///
 /// The substitution need not be injective: timestamps that differ under one clock are equal under a frozen one.
-pub(super) fn equal_up_to_strings(first: &NodeKey, second: &NodeKey) -> bool {
+pub(super) fn equal_up_to_strings(first: &ProgramState, second: &ProgramState) -> bool {
     let (first, second) = (Parts::of(first), Parts::of(second));
     let mut substitution = Substitution::default();
     first.structure == second.structure
@@ -31,7 +31,7 @@ struct Parts {
 }
 
 impl Parts {
-    fn of(key: &NodeKey) -> Self {
+    fn of(key: &ProgramState) -> Self {
         let (mut parts, mut key) = (Self::default(), key.seen());
         for op in &mut key.ops {
             parts.take_from(op);
@@ -50,13 +50,23 @@ impl Parts {
         self.strings.push(std::mem::replace(text, Text::new("")).short());
     }
 
-    fn take_from(&mut self, op: &mut OpView) {
+    fn take_from(&mut self, op: &mut Operation) {
         match op {
-            OpView::Request(request, _) => self.take_from_request(request),
-            OpView::Watch(_, path, _) => self.take(path),
-            OpView::Effect(effect) => self.take(&mut effect.path),
-            OpView::Call(call, _) => call.take_strings(self),
-            OpView::Ready(_) | OpView::Timer(_) | OpView::Work(_) | OpView::Choice(_) | OpView::Interrupt => {}
+            Operation::Request(request, _) => self.take_from_request(request),
+            Operation::Watch(_, path, _) => self.take(path),
+            Operation::Effect(effect) => self.take(&mut effect.path),
+            Operation::Call(call, is_dropped) => match call.take_strings(self) {
+                Some(structure) => *call = structure,
+                None => {
+                    (call.kind().name, *is_dropped).hash(self);
+                    *op = Operation::Interrupt;
+                }
+            },
+            Operation::Ready(_)
+            | Operation::Timer(_)
+            | Operation::Work(_)
+            | Operation::Choice(_)
+            | Operation::Interrupt => {}
         }
     }
 
@@ -161,10 +171,10 @@ fn split_at_quotes(text: &str) -> Vec<&str> {
 mod tests {
     use super::*;
 
-    fn writes(data: &[&str]) -> NodeKey {
+    fn writes(data: &[&str]) -> ProgramState {
         let write = |data: &&str| Write::SetData { path: Text::new("/a"), data: Some(Text::new(data)), version: None };
         let request = Request::Multi(data.iter().map(write).collect());
-        NodeKey { ops: vec![OpView::Request(request, false)], ..NodeKey::exited(0) }
+        ProgramState { ops: vec![Operation::Request(request, false)], ..ProgramState::exited(0) }
     }
 
     #[test]
@@ -176,7 +186,7 @@ mod tests {
 
     #[test]
     fn another_action_is_no_substitution() {
-        let works = |label| NodeKey { ops: vec![OpView::Work(label)], ..NodeKey::exited(0) };
+        let works = |label| ProgramState { ops: vec![Operation::Work(label)], ..ProgramState::exited(0) };
         assert!(!equal_up_to_strings(&works("charge"), &works("refund")));
         assert!(!equal_up_to_strings(&writes(&["17"]), &writes(&["17", "17"])));
     }

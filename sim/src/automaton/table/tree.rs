@@ -21,7 +21,7 @@ use crate::automaton::canonical::{Landing, landing, landing_with_all};
 use crate::client::learnt::Setup;
 use crate::runner::history::History;
 use crate::runner::live_client::LocalTime;
-use crate::runner::state::NodeKey;
+use crate::runner::state::ProgramState;
 use crate::runner::{Input, LiveClient, Program, ProgramError, Reordering, RunReport, RunSpec};
 
 /// What starting a client costs, in observations.
@@ -434,7 +434,7 @@ impl Table {
         })
     }
 
-    fn add_node(&self, key: NodeKey, history: History, print: u64, place: Place) -> NodeId {
+    fn add_node(&self, key: ProgramState, history: History, print: u64, place: Place) -> NodeId {
         self.bytes.fetch_add(size_of::<Node>() + size_of::<Vertex>() + 1024, Ordering::Relaxed);
         self.nodes.push(Node { key, print, history, known: Mutex::default(), place: Some(place) }) as NodeId
     }
@@ -460,7 +460,7 @@ impl Table {
 
     /// The node of a client that has not started yet.
     pub fn unstarted(&self, program: u16, slot: u16) -> NodeId {
-        let key = NodeKey { slot, born: 1, idle: false, ended: false, ..NodeKey::exited(program) };
+        let key = ProgramState { slot, born: 1, idle: false, ended: false, ..ProgramState::exited(program) };
         self.intern(key, History::default())
     }
 

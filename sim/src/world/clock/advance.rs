@@ -6,7 +6,6 @@ use super::idle::{Instant, Poll, Round};
 use super::scene::world_time;
 use super::selection::lower;
 use super::{ClientClock, Phase, START, Scene, Selection, Snapshot};
-use crate::stores::clock::Expiring;
 use crate::world::{Fault, World};
 
 /// Work without a stated bound may always end after this long, and later only when a timer makes an instant busy.
@@ -251,11 +250,11 @@ impl Scene<'_> {
         self.missed_deadlines().chain(self.selection.bounds.horizon).any(|time| time > self.clock.now)
     }
 
-    /// When sessions and data expire. Once every client is over, only the Redis keys that clients have left do.
+    /// When sessions and data expire. Once every client is over, only the leases that clients have left do.
     fn expiries(&self) -> impl Iterator<Item = u64> {
         let is_end = self.slots().all(|slot| self.is_over(slot));
         let stored = self.services.stores.deadlines().into_iter();
-        let stored = stored.filter(move |it| !is_end || it.holder.is_some() && matches!(it.what, Expiring::Key { .. }));
+        let stored = stored.filter(move |it| !is_end || it.holder.is_some() && it.is_lease);
         let sessions = self.clock.clients.iter().flat_map(|client| &client.sessions).map(|session| session.1);
         stored.flat_map(|deadline| [deadline.earliest, deadline.latest].map(world_time)).chain(sessions)
     }

@@ -3,8 +3,8 @@
 use std::fmt::Write;
 
 use super::idle::Poll;
-use super::{ClockEvent, Phase, Selection};
-use crate::world::{Action, Detail, Step, World};
+use super::{ClockEvent, Phase, Selection, TimedStep};
+use crate::world::{Action, Detail, World};
 
 const ADVANCE: &str = "time passes until ";
 const STALL: &str = "; nothing else ever happens";
@@ -25,13 +25,16 @@ fn parse_seconds(text: &str) -> Option<(u64, &str)> {
 }
 
 impl World {
-    pub(in crate::world) fn clock_detail(&self, row: &[u32], step: Step, event: ClockEvent) -> Detail {
-        let (selection, slot) = (self.selection().expect("the world has a clock"), usize::from(step.slot));
+    pub(in crate::world) fn clock_detail(&self, row: &[u32], step: TimedStep, event: ClockEvent) -> Detail {
+        let (selection, slot) = (self.selection().expect("the world has a clock"), step.client().unwrap_or(0));
         let client = step.client().map_or("", |slot| &self.setup.clients[slot].name);
         let stores = &self.services.get(row[1]).stores;
         let text = match event {
             ClockEvent::Advance => self.describe_advance(&selection, row),
-            ClockEvent::Expire(index) => stores.describe_expiry(&stores.deadlines()[usize::from(index)].what),
+            ClockEvent::Expire(index) => {
+                let what = &stores.deadlines()[usize::from(index)].what;
+                format!("{} reaches the end of its TTL", stores.at(what.kind()).describe_expiring(what))
+            }
             ClockEvent::Hold => format!("{client}: does not start yet"),
             ClockEvent::Start => format!("{client}: starts"),
             ClockEvent::Pause => format!("{client}: pauses"),

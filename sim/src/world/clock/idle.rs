@@ -3,10 +3,10 @@
 use std::hash::BuildHasher;
 
 use super::{ClientClock, Selection, Snapshot};
-use crate::program::{Obs, OpView};
-use crate::stores::Call;
-use crate::world::{Client, Flight, Link, Services, World};
+use crate::program::{Observation, Operation};
+use crate::world::{CallStatus, ClientState, Link, ServerState, World};
 use crate::zookeeper::Request;
+use overtake_stores::server::AnyRequest;
 use rustc_hash::FxBuildHasher;
 
 /// A client that takes more steps in one instant is not merely polling.
@@ -15,7 +15,7 @@ const MAX_STEPS: usize = 64;
 /// The first request of an instant.
 #[derive(Clone, Debug)]
 pub(super) enum Poll {
-    Call(Call),
+    Call(AnyRequest),
     Request(Request),
 }
 
@@ -33,7 +33,7 @@ pub(super) enum Instant {
     Busy,
 }
 
-impl Services {
+impl ServerState {
     /// A hash of the data that clients can change, without deadlines.
     pub(in crate::world) fn data_print(&self) -> u64 {
         let nodes = self.zookeeper().nodes().fold(0, |print, node| FxBuildHasher.hash_one((print, node)));
@@ -43,13 +43,13 @@ impl Services {
 
 impl World {
     /// A hash of what properties see of a client, and of its `work()`.
-    pub(in crate::world) fn visible_print(&self, client: &Client) -> u64 {
+    pub(in crate::world) fn visible_print(&self, client: &ClientState) -> u64 {
         let work = self.automaton.local_time(client.node).and_then(|time| time.work_since);
         FxBuildHasher.hash_one((client.key(&self.automaton).map(|key| (&key.marks, &key.outcome, key.idle)), work))
     }
 
     /// Copies the last renewal of the client's session, which only the client's own history knows, to the clock.
-    pub(in crate::world) fn note_session(&self, client: &Client, clock: &mut ClientClock) {
+    pub(in crate::world) fn note_session(&self, client: &ClientState, clock: &mut ClientClock) {
         let Some(renewal) = self.automaton.local_time(client.node).and_then(|time| time.renewal) else { return };
         if client.session != 0 && !client.key(&self.automaton).is_some_and(|key| key.ended) {
             let (index, expiry) = ((client.session % 16) as u8, clock.origin + renewal.expiry);
@@ -97,13 +97,13 @@ impl World {
         let scene = state.scene(self, selection);
         let (client, automaton) = (scene.clients[slot], &self.automaton);
         let Some(key) = scene.key(slot).filter(|key| !key.ended && !scene.is_frozen(slot)) else { return Some(false) };
-        let is_choice = |op: &OpView| matches!(op, OpView::Choice(_) | OpView::Effect(_));
+        let is_choice = |op: &Operation| matches!(op, Operation::Choice(_) | Operation::Effect(_));
         if key.ops.iter().any(is_choice) || client.link == Link::Down || self.error().is_some() {
             return None;
         }
-        let observer = |timer| Client { node: scene.node_for_observation(slot, timer), ..client.clone() };
+        let observer = |timer| ClientState { node: scene.node_for_observation(slot, timer), ..client.clone() };
         let answered = (client.flights.iter().enumerate()).find_map(|(at, flight)| match flight {
-            Flight::Answered(result) => Some((at, result.clone())),
+            CallStatus::Answered(result) => Some((at, result.clone())),
             _ => None,
         });
         let called =
@@ -128,7 +128,7 @@ impl World {
         } else if let Some(timer) = scene.due_timers(slot).next() {
             round.has_woken = true;
             let mut client = observer(Some(timer));
-            client.observe(automaton, Obs::Fire(timer));
+            client.observe(automaton, Observation::Fire(timer));
             (None, client)
         } else {
             return Some(false);

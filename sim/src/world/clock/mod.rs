@@ -21,7 +21,7 @@ use std::sync::{Arc, Mutex, MutexGuard, RwLock};
 pub(super) use self::advance::Advance;
 #[doc(hidden)]
 pub use self::describe::seconds;
-pub(super) use self::event::ClockEvent;
+pub(crate) use self::event::{ClockEvent, TimedStep};
 pub(super) use self::scene::{Scene, Snapshot, Urgency};
 pub use self::selection::{Cuts, Selection, TimeBounds};
 pub(super) use self::state::{ClientClock, Clock, Phase};

@@ -4,10 +4,10 @@ use smallvec::SmallVec;
 
 use super::{Clock, Phase, START, Selection};
 use crate::names::OwnerId;
-use crate::program::{NodeId, NodeKey, OpView};
+use crate::program::{NodeId, Operation, ProgramState};
 use crate::runner::live_client::LocalTime;
 use crate::world::calls::caller;
-use crate::world::{Client, Services, World};
+use crate::world::{ClientState, ServerState, World};
 
 /// Without a stated start window, a late client does not wait beyond this time while another is in a `work()` of
 /// unstated length. It is longer than the usual lease, and shorter than the usual window of a rate limiter.
@@ -16,16 +16,16 @@ const START_DURING_WORK: u64 = 45_000;
 /// A state whose values are not interned.
 #[derive(Clone, Debug)]
 pub(in crate::world) struct Snapshot {
-    pub services: Services,
-    pub clients: SmallVec<[Client; 2]>,
+    pub services: ServerState,
+    pub clients: SmallVec<[ClientState; 2]>,
     pub clock: Clock,
 }
 
 pub(in crate::world) struct Scene<'a> {
     pub world: &'a World,
     pub selection: &'a Selection,
-    pub services: &'a Services,
-    pub clients: SmallVec<[&'a Client; 4]>,
+    pub services: &'a ServerState,
+    pub clients: SmallVec<[&'a ClientState; 4]>,
     pub clock: &'a Clock,
 }
 
@@ -71,7 +71,7 @@ impl<'a> Scene<'a> {
         0..self.clients.len()
     }
 
-    pub fn key(&self, slot: usize) -> Option<&'a NodeKey> {
+    pub fn key(&self, slot: usize) -> Option<&'a ProgramState> {
         self.clients[slot].key(&self.world.automaton)
     }
 
@@ -112,7 +112,7 @@ impl<'a> Scene<'a> {
     pub fn timers(&self, slot: usize) -> impl Iterator<Item = (u8, u64)> + use<'a> {
         let (origin, ops) = (self.origin(slot), self.time(slot).and(self.key(slot)).map_or(&[][..], |key| &key.ops));
         (0..).zip(ops).filter_map(move |(at, op)| match op {
-            OpView::Timer(nanos) => Some((at, origin.saturating_add(nanos.div_ceil(1_000_000)))),
+            Operation::Timer(nanos) => Some((at, origin.saturating_add(nanos.div_ceil(1_000_000)))),
             _ => None,
         })
     }

@@ -8,8 +8,8 @@ use rustc_hash::FxBuildHasher;
 
 use super::idle::Instant;
 use super::{Scene, Snapshot};
-use crate::program::Obs;
-use crate::world::Client;
+use crate::program::Observation;
+use crate::world::ClientState;
 use crate::world::calls::caller;
 
 const HOUR: u64 = 3_600_000;
@@ -80,13 +80,13 @@ impl Scene<'_> {
             let lateness = if self.clock.clients[slot].sessions.is_empty() { jump } else { jump_with_session };
             let client = &mut future.clients[slot];
             client.node = automaton.prepare(client.node, self.clock.now - self.origin(slot) + lateness, None);
-            client.observe(automaton, Obs::Fire(timer));
+            client.observe(automaton, Observation::Fire(timer));
             if world.visible_print(client) != world.visible_print(self.clients[slot]) {
                 return Future::Changed(self.outline(&future));
             }
         }
         // Each client goes on from its own time.
-        let local = |client: &Client| automaton.local_time(client.node).map_or(0, |time| time.now);
+        let local = |client: &ClientState| automaton.local_time(client.node).map_or(0, |time| time.now);
         future.clock.now = future.clients.iter().map(local).max().unwrap_or_default();
         for (clock, client) in future.clock.clients.iter_mut().zip(&future.clients) {
             clock.origin = future.clock.now - local(client);

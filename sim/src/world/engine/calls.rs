@@ -5,7 +5,7 @@ use super::{Engine, UNKNOWN, Words, client_key};
 use crate::names::{OwnerId, slot_of};
 use crate::world::Fault::{self, Crash, Disconnect, Election, Expiry, Resync, Timeout};
 use crate::world::calls::caller;
-use crate::world::client::{CRASHED, Client, Flight};
+use crate::world::client::{CRASHED, CallStatus, ClientState};
 use crate::world::serve::LATE;
 use crate::world::step::{Step, StepKind};
 
@@ -58,7 +58,7 @@ impl Engine<'_> {
         }
         let world = self.world;
         let mut client = world.clients.get(cid).clone();
-        let Flight::Answered(result) = client.flights[usize::from(at)].clone() else {
+        let CallStatus::Answered(result) = client.flights[usize::from(at)].clone() else {
             unreachable!("the call is not answered")
         };
         let moved = client.receive_answer(&world.automaton, at.into(), result);
@@ -95,7 +95,7 @@ impl Engine<'_> {
             && !hot.incoming
             && !hot.outgoing
             && [Timeout, Crash, Disconnect, Election, Resync, Expiry].iter().all(|fault| fault.left_in(budget) == 0)
-            && self.world.setup.stores.dht.as_ref().is_none_or(|dht| !dht.ring_changes())
+            && !self.world.setup.stores.iter().any(|server| server.ring_changes())
     }
 
     /// What may become of the calls of a client; answers how many of the steps are more than faults.
@@ -193,8 +193,8 @@ impl Engine<'_> {
         forced
     }
 
-    /// Whether all programs are over, and nothing is to come but that keys expire which some of them have left behind. What they have left is there
-    /// for a while; only the keys of a process that has died are waited for.
+    /// Whether all clients have ended, and only expiries of their keys remain. A run waits only for the keys of a client
+    /// that has crashed.
     #[cold]
     pub(super) fn has_come_to_its_end(&mut self, words: &Words, n: usize) -> bool {
         if !(0..n - 2).all(|slot| self.hot_client(words[2 + slot]).over || self.hot_client(words[2 + slot]).crashed) {
@@ -205,8 +205,8 @@ impl Engine<'_> {
             let client = self.world.clients.get(words[2 + slot_of(holder)]);
             client.node != CRASHED && caller(slot_of(holder), client.lives) == holder
         };
-        let forced = stores.inner().into_iter().filter(|inner| inner.fault().is_none());
-        forced.into_iter().all(|inner| stores.left_by(&inner).is_some_and(ended))
+        let forced = stores.events().into_iter().filter(|event| event.fault().is_none());
+        forced.into_iter().all(|event| stores.at(event.kind()).left_by(&event).is_some_and(ended))
     }
 
     /// Takes a step of a call or of a store.
@@ -241,7 +241,7 @@ impl Engine<'_> {
                 self.change(next, |services| Fault::Duplicate.spend(&mut services.faults));
             }
             StepKind::Ring => {
-                let obs = crate::program::Obs::Ring(step.arg);
+                let obs = crate::program::Observation::Ring(step.arg);
                 self.change_client(next, slot, |world, client| {
                     client.observe(&world.automaton, obs);
                 });
@@ -250,11 +250,11 @@ impl Engine<'_> {
                 let key = u64::from(next[1]) << 16 | u64::from(step.arg);
                 next[1] = self.inner.get(key).unwrap_or_else(|| {
                     let mut services = self.world.services.get(next[1]).clone();
-                    let inner = services.stores.inner().swap_remove(step.arg.into());
-                    if let Some(fault) = inner.fault() {
+                    let event = services.stores.events().swap_remove(step.arg.into());
+                    if let Some(fault) = event.fault() {
                         fault.spend(&mut services.faults);
                     }
-                    services.stores.take(&inner);
+                    services.stores.at_mut(event.kind()).take(&event);
                     let zid = self.world.services.intern(services);
                     self.inner.insert(key, zid);
                     zid
@@ -298,7 +298,7 @@ impl Engine<'_> {
         }
     }
 
-    fn change_client(&mut self, next: &mut Words, slot: usize, change: impl FnOnce(&super::World, &mut Client)) {
+    fn change_client(&mut self, next: &mut Words, slot: usize, change: impl FnOnce(&super::World, &mut ClientState)) {
         let world = self.world;
         let mut client = world.clients.get(next[2 + slot]).clone();
         change(world, &mut client);

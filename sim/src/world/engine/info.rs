@@ -3,17 +3,17 @@
 use smallvec::SmallVec;
 
 use super::super::arrival::Arrival;
-use super::super::client::{CRASHED, Client, Flight, Frame, Link};
+use super::super::client::{CRASHED, CallStatus, ClientState, Frame, Link};
 use super::calls::FlightKind;
 use super::outcomes::Involves;
 use super::{Engine, UNKNOWN, client_key};
 use crate::names::{OwnerId, slot_of, who};
-use crate::program::{NodeKey, OpView, Outcome, local_ops};
-use crate::stores::Inner;
+use crate::program::{Operation, Outcome, ProgramState, local_operations};
 use crate::world::intern::prefetch;
 use crate::world::serve::LATE;
 use crate::world::{FAILED, Fault, PANICKED, Step, StepKind};
 use crate::zookeeper::{Request, Response};
+use overtake_stores::server::AnyEvent;
 
 /// What is needed of a client's value in every state.
 #[derive(Clone, Copy, Debug)]
@@ -172,9 +172,9 @@ const COLD_SERVICE: HotService = HotService {
 };
 
 /// The index of the session that the client's request has asked for and that the leader is still to be heard about; 0 for none.
-fn opens_by_the_leader(client: &Client, key: Option<&NodeKey>) -> u8 {
+fn opens_by_the_leader(client: &ClientState, key: Option<&ProgramState>) -> u8 {
     let asked = key.and_then(|key| match &key.ops[key.first_request()? as usize] {
-        OpView::Request(Request::OpenSession, _) => Some(client.sessions),
+        Operation::Request(Request::OpenSession, _) => Some(client.sessions),
         _ => None,
     });
     let waits = client.session == 0 && client.incoming.is_empty() && client.out.first() != Some(&Request::OpenSession);
@@ -206,18 +206,18 @@ impl Engine<'_> {
         let (mut local, mut effects) = (SmallVec::new(), SmallVec::new());
         let write = |pos: u8| Step::new(StepKind::Write, 0, pos.into());
         let (mut interrupts, mut waits) = (false, false);
-        for (pos, op) in key.iter().flat_map(|key| local_ops(key)) {
+        for (pos, op) in key.iter().flat_map(|key| local_operations(key)) {
             match op {
-                OpView::Interrupt => {
+                Operation::Interrupt => {
                     interrupts = true;
                     continue;
                 }
-                OpView::Choice(n) => local.push((pos, *n)),
-                OpView::Effect(_) if client.receipt(&world.automaton, pos).is_some() => {
+                Operation::Choice(n) => local.push((pos, *n)),
+                Operation::Effect(_) if client.receipt(&world.automaton, pos).is_some() => {
                     effects.push(Step::new(StepKind::Receipt, 0, pos.into()));
                 }
-                OpView::Effect(_) => effects.extend([write(pos), write(pos).in_way(1)]),
-                OpView::Work(_) => local.push((pos, WORK)),
+                Operation::Effect(_) => effects.extend([write(pos), write(pos).in_way(1)]),
+                Operation::Work(_) => local.push((pos, WORK)),
                 _ => local.push((pos, 1)),
             }
             waits = true;
@@ -245,8 +245,8 @@ impl Engine<'_> {
         });
         let flights: SmallVec<[FlightKind; 2]> = (0..client.flights.len())
             .map(|at| match client.flights[at] {
-                Flight::Answered(_) => FlightKind::Answered,
-                Flight::Sent | Flight::Going(_) => {
+                CallStatus::Answered(_) => FlightKind::Answered,
+                CallStatus::Sent | CallStatus::Going(_) => {
                     FlightKind::Open { outlives: client.open_call(&world.automaton, at).1.outlives_its_caller() }
                 }
             })
@@ -332,12 +332,12 @@ impl Engine<'_> {
             forwarded |= u8::from(!follower.forwarded.is_empty()) << at;
             behind |= u8::from(!follower.behind.is_empty()) << at;
         }
-        let may = |(at, inner): (usize, Inner)| match inner.fault() {
+        let may = |(at, inner): (usize, AnyEvent)| match inner.fault() {
             Some(fault) => (fault.left(services.faults) > 0).then_some((at as u16, true)),
             None => Some((at as u16, false)),
         };
         let inner: SmallVec<[(u16, bool); 2]> =
-            services.stores.inner().into_iter().enumerate().filter_map(may).collect();
+            services.stores.events().into_iter().enumerate().filter_map(may).collect();
         let followers = 1..=services.ensemble.followers.len() as u8;
         let at_followers = followers.flat_map(|server| {
             let ends = [(true, End::Accepted(server)), (false, End::Committed(server))];
@@ -358,7 +358,7 @@ impl Engine<'_> {
             adrift: !services.ensemble.adrift.is_empty(),
             behind,
             inner: !inner.is_empty(),
-            ring: services.stores.dht.as_ref().map_or(0, |dht| dht.ring_version()),
+            ring: services.stores.iter().map(|server| server.ring_version()).max().unwrap_or(0),
             nodes: nodes as u16,
         };
         let info = ServiceInfo { zxid: masks.zxid, sessions, orders, views: self.service_views(services), inner };

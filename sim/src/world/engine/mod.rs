@@ -140,10 +140,10 @@ impl<'w> Engine<'w> {
         reductions.renumber &= !naming.literal_numbers;
         reductions.symmetry &= !naming.literal_owners;
         // A history names clients by slot and depends on when replies are delivered.
-        let records = world.setup.stores.recorded_calls().is_some();
+        let records = world.setup.records_calls;
         reductions.symmetry &= !records;
         // Under a clock only the replies of stores go first.
-        reductions.deliver_first &= !records && (!world.has_clock() || world.setup.stores.any());
+        reductions.deliver_first &= !records && (!world.has_clock() || world.setup.has_stores());
         let literal = world.automaton.names_return();
         reductions.forget_gone &= reductions.renumber && world.setup.calls_are_steps && !literal;
         let mut kinds = Vec::new();
@@ -169,11 +169,11 @@ impl<'w> Engine<'w> {
             outcomes: Default::default(),
             closing: Memo::default(),
             renamed_clients: Vec::new(),
-            names_follow_service: reductions.forget_gone && !world.setup.zxids && !world.setup.stores.any(),
+            names_follow_service: reductions.forget_gone && !world.setup.zxids && !world.setup.has_stores(),
             delivers_eagerly: reductions.deliver_first && !world.has_clock(),
             literal,
             shares: false,
-            stores: world.setup.stores.any(),
+            stores: world.setup.has_stores(),
             records,
             coalesces: world.automaton.coalesces_somewhere() && !world.has_clock(),
             width: world.width(),
@@ -306,7 +306,7 @@ impl<'w> Engine<'w> {
                 for &(step, _) in &timed.steps {
                     let mut next = *words;
                     let notified = self.take_timed(&mut next, step);
-                    settle_and_emit(self, StepFacts { step, notified }, next);
+                    settle_and_emit(self, StepFacts { step: step.into(), notified }, next);
                 }
             }
             self.was_cut = timed.is_cut;

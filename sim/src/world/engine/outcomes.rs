@@ -4,14 +4,14 @@ use overtake_recipes::SessionState;
 use smallvec::SmallVec;
 
 use super::super::Fault::{Crash, Disconnect, Election, Expiry, Interrupt, Resync};
-use super::super::Services;
-use super::super::client::{Client, Frame, Link};
+use super::super::ServerState;
+use super::super::client::{ClientState, Frame, Link};
 use super::super::intern::{Interner, Shared};
 use super::super::serve::Served;
 use super::super::symmetry_and_renumbering::{Masks, highest_is_dense, is_dense};
 use super::{Engine, UNKNOWN, Words, client_key};
 use crate::names::{GONE, Id, OwnerId, VisitIds, slot_of, who};
-use crate::program::{Obs, OpView};
+use crate::program::{Observation, Operation};
 use crate::world::serve::LATE;
 use crate::world::step::{Step, StepKind};
 use crate::zookeeper::Reply;
@@ -156,10 +156,10 @@ impl Engine<'_> {
         self.stats.computed += 1;
         let mut client = self.world.clients.get(cid).clone();
         let (pos, value) = ((arg & 0xFF) as u8, (arg >> 8) as u8);
-        let node = self.world.automaton.node(client.node);
+        let node = self.world.automaton.state(client.node);
         let obs = match node.ops[pos as usize] {
-            OpView::Choice(_) => Obs::Choice(pos, value),
-            _ => Obs::Fire(pos),
+            Operation::Choice(_) => Observation::Choice(pos, value),
+            _ => Observation::Fire(pos),
         };
         client.observe(&self.world.automaton, obs);
         let to = self.world.clients.intern(client);
@@ -184,10 +184,10 @@ impl Engine<'_> {
                 let program = world.setup.clients[slot].program;
                 let lives = client.lives + u8::from(self.stores);
                 let (late, late_calls) = (client.late, client.late_calls);
-                client = Client {
+                client = ClientState {
                     late,
                     late_calls,
-                    ..Client::start(&world.automaton, program, slot, client.sessions + 1, lives, LEADER)
+                    ..ClientState::start(&world.automaton, program, slot, client.sessions + 1, lives, LEADER)
                 };
             }
             Simple::Notice => {
@@ -222,7 +222,7 @@ impl Engine<'_> {
     }
 
     /// Changes the servers in a way that is not worth a table.
-    pub(super) fn change(&mut self, next: &mut Words, change: impl FnOnce(&mut Services)) {
+    pub(super) fn change(&mut self, next: &mut Words, change: impl FnOnce(&mut ServerState)) {
         let mut services = self.world.services.get(next[1]).clone();
         change(&mut services);
         next[1] = self.world.services.intern(services);
@@ -346,18 +346,16 @@ impl Engine<'_> {
         let key = u32::from(step.arg) << 8 | u32::from(server);
         let kind = if accepts { Involves::Accept } else { Involves::Commit };
         let outcome = self.memoised(kind, zid, key, |engine| {
-            let mut services = engine.world.services.get(zid).clone();
-            let mut sent = Vec::new();
+            let before = engine.world.services.get(zid);
+            let (mut services, mut sent) = (before.clone(), Vec::new());
             services.ensemble.set_order_of_ends(step.way());
             if accepts && server == LEADER {
                 let (session, request, reply) = services.ensemble.accept_adrift(usize::from(step.arg), &mut sent);
-                if let Ok(response) = &reply.result {
-                    services.note_created(session, &request, response);
-                }
+                services.note_decision(before, session, &request, &reply);
             } else if accepts {
                 let decided = services.ensemble.accept(server, &mut sent, engine.world.setup.quirks);
-                if let Some((session, request, Reply { result: Ok(response), .. })) = decided {
-                    services.note_created(session, &request, &response);
+                if let Some((session, request, reply)) = decided {
+                    services.note_decision(before, session, &request, &reply);
                 }
             } else {
                 services.ensemble.commit(server, &mut sent);

@@ -8,7 +8,7 @@
 use super::{Engine, Words};
 use crate::world::clock::Scene;
 use crate::world::serve::LATE;
-use crate::world::{Flight, Step, StepKind};
+use crate::world::{CallStatus, Step, StepKind};
 
 impl Engine<'_> {
     /// Whether the step counts against the selection's bound on overtaking requests.
@@ -20,10 +20,10 @@ impl Engine<'_> {
         let client = scene.clients[slot];
         let call = |at: u8| client.open_call(&scene.world.automaton, at.into()).1;
         let mut can_proceed = |earlier: u8| match client.flights[usize::from(earlier)] {
-            Flight::Answered(_) => !scene.is_frozen(slot),
+            CallStatus::Answered(_) => !scene.is_frozen(slot),
             _ => self.called(words[1], words[2 + slot], slot, earlier).is_some(),
         };
-        client.flights[usize::from(at)] == Flight::Sent
+        client.flights[usize::from(at)] == CallStatus::Sent
             && (0..at).any(|earlier| call(earlier).goes_to_peer_of(call(at)) && can_proceed(earlier))
     }
 }

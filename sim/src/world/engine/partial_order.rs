@@ -7,8 +7,8 @@
 use super::super::symmetry_and_renumbering::{AS_THEY_ARE, Masks, highest_is_dense, is_dense};
 use super::timed_steps::TimedSteps;
 use super::{Engine, Words};
-use crate::program::OpView;
-use crate::world::clock::Urgency;
+use crate::program::Operation;
+use crate::world::clock::{TimedStep, Urgency};
 use crate::world::{Fault, Step, StepKind};
 
 impl Engine<'_> {
@@ -63,14 +63,13 @@ impl Engine<'_> {
             return None;
         }
         let steps_of = |slot| timed.steps.iter().filter(move |(step, _)| step.client() == slot).count();
-        let replies = timed.steps.iter().filter(|(step, urgency)| {
-            step.kind == StepKind::Answer && *urgency == Urgency::Urgent && steps_of(step.client()) == 1
-        });
-        replies.into_iter().find_map(|&(step, _)| {
+        let urgent = timed.steps.iter().filter(|(_, urgency)| *urgency == Urgency::Urgent);
+        let replies = urgent.filter_map(|(step, _)| step.of_kind(StepKind::Answer));
+        replies.filter(|step| steps_of(step.client()) == 1).find_map(|step| {
             let slot = usize::from(step.slot);
             self.awaits_only_its_reply(words, slot).then_some(())?;
             let mut next = *words;
-            self.take_timed(&mut next, step);
+            self.take_timed(&mut next, TimedStep::Untimed(step));
             self.is_invisible(words, &next, slot).then_some((step, next))
         })
     }
@@ -80,7 +79,7 @@ impl Engine<'_> {
     fn awaits_only_its_reply(&mut self, words: &Words, slot: usize) -> bool {
         let (world, cid) = (self.world, words[2 + slot]);
         let budget = (words[0], world.services.get(words[1]).faults);
-        let is_call_or_timer = |op: &OpView| matches!(op, OpView::Call(..) | OpView::Timer(_));
+        let is_call_or_timer = |op: &Operation| matches!(op, Operation::Call(..) | Operation::Timer(_));
         // A pause is offered only once the other clients are done with the instant.
         Fault::Interrupt.left_in(budget) == 0
             && self.is_answer_undisturbed(cid, budget)

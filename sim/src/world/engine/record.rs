@@ -2,7 +2,7 @@
 
 use super::{Engine, Words};
 use crate::world::arrival::Arrival;
-use crate::world::client::Flight;
+use crate::world::client::CallStatus;
 use crate::world::step::{Step, StepKind};
 
 impl Engine<'_> {
@@ -11,17 +11,17 @@ impl Engine<'_> {
     pub(super) fn record_calls(&mut self, next: &mut Words, step: Step) {
         let world = self.world;
         let mut services = world.services.get(next[1]).clone();
-        let Some(Some(log)) = services.stores.call_log_mut() else { return };
+        let Some(log) = &mut services.call_log else { return };
         for slot in 0..world.setup.clients.len() {
             let client = world.clients.get(next[2 + slot]);
             let recorded = log.pending(slot).count();
             for at in recorded..client.flights.len() {
-                log.start(slot, world.call_at(client, slot, at as u8).0);
+                log.start(slot, client.lives, world.call_at(client, slot, at as u8).0);
             }
         }
         let (slot, at) = (usize::from(step.slot), usize::from(step.arg & 0xFF));
         let reply = |at: usize| {
-            let Flight::Answered(mut reply) = world.clients.get(next[2 + slot]).flights[at].clone() else {
+            let CallStatus::Answered(mut reply) = world.clients.get(next[2 + slot]).flights[at].clone() else {
                 unreachable!("the step delivers a reply")
             };
             reply.iter_mut().for_each(|reply| world.own_names(reply, slot, false));

@@ -4,7 +4,7 @@ use super::info::{End, WORK};
 use super::outcomes::Simple;
 use super::{Engine, HotClient, HotService, Words};
 use crate::names::{OwnerId, slot_of, who};
-use crate::program::{OpView, local_ops};
+use crate::program::{Operation, local_operations};
 use crate::world::client::Link;
 use crate::world::step::{Step, StepKind};
 use crate::zookeeper::ensemble::LEADER;
@@ -18,7 +18,7 @@ impl Engine<'_> {
         let words = super::words(row);
         if self.selection.is_some() {
             let timed = self.timed_steps(&words);
-            steps.extend(timed.steps.iter().map(|(step, _)| step));
+            steps.extend(timed.steps.iter().map(|(step, _)| Step::from(*step)));
             return timed.forced();
         }
         self.each_step(&words, row.len(), |_, step| steps.push(step))
@@ -27,8 +27,10 @@ impl Engine<'_> {
     /// Applies an enabled step to the state. Returns the number of watch events that it sent, if it deleted nodes.
     pub fn take(&mut self, row: &mut [u32], step: Step) -> u8 {
         let mut words = super::words(row);
-        let take = if self.selection.is_some() { Self::take_timed } else { Self::take_step };
-        let notified = take(self, &mut words, step);
+        let notified = match self.selection {
+            Some(_) => self.take_timed(&mut words, step.into()),
+            None => self.take_step(&mut words, step),
+        };
         self.settle(&mut words, self.width);
         row.copy_from_slice(&words[..row.len()]);
         notified
@@ -278,9 +280,9 @@ impl Engine<'_> {
             }
         }
         if interrupts {
-            let key = self.world.automaton.node(self.world.clients.get(cid).node);
-            let interrupt = |(pos, op): (u8, &OpView)| (*op == OpView::Interrupt).then_some(pos);
-            for pos in local_ops(key).filter_map(interrupt) {
+            let key = self.world.automaton.state(self.world.clients.get(cid).node);
+            let interrupt = |(pos, op): (u8, &Operation)| (*op == Operation::Interrupt).then_some(pos);
+            for pos in local_operations(key).filter_map(interrupt) {
                 visit(self, Step::new(StepKind::Interrupt, slot, u16::from(pos)));
             }
         }

@@ -6,27 +6,27 @@ use super::timed_steps::{fired_timer, observer, reaches_client};
 use super::{Engine, Words};
 use crate::automaton::table::Launch;
 use crate::names::who;
-use crate::world::clock::{ClientClock, Clock, ClockEvent, Phase, START, Scene};
+use crate::world::clock::{ClientClock, Clock, ClockEvent, Phase, START, Scene, TimedStep};
 use crate::world::serve::LATE;
-use crate::world::{Client, Fault, Services, Step, StepKind};
+use crate::world::{ClientState, Fault, ServerState, Step, StepKind};
 
 impl Engine<'_> {
     /// Takes an enabled step; answers how many watch events it sent if it took nodes away.
-    pub(super) fn take_timed(&mut self, next: &mut Words, step: Step) -> u8 {
+    pub(super) fn take_timed(&mut self, next: &mut Words, step: TimedStep) -> u8 {
         let (world, selection) = (self.world, Arc::clone(self.selection.as_ref().expect("the world has a clock")));
-        let (before, event) = (*next, ClockEvent::of(step));
+        let (before, event) = (*next, step.event());
         if event == Some(ClockEvent::Advance) {
             self.advance(next);
             return 0;
         }
         let scene = Scene::of(world, &selection, &before);
         let mut clock = scene.clock.clone();
-        let notified = match event {
-            Some(event) => {
-                self.take_event(next, &scene, &mut clock, event, step.slot.into());
+        let notified = match step {
+            TimedStep::Clock { event, slot } => {
+                self.take_event(next, &scene, &mut clock, event, slot.into());
                 0
             }
-            None => self.take_untimed(next, &scene, &mut clock, step),
+            TimedStep::Untimed(step) => self.take_untimed(next, &scene, &mut clock, step),
         };
         let (services, has_changed) =
             (world.services.get(next[1]), self.data_print(next[1]) != self.data_print(before[1]));
@@ -91,7 +91,7 @@ impl Engine<'_> {
             ClockEvent::Hold => {
                 let client = scene.clients[slot];
                 let node = self.world.automaton.unstarted(client.node);
-                let held = Client { node, out: Default::default(), flights: Vec::new(), ..client.clone() };
+                let held = ClientState { node, out: Default::default(), flights: Vec::new(), ..client.clone() };
                 next[2 + slot] = self.world.clients.intern(held);
                 clock.clients[slot] =
                     ClientClock { phase: Phase::Unstarted, skew: clock.clients[slot].skew, ..Default::default() };
@@ -127,13 +127,15 @@ impl Engine<'_> {
         (own.phase, own.origin) = (Phase::Running, clock.now);
         let (wall_offset, reordering) = (clock.now as i64 + own.skew, own.reordering.take());
         let session = old.sessions + u8::from(!world.automaton.starts_connected(setup.program));
-        let client = Client::launch(&world.automaton, setup.program, slot, (session, old.lives), old.server, |born| {
-            let start = world.automaton.launch(Launch { program: setup.program, slot, born, wall_offset, reordering });
-            (start.to, start.bind, start.sent)
-        });
+        let client =
+            ClientState::launch(&world.automaton, setup.program, slot, (session, old.lives), old.server, |born| {
+                let start =
+                    world.automaton.launch(Launch { program: setup.program, slot, born, wall_offset, reordering });
+                (start.to, start.bind, start.sent)
+            });
         let (late, late_calls) = (old.late.clone(), old.late_calls.clone());
         let before =
-            std::mem::replace(&mut next[2 + slot], world.clients.intern(Client { late, late_calls, ..client }));
+            std::mem::replace(&mut next[2 + slot], world.clients.intern(ClientState { late, late_calls, ..client }));
         self.notice_end(next, slot, before);
     }
 
@@ -142,10 +144,10 @@ impl Engine<'_> {
         clock.overtakes += u8::from(self.overtakes(next, scene, step));
         let Some(slot) = step.client() else { return self.take_step(next, step) };
         let (world, is_quiet, own) = (self.world, clock.is_quiet, &mut clock.clients[slot]);
-        if reaches_client(scene, step) {
-            let node = observer(scene, slot, step);
+        if reaches_client(scene, TimedStep::Untimed(step)) {
+            let node = observer(scene, slot, TimedStep::Untimed(step));
             if node != scene.clients[slot].node {
-                next[2 + slot] = world.clients.intern(Client { node, ..scene.clients[slot].clone() });
+                next[2 + slot] = world.clients.intern(ClientState { node, ..scene.clients[slot].clone() });
             }
             (own.steps, own.reordering) = (own.steps.saturating_add(1), None);
             own.has_woken |= is_quiet && fired_timer(scene, step).is_some();
@@ -170,8 +172,8 @@ impl Engine<'_> {
 }
 
 /// Keeps one time for each of the client's late calls. A step completes one of them, or adds some at the end.
-fn note_late_calls(before: &Client, after: &Client, step: Step, now: u64, clock: &mut ClientClock) {
-    let served = (step.arg as u8).checked_sub(LATE).filter(|_| step.kind == StepKind::Call);
+fn note_late_calls(before: &ClientState, after: &ClientState, step: TimedStep, now: u64, clock: &mut ClientClock) {
+    let served = step.of_kind(StepKind::Call).and_then(|step| (step.arg as u8).checked_sub(LATE));
     if let Some(late) = served.filter(|_| after.late_calls.len() < before.late_calls.len()) {
         clock.abandoned.0.remove(late.into());
     }
@@ -179,11 +181,11 @@ fn note_late_calls(before: &Client, after: &Client, step: Step, now: u64, clock:
 }
 
 /// Credits the future instants that a call has written to its client, and forgets those that are gone.
-fn note_timestamps(scene: &Scene<'_>, clock: &mut Clock, after: &Services, step: Step) {
+fn note_timestamps(scene: &Scene<'_>, clock: &mut Clock, after: &ServerState, step: TimedStep) {
     let now = START + clock.now as i64;
     let (stored, before) = (after.stores.timestamps(now), scene.services.stores.timestamps(now));
     let relative = |time: &i64| (time - START) as u64;
-    if let Some(slot) = step.client().filter(|_| step.kind == StepKind::Call) {
+    if let Some(slot) = step.of_kind(StepKind::Call).and_then(Step::client) {
         clock.clients[slot].timestamps.extend(stored.iter().filter(|time| !before.contains(time)).map(relative));
     }
     for client in &mut clock.clients {

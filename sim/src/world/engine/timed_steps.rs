@@ -4,16 +4,16 @@ use std::sync::Arc;
 
 use super::{Engine, Words};
 use crate::names::{PER_CLIENT, who};
-use crate::program::{NodeId, OpView};
+use crate::program::{NodeId, Operation};
 use crate::runner::Reordering;
-use crate::world::clock::{ClockEvent, Phase, START, Scene, Urgency};
+use crate::world::clock::{ClockEvent, Phase, START, Scene, TimedStep, Urgency};
 use crate::world::serve::LATE;
-use crate::world::{Fault, Flight, Step, StepKind};
+use crate::world::{CallStatus, Fault, Step, StepKind};
 
 /// The steps of a state.
 #[derive(Default)]
 pub(super) struct TimedSteps {
-    pub steps: Vec<(Step, Urgency)>,
+    pub steps: Vec<(TimedStep, Urgency)>,
     /// A step was left out, because a client has reached the bound on its observations.
     pub is_cut: bool,
     /// Replication is pending, and nobody waits for it.
@@ -26,38 +26,38 @@ impl TimedSteps {
         self.steps.iter().filter(|(_, urgency)| *urgency != Urgency::Optional).count() + usize::from(self.is_cut)
     }
 
-    fn urgent(&self) -> impl Iterator<Item = Step> {
+    fn urgent(&self) -> impl Iterator<Item = TimedStep> {
         self.steps.iter().filter(|(_, urgency)| *urgency == Urgency::Urgent).map(|(step, _)| *step)
     }
 }
 
 /// Whether the step can make its client observe something.
-pub(super) fn reaches_client(scene: &Scene<'_>, step: Step) -> bool {
+pub(super) fn reaches_client(scene: &Scene<'_>, step: TimedStep) -> bool {
     use StepKind::*;
+    let TimedStep::Untimed(step) = step else { return step.event() == Some(ClockEvent::Start) };
     let is_awaited = (step.arg as u8) < LATE;
-    match (step.kind, ClockEvent::of(step)) {
-        (_, Some(event)) => event == ClockEvent::Start,
-        (Deliver | Local | Interrupt | Answer | NoAnswer | Ring | Receipt | Notice | Reconnect, _) => true,
-        (Write, _) => is_awaited && step.way() == 0,
-        (Call, _) => is_awaited && scene.world.setup.calls_are_steps,
-        (Serve, _) => scene.world.setup.calls_are_steps,
+    match step.kind {
+        Deliver | Local | Interrupt | Answer | NoAnswer | Ring | Receipt | Notice | Reconnect => true,
+        Write => is_awaited && step.way() == 0,
+        Call => is_awaited && scene.world.setup.calls_are_steps,
+        Serve => scene.world.setup.calls_are_steps,
         _ => false,
     }
 }
 
 /// The operation of the client that a `Local` step completes.
-fn completed<'a>(scene: &Scene<'a>, step: Step) -> Option<&'a OpView> {
+fn completed<'a>(scene: &Scene<'a>, step: Step) -> Option<&'a Operation> {
     scene.key(step.client()?).filter(|_| step.kind == StepKind::Local)?.ops.get(usize::from(step.arg as u8))
 }
 
 /// The index of the timer that fires in this step.
 pub(super) fn fired_timer(scene: &Scene<'_>, step: Step) -> Option<u8> {
-    matches!(completed(scene, step), Some(OpView::Timer(_))).then_some(step.arg as u8)
+    matches!(completed(scene, step), Some(Operation::Timer(_))).then_some(step.arg as u8)
 }
 
 /// The node from which the client makes the observation of this step.
-pub(super) fn observer(scene: &Scene<'_>, slot: usize, step: Step) -> NodeId {
-    scene.node_for_observation(slot, fired_timer(scene, step))
+pub(super) fn observer(scene: &Scene<'_>, slot: usize, step: TimedStep) -> NodeId {
+    scene.node_for_observation(slot, step.untimed().and_then(|step| fired_timer(scene, step)))
 }
 
 impl Engine<'_> {
@@ -130,17 +130,19 @@ impl TimedSteps {
         let urgency = match step.client() {
             None => Some(self.urgency_at_servers(scene, step)),
             Some(slot) if scene.phase(slot) == Phase::Unstarted => None,
-            Some(slot) if reaches_client(scene, step) => self.urgency_of_observation(scene, slot, step),
+            Some(slot) if reaches_client(scene, TimedStep::Untimed(step)) => {
+                self.urgency_of_observation(scene, slot, step)
+            }
             Some(slot) => urgency_of_request(scene, slot, step),
         };
-        self.steps.extend(urgency.map(|urgency| (step, urgency)));
+        self.steps.extend(urgency.map(|urgency| (TimedStep::Untimed(step), urgency)));
     }
 
     fn urgency_at_servers(&mut self, scene: &Scene<'_>, step: Step) -> Urgency {
         let waits_for_a_server = |slot: usize| {
-            let is_waiting = |op: &OpView| match op {
-                OpView::Call(call, _) => !call.may_block(),
-                op => matches!(op, OpView::Request(..)),
+            let is_waiting = |op: &Operation| match op {
+                Operation::Call(call, _) => !call.may_block(),
+                op => matches!(op, Operation::Request(..)),
             };
             !scene.is_frozen(slot) && scene.key(slot).is_some_and(|key| key.ops.iter().any(is_waiting))
         };
@@ -158,8 +160,8 @@ impl TimedSteps {
         let urgency = match completed(scene, step) {
             _ if scene.is_frozen(slot) => return None,
             _ if step.is_fault() => Urgency::Optional,
-            Some(OpView::Timer(_)) if !scene.due_timers(slot).any(|timer| timer == step.arg as u8) => return None,
-            Some(OpView::Work(_)) => {
+            Some(Operation::Timer(_)) if !scene.due_timers(slot).any(|timer| timer == step.arg as u8) => return None,
+            Some(Operation::Work(_)) => {
                 scene.world.cuts_mut().has_work = true;
                 scene.urgency(scene.work_limit(slot))
             }
@@ -181,7 +183,8 @@ impl TimedSteps {
         }
         for (slot, clock) in scene.clock.clients.iter().enumerate() {
             for (index, _) in clock.sessions.iter().filter(|(_, expiry)| *expiry <= now) {
-                let lapse = (Step::new(StepKind::Lapse, slot, who(slot, (*index).into())), Urgency::Urgent);
+                let step = Step::new(StepKind::Lapse, slot, who(slot, (*index).into()));
+                let lapse = (TimedStep::Untimed(step), Urgency::Urgent);
                 self.steps.extend((!self.steps.contains(&lapse)).then_some(lapse));
             }
             self.steps.extend(match clock.phase {
@@ -241,7 +244,8 @@ impl TimedSteps {
             return;
         }
         for slot in scene.slots().filter(|slot| !scene.is_frozen(*slot) && !scene.is_over(*slot)) {
-            let mut others: Vec<_> = self.urgent().map(Step::client).filter(|other| *other != Some(slot)).collect();
+            let mut others: Vec<_> =
+                self.urgent().map(TimedStep::client).filter(|other| *other != Some(slot)).collect();
             others.sort_unstable();
             others.dedup();
             if others.len() < budget.into() && !others.contains(&None) {
@@ -270,7 +274,7 @@ fn urgency_of_request(scene: &Scene<'_>, slot: usize, step: Step) -> Option<Urge
             Urgency::Optional
         }
         (StepKind::Call, None)
-            if matches!(scene.clients[slot].flights[usize::from(step.arg as u8)], Flight::Going(_)) =>
+            if matches!(scene.clients[slot].flights[usize::from(step.arg as u8)], CallStatus::Going(_)) =>
         {
             Urgency::Urgent
         }

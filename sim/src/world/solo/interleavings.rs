@@ -3,7 +3,7 @@
 use rustc_hash::FxHashSet;
 
 use super::{SoloRun, start};
-use crate::world::clock::ClockEvent;
+use crate::world::clock::{ClockEvent, TimedStep};
 use crate::world::{Engine, Reductions, Step, World};
 
 /// The search ends with the outcomes that it has found after this many states that have alternatives.
@@ -54,7 +54,7 @@ pub(super) fn explore(world: &World, now: u64) -> Vec<SoloRun> {
 
 /// The steps that are no faults. Time passes only when nothing else can happen, so work takes no time.
 fn alternatives(enabled: &[Step]) -> Vec<Step> {
-    let is_own = |step: &Step| match ClockEvent::of(*step) {
+    let is_own = |step: &Step| match TimedStep::from(*step).event() {
         None => !step.is_fault(),
         Some(event) => matches!(event, ClockEvent::Expire(_) | ClockEvent::Reorder(_)),
     };

@@ -2,7 +2,7 @@
 
 use std::hash::{Hash, Hasher};
 
-use crate::program::{NodeKey, OpView};
+use crate::program::{Operation, ProgramState};
 use crate::world::World;
 use crate::zookeeper::Request;
 
@@ -27,8 +27,8 @@ impl Measures {
         let Some(key) = world.clients.get(state[2]).key(&world.automaton) else { return };
         self.is_concurrent |= requests(key) > 1;
         self.writes |= key.ops.iter().any(|op| match op {
-            OpView::Call(call, _) => call.requests() > 0 && call.outlives_its_caller(),
-            OpView::Request(request, _) => {
+            Operation::Call(call, _) => call.data_requests() > 0 && call.outlives_its_caller(),
+            Operation::Request(request, _) => {
                 matches!(request, Request::Write(_) | Request::Create2(_) | Request::Multi(_))
             }
             _ => false,
@@ -36,10 +36,10 @@ impl Measures {
     }
 }
 
-fn requests(key: &NodeKey) -> usize {
-    let count = |op: &OpView| match op {
-        OpView::Call(call, _) => call.requests(),
-        OpView::Request(request, _) => usize::from(!matches!(request, Request::OpenSession | Request::CloseSession)),
+fn requests(key: &ProgramState) -> usize {
+    let count = |op: &Operation| match op {
+        Operation::Call(call, _) => call.data_requests(),
+        Operation::Request(request, _) => usize::from(!matches!(request, Request::OpenSession | Request::CloseSession)),
         _ => 0,
     };
     key.ops.iter().map(count).sum()

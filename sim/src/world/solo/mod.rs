@@ -7,9 +7,10 @@ use std::sync::Arc;
 
 pub use self::interleavings::Interleavings;
 pub use self::measure::Measures;
-use super::clock::{Clock, ClockEvent, Timekeeping};
+use super::clock::{Clock, ClockEvent, TimedStep, Timekeeping};
 use super::{
-    Budget, ClientSetup, Engine, Reductions, Selection, ServerData, Setup, Step, StepKind, TimeBounds, View, World,
+    Budget, ClientSetup, Config, Engine, Reductions, Selection, ServerData, Setup, Step, StepKind, TimeBounds, View,
+    World,
 };
 use crate::program::{Automaton, End, Outcome, Output, ProgramError};
 
@@ -17,7 +18,7 @@ use crate::program::{Automaton, End, Outcome, Output, ProgramError};
 /// it reads something new.
 #[derive(Debug)]
 pub struct Solo {
-    setup: Setup,
+    setup: Config,
     /// `None` before the first run, and when a program has revealed that it must be run in another way.
     automaton: Option<Automaton>,
     /// Whether the tree is that of a search, which then handles the programs' errors.
@@ -77,8 +78,8 @@ impl Solo {
     pub const MAX_STEPS: usize = 10_000;
 
     /// Runs the clients of this setup, whose programs must support the shared clock.
-    pub fn new(setup: Setup) -> Self {
-        let setup = Setup { budget: Budget::NONE, ..setup };
+    pub fn new(mut setup: Config) -> Self {
+        setup.budget = Budget::NONE;
         Self { setup, automaton: None, is_shared: false, verifies: false, patience: None, max_growth: None, end: None }
     }
 
@@ -91,7 +92,7 @@ impl Solo {
     /// Runs the clients to measure them. Nothing that they reveal changes how a search runs them.
     ///
     /// Each state has its own copy of the data, so a run is cut when those have grown by `max_growth` bytes in all.
-    pub fn measuring(mut setup: Setup, max_growth: usize) -> Self {
+    pub fn measuring(mut setup: Config, max_growth: usize) -> Self {
         setup.programs.iter_mut().for_each(|program| program.learnt = Arc::default());
         Self { max_growth: Some(max_growth), ..Self::new(setup) }
     }
@@ -179,7 +180,7 @@ impl Solo {
     fn world(&mut self, client: ClientSetup, mut data: ServerData, selection: Selection) -> World {
         data.vacate_first_slot();
         let ServerData { zookeeper, stores, now } = data;
-        let setup = Setup { zookeeper, stores, clients: vec![client], ..self.setup.clone() };
+        let setup = Config::new(Setup { zookeeper, clients: vec![client], ..Setup::clone(&self.setup) }, stores);
         let mut world = match &self.automaton {
             Some(automaton) => World::with(setup, automaton.share()),
             None => World::build(setup, Some(selection.bounds), self.end.clone()),
@@ -195,8 +196,8 @@ impl Solo {
 fn start(engine: &mut Engine<'_>, now: u64) -> Vec<u32> {
     let mut state = engine.initial();
     if now > 0 {
-        engine.take(&mut state, ClockEvent::Hold.step(0));
-        engine.take(&mut state, ClockEvent::Start.step(0));
+        engine.take(&mut state, ClockEvent::Hold.step(0).into());
+        engine.take(&mut state, ClockEvent::Start.step(0).into());
     }
     state
 }
@@ -233,7 +234,7 @@ fn run_to_end(world: &World, now: u64, max_growth: Option<usize>) -> SoloRun {
 ///
 /// Replies go before calls, and the newest call goes first. Concurrent tasks of the client thus run one after another.
 fn next_step(enabled: &[Step]) -> Option<Step> {
-    let rank = |step: Step| match ClockEvent::of(step) {
+    let rank = |step: Step| match TimedStep::from(step).event() {
         Some(ClockEvent::Expire(_)) => Some((0, 0)),
         None if step.is_fault() || step.is_unusual() => None,
         None if step.kind == StepKind::Call => Some((2, u16::MAX - step.arg)),

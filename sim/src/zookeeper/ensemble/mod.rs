@@ -23,7 +23,6 @@ use smallvec::SmallVec;
 
 use crate::names::{Id, OwnerId, Text, VisitIds, slot_of};
 use crate::zookeeper::{Notification, Reply, Request, ZooKeeper};
-use overtake_base::footprints::Footprints;
 
 /// The index of the leader. Followers are numbered from 1.
 pub const LEADER: u8 = 0;
@@ -62,8 +61,6 @@ pub struct Ensemble {
     /// The writes in flight to a standalone server whose connections have closed. The server may still apply them, or
     /// never read them.
     pub adrift: Vec<(OwnerId, Request)>,
-    /// What each client has written, in the stores too. The released types around this one cannot gain a field.
-    pub(crate) footprints: Footprints,
 }
 
 impl Ensemble {
@@ -74,8 +71,8 @@ impl Ensemble {
     pub fn new(leader: ZooKeeper, followers: usize) -> Self {
         assert!(followers == 0 || leader.tracks_zxids(), "servers compare zxids, so a world of several tracks them");
         let follower = Follower { zookeeper: leader.clone(), behind: Vec::new(), forwarded: Vec::new() };
-        let (owners, adrift, footprints) = Default::default();
-        Self { leader, followers: vec![follower; followers], owners, adrift, footprints }
+        let (owners, adrift) = Default::default();
+        Self { leader, followers: vec![follower; followers], owners, adrift }
     }
 
     /// Number of servers.
@@ -205,13 +202,9 @@ impl Ensemble {
         let mut events = Vec::new();
         let mut counters =
             if self.followers.is_empty() { SmallVec::new() } else { commit::counters(&self.leader, request) };
-        let before = (self.footprints.ignored().is_some() && request.is_write()).then(|| self.leader.clone());
         let reply = self.leader.apply(session, request, &mut events);
         if reply.result.is_err() {
             counters.clear();
-        }
-        if let Some(before) = before {
-            self.leader.note_writes(&before, slot_of(session), request, &mut self.footprints);
         }
         out.extend(events.into_iter().map(Sent::Event));
         if *request == Request::OpenSession && self.owner(session) != LEADER {
@@ -275,7 +268,6 @@ impl Ensemble {
         self.followers.iter_mut().for_each(|f| f.zookeeper.normalise());
         self.owners.sort_unstable();
         self.adrift.sort_by_key(|adrift| adrift.0);
-        self.footprints.normalise();
     }
 }
 
@@ -283,7 +275,6 @@ impl VisitIds for Ensemble {
     fn names(&mut self, visit: &mut dyn FnMut(Id<'_>)) {
         self.leader.names(visit);
         self.followers.names(visit);
-        self.footprints.names(visit);
         for (session, _) in &mut self.owners {
             visit(Id::Owner(session));
         }

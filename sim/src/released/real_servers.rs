@@ -1,10 +1,10 @@
-//! A `Context` for running the same client code against real servers.
+//! The addresses of real servers, as a struct.
 
-use std::cell::RefCell;
-use std::rc::Rc;
+use overtake_stores::{memcached, mongodb, redis};
 
-use super::context::Context;
-use super::operations::Inner;
+use crate::client::addresses::Addresses;
+use crate::program::Context;
+use crate::zookeeper;
 
 /// The addresses of real servers.
 #[derive(Clone, Debug, Default)]
@@ -23,6 +23,12 @@ impl RealServers {
     /// Creates a context for running client code against these servers, on the caller's runtime. Marks have no effect,
     /// and work completes immediately.
     pub fn host(self) -> Context {
-        Context::new(Rc::new(RefCell::new(Inner { real: Some(self), ..Inner::default() })))
+        let addresses = vec![
+            (&redis::KIND, self.redis),
+            (&zookeeper::KIND, self.zookeeper.into_iter().collect()),
+            (&mongodb::KIND, self.mongodb.into_iter().collect()),
+            (&memcached::KIND, self.memcached),
+        ];
+        Addresses(addresses).host()
     }
 }

@@ -1,26 +1,46 @@
 //! The state of all servers, as one interned value.
 
-use crate::names::{Id, OwnerId, Text, VisitIds};
-use crate::stores::Stores;
+use std::hash::{Hash, Hasher};
+
+use overtake_base::footprints::Footprints;
+use overtake_stores::Stores;
+use overtake_stores::server::ServerSet;
+
+use super::call_log::CallLog;
+use crate::names::{Id, OwnerId, Text, VisitIds, slot_of};
+use crate::released::Cached;
 use crate::world::resource::Resource;
 use crate::zookeeper::ensemble::Ensemble;
-use crate::zookeeper::{MultiResult, Request, Response, Write, ZooKeeper};
+use crate::zookeeper::{MultiResult, Reply, Request, Response, Write, ZooKeeper};
 
-/// The servers of a world.
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub struct Services {
+/// The servers of a world, and what is recorded about their use.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct ServerState {
     /// ZooKeeper, as a standalone server or an ensemble.
     pub ensemble: Ensemble,
     /// The resource that the lock protects, if the world has one.
     pub resource: Option<Box<Resource>>,
     /// The other servers.
-    pub stores: Stores,
+    pub stores: ServerSet,
     /// The part of the remaining fault budget that does not fit into a state's first word; see
     /// [`Budget::pack`](super::Budget::pack).
     pub faults: u64,
+    /// What each client has written to any server.
+    pub footprints: Footprints,
+    /// The calls to the stores so far, if the world records them.
+    pub call_log: Option<Box<CallLog>>,
+    pub view: Cached<Stores>,
 }
 
-impl Services {
+/// Hashes break ties between counterexamples, so what a world does not record hashes nothing.
+impl Hash for ServerState {
+    fn hash<H: Hasher>(&self, hasher: &mut H) {
+        (&self.ensemble, &self.footprints, &self.resource, &self.stores, self.faults).hash(hasher);
+        self.call_log.iter().for_each(|log| log.hash(hasher));
+    }
+}
+
+impl ServerState {
     /// The leader's state, which has every committed write.
     pub fn zookeeper(&self) -> &ZooKeeper {
         &self.ensemble.leader
@@ -29,12 +49,16 @@ impl Services {
     /// Restores the canonical order of the contents after ids were renamed.
     pub fn normalise(&mut self) {
         self.ensemble.normalise();
+        self.footprints.normalise();
         self.stores.normalise();
     }
 
-    /// Tells the judge of the resource which sequential node the leader has just created for the session.
-    pub(super) fn note_created(&mut self, session: OwnerId, request: &Request, response: &Response) {
-        let Some(resource) = &mut self.resource else { return };
+    /// Records a request that ZooKeeper's leader has decided since it was `before`.
+    pub(super) fn note_decision(&mut self, before: &Self, session: OwnerId, request: &Request, reply: &Reply) {
+        if request.is_write() {
+            self.ensemble.leader.note_writes(before.zookeeper(), slot_of(session), request, &mut self.footprints);
+        }
+        let (Some(resource), Ok(response)) = (&mut self.resource, &reply.result) else { return };
         for path in created(request, response) {
             resource.created(session, path, self.ensemble.leader.last_zxid());
         }
@@ -59,12 +83,14 @@ fn created(request: &Request, response: &Response) -> Vec<Text> {
     }
 }
 
-impl VisitIds for Services {
+impl VisitIds for ServerState {
     fn names(&mut self, visit: &mut dyn FnMut(Id<'_>)) {
         self.ensemble.names(visit);
+        self.footprints.names(visit);
         if let Some(resource) = &mut self.resource {
             resource.names(visit);
         }
         self.stores.names(visit);
+        self.call_log.iter_mut().for_each(|log| log.names(visit));
     }
 }

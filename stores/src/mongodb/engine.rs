@@ -1,0 +1,204 @@
+//! The document store as a [`Server`].
+
+use std::hash::{Hash, Hasher};
+
+use overtake_base::access_log::Named;
+use overtake_base::fault::Fault;
+use overtake_base::names::OwnerId;
+use overtake_base::record::{ANY_ID, Life, Record};
+use overtake_recipes::client::stores::Texts;
+
+use super::options::Command;
+use super::ttl::TTL_MONITOR_PERIOD;
+use super::{Documents, Inner, Progress, Request, Response, describe, writes};
+use crate::Value;
+use crate::server::{Deadline, Endpoint, Kind, Profile, RecordNames, Served, Server, Writes, numbers_in_value};
+use crate::value::{shape, short};
+
+#[doc(hidden)]
+pub static KIND: Kind = Kind {
+    name: "mongodb",
+    title: "MongoDB",
+    noun: "a document store",
+    builder: "`.documents(…)`, or `.mongodb()` for production code,",
+    faults: &[Fault::NodeLoss],
+    profile: Profile::SIMULATED,
+    endpoint: Some(Endpoint {
+        advertised: 834..=834,
+        default_port: 27017,
+        url: |address| format!("mongodb://{address}/?directConnection=true"),
+        variable: "MONGODB_URI",
+        first_variable: None,
+        instances: None,
+    }),
+    create: Some(|| Box::new(Documents::default())),
+};
+
+/// A collection and an `_id`.
+type Place = (&'static str, Value);
+
+impl Server for Documents {
+    type Request = Request;
+    type Reply = Response;
+    type Progress = Progress;
+    type Event = Inner;
+    type Expiring = Place;
+
+    const KIND: &'static Kind = &KIND;
+
+    fn deploy(&mut self, _: Option<usize>) {
+        *self = std::mem::take(self).for_machines();
+    }
+
+    fn has_replica(&self) -> bool {
+        Self::has_replica(self)
+    }
+
+    fn describe_request(request: &Request) -> String {
+        describe::request(request)
+    }
+
+    fn describe_reply(reply: &Response) -> String {
+        describe::response(reply)
+    }
+
+    fn outlives_its_caller(request: &Request) -> bool {
+        Command::new(request).is_write()
+    }
+
+    fn was_implicit(request: &Request) -> bool {
+        Command::new(request).only_declares_schema()
+    }
+
+    fn without_options(request: &Request) -> Request {
+        Command::new(request).request.into_owned()
+    }
+
+    /// The names of fields and collections may hold a date too, and they are no texts, so nothing is left.
+    fn take_strings(request: &Request, mut sink: &mut dyn Hasher) -> Option<Request> {
+        request.clone().map(&mut |text| text.short()).hash(&mut sink);
+        None
+    }
+
+    fn serve(&mut self, caller: OwnerId, request: &Request, progress: Option<&Progress>) -> Served<Response, Progress> {
+        Self::serve(self, caller, request, progress)
+    }
+
+    fn yields(progress: &Progress) -> bool {
+        progress.yields()
+    }
+
+    /// In the other way, a new document gets a lower id than all earlier ones.
+    fn select_way(&mut self, way: u8) {
+        self.draw_low_ids(way > 0);
+    }
+
+    fn finish_way(&mut self, _: u8, before: &Self, _: &Request, _: Option<&mut Response>) -> u8 {
+        self.draw_low_ids(false);
+        self.drew_id_since(before).into()
+    }
+
+    fn died(&mut self, client: OwnerId) {
+        Self::died(self, client);
+    }
+
+    fn forget_clients(&mut self) {
+        Self::forget_clients(self);
+    }
+
+    fn events(&self) -> Vec<Inner> {
+        self.inner()
+    }
+
+    fn fault(event: &Inner) -> Option<Fault> {
+        Self::fault(event)
+    }
+
+    fn take(&mut self, event: &Inner) {
+        Self::take(self, event);
+    }
+
+    fn describe_event(&self, event: &Inner) -> String {
+        self.describe(event)
+    }
+
+    fn stop_clock(&mut self, _: i64) {
+        Self::stop_clock(self);
+    }
+
+    fn set_time(&mut self, now: i64) {
+        Self::set_time(self, now);
+    }
+
+    fn deadlines(&self) -> Vec<Deadline<Place>> {
+        let deadline = |(name, id, due): (_, _, i64)| Deadline {
+            latest: due.saturating_add(TTL_MONITOR_PERIOD),
+            ..Deadline::at(due, (name, id))
+        };
+        self.expiring().into_iter().map(deadline).collect()
+    }
+
+    fn expire(&mut self, (collection, id): &Place) {
+        Self::expire(self, collection, id);
+    }
+
+    fn describe_expiring(&self, (collection, id): &Place) -> String {
+        format!("{collection} {}", short(id))
+    }
+
+    fn numbers(&self) -> Vec<i64> {
+        let mut numbers = Vec::new();
+        self.collections().flat_map(|(_, all)| all).for_each(|document| numbers_in_value(document, &mut numbers));
+        numbers.extend(self.expiring().into_iter().map(|(.., due)| due));
+        numbers
+    }
+
+    fn records(&self, RecordNames { ignored, .. }: RecordNames<'_>, now: i64) -> Vec<Record> {
+        let (mut records, expiring) = (Vec::new(), self.expiring());
+        for (collection, documents) in self.collections() {
+            // A pattern need not name the database.
+            let paths = [collection, collection.split_once('.').map_or(collection, |(_, name)| name)].map(String::from);
+            for document in documents.iter().filter(|_| !paths.iter().any(|path| ignored.covers(path))) {
+                let id = document.at("_id").cloned().unwrap_or_default();
+                let name = match paths.iter().any(|path| ignored.covers(&format!("{path}._id"))) {
+                    true => format!("{collection} {ANY_ID}"),
+                    false => format!("{collection} {}", shape(&id, &[], ignored)),
+                };
+                let deadline = expiring.iter().find(|(other, other_id, _)| (*other, other_id) == (collection, &id));
+                let life = deadline.map_or(Life::Lasting, |(.., due)| Life::Expiring(due - now));
+                let value = shape(document, &paths, ignored);
+                records.push(Record { name, group: collection.into(), value, life, is_cached: false });
+            }
+        }
+        records
+    }
+
+    fn contents(&self) -> Vec<(String, String)> {
+        let documents = self.collections().flat_map(|(name, all)| all.iter().map(move |document| (name, document)));
+        let contents = documents.map(|(collection, document)| {
+            let id = document.at("_id").map_or_else(|| "?".into(), short);
+            (format!("{collection} {id}"), short(document))
+        });
+        contents.collect()
+    }
+
+    fn hash_data(&self, mut hasher: &mut dyn Hasher) {
+        self.collections().for_each(|collection| collection.hash(&mut hasher));
+    }
+
+    fn writes(&mut self, _: &Self, request: &Request, reply: Option<&Response>, _: RecordNames<'_>) -> Writes {
+        writes::of(request, reply)
+    }
+
+    fn has(&self, item: &Named) -> bool {
+        matches!(item, Named::Collection(name) if self.collections().any(|(other, _)| other == name))
+    }
+
+    fn values(&self, item: &Named) -> Option<Vec<&Value>> {
+        Some(if let Named::Collection(name) = item { self.all(name).iter().collect() } else { Vec::new() })
+    }
+
+    fn retain(&mut self, keep: &mut dyn FnMut(&mut Value) -> bool) {
+        Self::retain(self, keep);
+    }
+}

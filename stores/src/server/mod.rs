@@ -1,0 +1,317 @@
+//! The interface between the engine and a kind of server.
+//!
+//! A [`Server`] is a value that the search copies and hashes. It may hold its data itself, or only an interned id of a
+//! state that lives elsewhere, beside a shared backend that takes no part in equality.
+//!
+//! A call can take several steps, such as a batch of reads or an update of many documents. Other steps can interleave,
+//! so the server returns its progress and is called again. A server's own actions, such as an expiry or a replica
+//! catching up, are *events*. Some of them are faults with a budget.
+//!
+//! The engine holds servers in a [`ServerSet`], and their messages as [`AnyRequest`] and [`AnyReply`], so it names none
+//! of them. This module is not part of the stable API.
+
+mod any;
+mod data;
+mod kind;
+mod messages;
+mod set;
+
+use std::fmt::Debug;
+use std::hash::{Hash, Hasher};
+
+use overtake_base::access_log::Named;
+use overtake_base::fault::Fault;
+pub use overtake_base::footprints::Writes;
+use overtake_base::names::{Data, OwnerId, VisitIds};
+use overtake_base::record::Record;
+use overtake_base::time::Rng;
+use overtake_recipes::StoreError;
+
+pub use self::any::AnyServer;
+pub use self::data::{Deadline, Features, RecordNames};
+pub(crate) use self::data::{numbers_in_text, numbers_in_value};
+pub use self::kind::{Endpoint, Kind, Profile};
+pub use self::messages::{AnyEvent, AnyExpiring, AnyProgress, AnyReply, AnyRequest};
+pub use self::set::ServerSet;
+pub(crate) use self::set::absent;
+use crate::StoredValue;
+use crate::seized::Seized;
+
+/// The result of one step of a call.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub enum Served<R, P> {
+    /// The reply.
+    Done(Result<R, StoreError>),
+    /// The call has made this progress, and needs more steps.
+    Going(P),
+    /// The call is blocked, as on a lock or an empty queue. The step is not taken, so its changes are discarded.
+    Waits,
+}
+
+/// What can be part of a state.
+pub trait Value: Clone + Debug + Eq + Hash + Send + Sync + 'static {}
+
+impl<T: Clone + Debug + Eq + Hash + Send + Sync + 'static> Value for T {}
+
+/// All servers of one kind in a world. Times are milliseconds since 1970.
+///
+/// The provided methods describe one server without events, deadlines or connection state.
+#[expect(unused_variables, reason = "the provided methods name their arguments")]
+pub trait Server: Value + VisitIds {
+    /// The request of a call.
+    type Request: Value + VisitIds;
+    /// Its reply.
+    type Reply: Value + VisitIds;
+    /// How far a call with several steps has come.
+    type Progress: Value + VisitIds;
+    /// A step that the server takes by itself.
+    type Event: Value;
+    /// Identifies something that has a deadline.
+    type Expiring: Value;
+
+    /// The name, addresses, faults and profile.
+    const KIND: &'static Kind;
+
+    // Configuration.
+
+    /// How many servers or nodes clients can address.
+    fn instances(&self) -> usize {
+        1
+    }
+
+    /// Adapts the server to client libraries that speak its wire protocol. `instances` is the number that the scenario
+    /// states.
+    fn deploy(&mut self, instances: Option<usize>) {}
+
+    /// Turns on what the scenario's properties and faults need.
+    fn enable(&mut self, features: Features) {}
+
+    /// Whether a replica can take over.
+    fn has_replica(&self) -> bool {
+        false
+    }
+
+    /// Restores the canonical order of the contents after ids were renamed.
+    fn normalise(&mut self) {}
+
+    // Requests.
+
+    /// The request as it appears in traces.
+    fn describe_request(request: &Self::Request) -> String;
+
+    /// The reply as it appears in traces.
+    fn describe_reply(reply: &Self::Reply) -> String;
+
+    /// Whether the request still has an effect once its caller stops waiting. A read has none.
+    fn outlives_its_caller(request: &Self::Request) -> bool;
+
+    /// Whether the request may stay blocked for as long as no other client acts.
+    fn may_block(request: &Self::Request) -> bool {
+        false
+    }
+
+    /// The index of the server or node that the request goes to.
+    fn instance(request: &Self::Request) -> u8 {
+        0
+    }
+
+    /// How many independent requests for data it contains. A wait for a message is none.
+    fn data_requests(request: &Self::Request) -> usize {
+        1
+    }
+
+    /// Whether the request only tells the server that a connection is closed.
+    fn only_closes(request: &Self::Request) -> bool {
+        false
+    }
+
+    /// Whether release 0.1.1 served the request without a step, so that its traces do not mention it.
+    fn was_implicit(request: &Self::Request) -> bool {
+        false
+    }
+
+    /// The request as properties see it, without the options of a wire protocol.
+    fn without_options(request: &Self::Request) -> Self::Request {
+        request.clone()
+    }
+
+    /// Hashes which operation it is, without its arguments.
+    fn hash_operation(request: &Self::Request, mut hasher: &mut dyn Hasher) {
+        Self::outlives_its_caller(request).hash(&mut hasher);
+    }
+
+    /// Passes the request's strings to `sink`, one `write` each, and returns what is left of it. Any structure that is
+    /// not left must be written as numbers.
+    fn take_strings(request: &Self::Request, sink: &mut dyn Hasher) -> Option<Self::Request> {
+        sink.write(Self::describe_request(request).as_bytes());
+        None
+    }
+
+    // Serving.
+
+    /// Takes one step of a call. `caller` names one life of a client.
+    fn serve(
+        &mut self,
+        caller: OwnerId,
+        request: &Self::Request,
+        progress: Option<&Self::Progress>,
+    ) -> Served<Self::Reply, Self::Progress>;
+
+    /// Whether other steps may interleave at this point even if calls are otherwise atomic.
+    fn yields(progress: &Self::Progress) -> bool {
+        false
+    }
+
+    /// Precedes a step of `request`, with the caller's abandoned requests that are still in flight.
+    fn expect_late_calls(&mut self, caller: OwnerId, request: &Self::Request, late: &[&Self::Request]) {}
+
+    /// Selects how the next step resolves what a real server leaves unspecified. Way 0 is the default.
+    fn select_way(&mut self, way: u8) {}
+
+    /// Applies `way` to the reply, and restores the default. Returns how many ways the step has besides the default.
+    fn finish_way(&mut self, way: u8, before: &Self, request: &Self::Request, reply: Option<&mut Self::Reply>) -> u8 {
+        0
+    }
+
+    // Clients.
+
+    /// The client has crashed.
+    fn died(&mut self, client: OwnerId) {}
+
+    /// The client's process has exited, which closes its connections.
+    fn ended(&mut self, client: OwnerId) {}
+
+    /// Keeps the data and the settings for another world, and drops whatever refers to a client or a connection.
+    fn forget_clients(&mut self) {}
+
+    /// The version of the ring by which models choose a node. A client learns of a new one in a step of its own.
+    fn ring_version(&self) -> u16 {
+        0
+    }
+
+    /// Whether that version can change.
+    fn ring_changes(&self) -> bool {
+        false
+    }
+
+    // Events.
+
+    /// The enabled events, in the same order for equal values.
+    fn events(&self) -> Vec<Self::Event> {
+        Vec::new()
+    }
+
+    /// The fault that the event is; `None` for one that happens eventually in any case.
+    fn fault(event: &Self::Event) -> Option<Fault> {
+        None
+    }
+
+    /// Takes an enabled event.
+    fn take(&mut self, event: &Self::Event) {}
+
+    /// The event as it appears in traces. It must be unique among the enabled ones.
+    fn describe_event(&self, event: &Self::Event) -> String {
+        format!("{event:?}")
+    }
+
+    /// The client whose key expires in this event because nobody renews it any more.
+    fn left_by(&self, event: &Self::Event) -> Option<OwnerId> {
+        None
+    }
+
+    // Time.
+
+    /// From now on, only the shared clock lets data expire without a fault, and ends a blocked call.
+    fn start_clock(&mut self, now: i64) {}
+
+    /// Undoes [`start_clock`](Self::start_clock), and goes back to `start`. Data keeps its remaining TTL.
+    fn stop_clock(&mut self, start: i64) {}
+
+    /// Moves the clock. What is due stays until it [expires](Self::expire) in a step of its own.
+    fn set_time(&mut self, now: i64) {}
+
+    /// Without the shared clock: advances the clock that [leases](Deadline::is_lease) refer to.
+    fn advance_own_clock(&mut self, millis: i64) {}
+
+    /// Everything that will expire, in the same order for equal values.
+    fn deadlines(&self) -> Vec<Deadline<Self::Expiring>> {
+        Vec::new()
+    }
+
+    /// Lets something expire whose deadline is reached.
+    fn expire(&mut self, what: &Self::Expiring) {}
+
+    /// Its name in traces.
+    fn describe_expiring(&self, what: &Self::Expiring) -> String {
+        format!("{what:?}")
+    }
+
+    /// When the next blocked call times out.
+    fn next_timeout(&self) -> Option<i64> {
+        None
+    }
+
+    /// The numbers in the data that may be instants, such as the deadline in the value of a lock.
+    fn numbers(&self) -> Vec<i64> {
+        Vec::new()
+    }
+
+    // Data.
+
+    /// The committed data, for the comparison with serial orders.
+    fn records(&self, names: RecordNames<'_>, now: i64) -> Vec<Record>;
+
+    /// The stored items for a reader, each with a stable name. Equal values list them in the same order.
+    fn contents(&self) -> Vec<(String, String)>;
+
+    /// Hashes the data without its deadlines, so that renewing a lease changes nothing.
+    fn hash_data(&self, hasher: &mut dyn Hasher);
+
+    /// Precedes a step that is passed to [`writes`](Self::writes).
+    fn track_writes(&mut self) {}
+
+    /// What one step has written or tried to write, besides the changes that its records show.
+    fn writes(
+        &mut self,
+        before: &Self,
+        request: &Self::Request,
+        reply: Option<&Self::Reply>,
+        names: RecordNames<'_>,
+    ) -> Writes {
+        Writes::default()
+    }
+
+    /// Whether an item that a property reads exists.
+    fn has(&self, item: &Named) -> bool {
+        false
+    }
+
+    /// The values of that item, or `None` if the server does not hold its data as such values.
+    fn values(&self, item: &Named) -> Option<Vec<&StoredValue>> {
+        None
+    }
+
+    /// For imagined states: changes the stored values, and keeps those for which `keep` returns `true`.
+    fn retain(&mut self, keep: &mut dyn FnMut(&mut StoredValue) -> bool) {}
+
+    /// For imagined states: changes the other data at random.
+    fn shuffle(&mut self, rng: &mut Rng) {}
+
+    // Locks in expiring keys.
+
+    /// Whether a client has set the expiration of a key.
+    fn has_held_key(&self) -> bool {
+        false
+    }
+
+    /// The expiring key of another client that the last request has deleted, overwritten or renewed.
+    fn seized(&self) -> Option<&Seized> {
+        None
+    }
+
+    /// Whether a client has created the key, earlier in this run, with a request that fails while the key exists. A key
+    /// that was changed in place since then is a counter, and no lock.
+    fn is_lock(&self, key: &Data) -> bool {
+        false
+    }
+}
