@@ -7,6 +7,7 @@ mod client;
 mod config;
 mod errors;
 mod fail_closed;
+mod new_server;
 mod passes;
 mod real;
 mod real_order;
