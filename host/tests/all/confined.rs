@@ -94,3 +94,20 @@ fn a_process_never_gets_back_a_pointer_that_a_client_may_have_freed() {
     assert!(matches!(checked.verdict, Verdict::Proved), "{:?}", checked.verdict);
     assert!(checked.assumptions().contains(&Assumption::SharedStatics));
 }
+
+#[test]
+fn a_replay_never_gets_back_a_pointer_that_a_client_may_have_freed() {
+    static BYTES: Mutex<Vec<u8>> = Mutex::new(Vec::new());
+    async fn replaces(host: Context) {
+        // Stands for the reuse of freed memory.
+        let old = std::mem::replace(&mut *BYTES.lock().unwrap(), vec![1; 64]).leak();
+        assert_eq!(old, [1; 64]);
+        old.fill(0);
+        increment(&host).await;
+    }
+    *BYTES.lock().unwrap() = vec![1; 64];
+    let scenario = scenario("some bytes").redis().properties(properties::data()).clients(1, replaces);
+    let checked = scenario.check();
+    assert!(matches!(checked.verdict, Verdict::Proved), "{:?}", checked.verdict);
+    assert!(!scenario.has_processes() && checked.assumptions().contains(&Assumption::SharedStatics));
+}

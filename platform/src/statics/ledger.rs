@@ -4,8 +4,8 @@
 //! repeated in a forked child, where nothing else runs, and the statics that it writes there are *claimed*. A process
 //! with the claimed statics [reset] is one in which no client has run, but which keeps what the test itself has set.
 //!
-//! Only the statics themselves are restored, and not the memory that they point to. A client's own process therefore
-//! keeps a static as it is if that pointed into the heap before a client changed it, which leaves a [gap](has_gaps).
+//! Only the statics themselves are restored, and not the memory that they point to. A reset therefore keeps a static as it
+//! is if that pointed into the heap before a client changed it, which leaves a [gap](has_gaps).
 #![allow(unsafe_code, reason = "statics are restored")]
 
 use std::collections::BTreeMap;
@@ -121,8 +121,8 @@ impl Entry {
     }
 }
 
-/// Whether a hosted client in this process may have written a static that is not claimed, or that a client's process
-/// has inherited with those writes.
+/// Whether a hosted client in this process may have written a static that is not claimed, or that a forked child has
+/// inherited with those writes.
 pub fn has_gaps() -> bool {
     HAS_GAPS.load(Ordering::Relaxed)
 }
@@ -204,15 +204,8 @@ impl Drop for Suspects {
     }
 }
 
-/// Holds what a fork needs whose child calls [`reset`]. Both processes drop it.
+/// Holds what a fork needs whose child calls [`reset`] or [`reset_all`]. Both processes drop it.
 pub fn lock_for_fork() -> impl Sized {
-    let (section, mut ledger) = (fork::settled(), ledger());
-    ledger.adopt_changes_of_tests();
-    (section, ledger)
-}
-
-/// Like [`lock_for_fork`], for a child that calls [`reset_all`].
-pub fn lock_for_client() -> impl Sized {
     let (section, mut ledger) = (fork::settled(), ledger());
     ledger.adopt_changes_of_tests();
     let is_kept = |(index, entry): (&Index, &Entry)| entry.left != entry.original && entry.may_dangle(*index);
@@ -243,11 +236,11 @@ pub fn reset_all() {
 pub fn reset() {
     assert!(fork::is_disposable());
     fork::extend_deadline();
-    // SAFETY: this is the child of `in_child`.
-    unsafe { ledger().restore(|index, entry| entry.is_claimed && is_state(index)) };
+    // SAFETY: these copies own no memory.
+    unsafe { ledger().restore(|index, entry| entry.is_claimed && is_state(index) && !entry.may_dangle(index)) };
 }
 
-/// Whether a claimed static has changed since [`reset`].
+/// Whether a claimed static has changed since [`reset`], or was not reset.
 pub fn any_written() -> bool {
     ledger().entries.iter().any(|(index, entry)| is_state(*index) && contents(*index) != entry.original)
 }

@@ -45,8 +45,6 @@ pub mod ledger {
 
     pub fn lock_for_fork() -> impl Sized {}
 
-    pub fn lock_for_client() -> impl Sized {}
-
     pub fn reset_all() {}
 
     pub fn reset() {}

@@ -64,7 +64,7 @@ fn servers(launch: &Launch) -> Addresses {
 pub fn spawn(closure: &Closure, launch: &Launch, library: &str, streams: [OwnedFd; 3]) -> io::Result<Child> {
     let (library, servers) = (CString::new(library)?, servers(launch));
     let fork = || {
-        let ((mut detached, writer), locks) = (io::pipe()?, ledger::lock_for_client());
+        let ((mut detached, writer), locks) = (io::pipe()?, ledger::lock_for_fork());
         // SAFETY: the parent is unaffected. POSIX allows the child only async-signal-safe calls, and this one relies on
         // glibc instead, which resets the locks of `malloc` and the loader. No hosted client runs during the fork. Data
         // that another thread was changing stays behind that thread's lock, so the child blocks instead of reading it.
