@@ -23,17 +23,21 @@ const MAX_LINES: usize = 200;
 /// How many different lines of one turn are compared with those of serial orders.
 const MAX_PRINTED: usize = 10_000;
 
-/// The unfinished lines of standard output and error.
+/// Splits what a client prints into lines.
 #[derive(Clone, Default)]
-pub struct Lines([Vec<u8>; 2]);
+pub struct Lines {
+    /// Those of standard output and error.
+    unfinished: [Vec<u8>; 2],
+    reports: uncaught::Reports,
+}
 
 impl Lines {
     pub fn push(&mut self, is_error: bool, bytes: &[u8], reaction: &mut Reaction) {
-        let unfinished = &mut self.0[usize::from(is_error)];
+        let unfinished = &mut self.unfinished[usize::from(is_error)];
         for piece in bytes.split_inclusive(|byte| *byte == b'\n') {
             unfinished.extend_from_slice(piece);
             if piece.ends_with(b"\n") {
-                finish_line(is_error, &std::mem::take(unfinished), reaction);
+                finish_line(is_error, &std::mem::take(unfinished), &mut self.reports, reaction);
             }
         }
         // The middle of a long line can go, but neither a directive nor what may become one.
@@ -46,8 +50,8 @@ impl Lines {
 
     /// Ends the lines of a client that has exited.
     pub fn finish(&mut self, reaction: &mut Reaction) {
-        for (is_error, line) in [false, true].into_iter().zip(std::mem::take(&mut self.0)) {
-            finish_line(is_error, &line, reaction);
+        for (is_error, line) in [false, true].into_iter().zip(std::mem::take(&mut self.unfinished)) {
+            finish_line(is_error, &line, &mut self.reports, reaction);
         }
     }
 }
@@ -57,7 +61,12 @@ fn find_directive(line: &[u8], from: usize) -> Option<usize> {
     (from..line.len()).find(begins_one)
 }
 
-fn finish_line(is_error: bool, mut line: &[u8], reaction: &mut Reaction) {
+fn finish_line(is_error: bool, mut line: &[u8], reports: &mut uncaught::Reports, reaction: &mut Reaction) {
+    if is_error {
+        let text = String::from_utf8_lossy(line);
+        reports.read(text.trim_end(), &mut reaction.uncaught);
+        reaction.directives.extend(logged_directive(text.trim_end()).map(String::from));
+    }
     // The fields of a forked closure's directive may contain anything.
     let is_whole = is_error || line.starts_with(PREFIX.as_bytes()) && line.contains(&(SEPARATOR as u8));
     while let Some(start) = find_directive(line, 1).filter(|_| !is_whole) {
@@ -65,6 +74,19 @@ fn finish_line(is_error: bool, mut line: &[u8], reaction: &mut Reaction) {
         line = &line[start..];
     }
     keep(is_error, line, reaction);
+}
+
+/// A result or the mark `skipped` in a line of standard error, where loggers write. Other marks count each time, so a
+/// shell's trace of the command that prints one must not set it again.
+fn logged_directive(line: &str) -> Option<&str> {
+    const SKIPPED: &str = "mark skipped";
+    // A traceback indents the source code that it quotes.
+    let start = find_directive(line.as_bytes(), 0).filter(|_| !line.starts_with([' ', '\t']))?;
+    let directive = line[start + PREFIX.len()..].trim_start();
+    match directive.strip_prefix(SKIPPED) {
+        Some(rest) => (!rest.starts_with(|c: char| c.is_alphanumeric() || "-_".contains(c))).then_some(SKIPPED),
+        None => directive.starts_with("result ").then_some(directive),
+    }
 }
 
 fn keep(is_error: bool, line: &[u8], reaction: &mut Reaction) {
@@ -80,9 +102,7 @@ fn keep(is_error: bool, line: &[u8], reaction: &mut Reaction) {
         reaction.log.remove(MAX_LINES / 2);
     }
     reaction.log.push(line.into());
-    if is_error {
-        reaction.uncaught = reaction.uncaught.take().or_else(|| uncaught::report(line));
-    } else if reaction.printed.len() < MAX_PRINTED || reaction.printed.contains_key(line) {
+    if !is_error && (reaction.printed.len() < MAX_PRINTED || reaction.printed.contains_key(line)) {
         *reaction.printed.entry(line.into()).or_default() += 1;
     }
 }
@@ -131,6 +151,15 @@ pub fn interned(name: &str) -> &'static str {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_logger_can_declare_a_result_but_a_traceback_cannot() {
+        let text = "INFO:root:overtake: result paid\n    log(f'overtake: result {x}')\n\
+                    + echo overtake: mark holds\n{\"message\":\"overtake: mark skipped\"}\n";
+        let mut reaction = Reaction::new();
+        Lines::default().push(true, text.as_bytes(), &mut reaction);
+        assert_eq!(reaction.directives, ["result paid", "mark skipped"]);
+    }
 
     #[test]
     fn a_directive_survives_any_text_before_it_and_any_split() {
