@@ -7,11 +7,8 @@ use overtake_sim::program::{End, Outcome, ProgramError};
 use overtake_sim::world::{Config, Ending, ServerData, Solo, SoloRun};
 use rustc_hash::FxHashMap;
 
-use crate::property::final_data::with_log;
+use crate::property::final_data::{PATIENCE, with_log};
 use crate::scenario::Scenario;
-
-/// A client that polls this often in vain, with nothing pending, does not end.
-const PATIENCE: u32 = 128;
 
 /// What the clients do without concurrency and faults.
 #[derive(Debug, Default)]

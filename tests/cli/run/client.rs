@@ -59,6 +59,10 @@ fn wall_seconds() -> u64 {
     SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap().as_secs()
 }
 
+fn token() -> String {
+    format!("t{:016x}", RandomState::new().hash_one(0))
+}
+
 fn main() {
     let args: Vec<String> = env::args().collect();
     let number = || args[2].parse::<u64>().unwrap();
@@ -164,6 +168,32 @@ fn main() {
             };
             println!("{}{}", args[2], if is_first { "paid out 80" } else { "insufficient funds" });
         }
+        // The first client draws a token for all. The second argument is an option of its `SET`.
+        "session" => {
+            let mut redis = Redis::connect();
+            if redis.call("GET token").is_empty() {
+                redis.call(format!("SET token ann:{} {}", token(), args[2]).trim_end());
+            }
+            let (token, visit) = (redis.call("GET token"), redis.call("INCR visits"));
+            println!("overtake: result session {token} visit {visit} at {}", wall_seconds());
+        }
+        "receipt" => {
+            let (mut redis, token) = (Redis::connect(), token());
+            redis.call(&format!("SADD receipts {token}"));
+            println!("overtake: result receipt {token}");
+        }
+        // A count and a time, as one word.
+        "encoded" => {
+            let mut redis = Redis::connect();
+            let count = redis.call("GET record").bytes().next().unwrap_or(b'a');
+            thread::sleep(Duration::from_secs(1));
+            redis.call(&format!("SET record {}{:x}", char::from(count + 1), wall_seconds()));
+        }
+        "logged-payout" => {
+            let mut redis = Redis::connect();
+            let is_first = redis.call("GET paid").is_empty() && redis.call("SET paid 1") == "OK";
+            eprintln!("INFO:root:overtake: result {}", if is_first { "paid out 80" } else { "insufficient funds" });
+        }
         "contended" => {
             println!("{} started", wall_seconds());
             let mut redis = Redis::connect();
@@ -176,6 +206,7 @@ fn main() {
             redis.call("DEL lock");
         }
         "thread-dies" => {
+            eprint!("working... ");
             _ = thread::spawn(|| panic!("lost")).join();
             Redis::connect().call("INCR count");
         }

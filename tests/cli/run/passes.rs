@@ -16,6 +16,24 @@ fn declared_results_are_compared_unless_serial_orders_are_turned_off() {
 }
 
 #[test]
+fn a_result_may_be_logged_and_a_mismatch_does_not_blame_the_data() {
+    let texts = ["both clients returned 'paid out 80'", "only the results differ make the read that decides"];
+    expect(&run("", "logged-payout"), 1, &texts);
+}
+
+#[test]
+fn a_shared_token_must_be_shared_whatever_else_a_result_has() {
+    expect(&run("", "session ''"), 1, &["no serial order does"]);
+    expect(&run("--deny-warnings", "session NX"), 0, &[SERIAL]);
+    expect(&run("", "receipt"), 0, &[SERIAL]);
+}
+
+#[test]
+fn a_record_that_changes_with_the_clock_as_a_whole_is_a_warning() {
+    expect(&run("", "encoded"), 0, &["a lost update may be hidden in record"]);
+}
+
+#[test]
 fn a_line_that_is_printed_too_often_is_a_warning() {
     expect(&run("", "payout ''"), 0, &["(with 1 warning)", TWICE, "overtake: result TEXT"]);
     expect(&run("--deny-warnings", "payout ''"), 1, &[TWICE, "the output is that of a serial order"]);
@@ -51,7 +69,7 @@ fn a_file_and_check_can_deny_warnings() {
 
 #[test]
 fn a_thread_that_dies_is_a_warning() {
-    expect(&run("--without serial", "thread-dies"), 0, &["died of an uncaught exception"]);
+    expect(&run("--without serial", "thread-dies"), 0, &["died of an uncaught exception", ": lost"]);
     expect(&run("--deny-warnings", "thread-dies"), 1, &["no thread dies of an exception"]);
 }
 

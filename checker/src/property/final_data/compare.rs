@@ -45,7 +45,7 @@ pub(super) struct Comparison {
     pub left_out: BTreeSet<(&'static str, String)>,
     /// A client of the run has results that none of the serial order has.
     pub has_other_results: bool,
-    /// The records with a value that was taken for random as a whole.
+    /// The records with a value that was taken for random or for a time as a whole.
     pub opaque: BTreeSet<String>,
 }
 
@@ -72,7 +72,16 @@ impl Contents {
         self.results.iter_mut().zip(&twin.results).for_each(|(own, twin)| _ = own.pattern.blur(&twin.pattern, min_len));
     }
 
-    /// The records whose wildcards may hide more than a random token.
+    /// Stops comparing the words in which a twin differs that has started later. Returns the records in which that
+    /// hides a whole string, which unlike random bytes is not just a time.
+    pub fn blur_times(&mut self, twin: &Self) -> Vec<String> {
+        let before: Vec<_> = self.named().map(|(_, pattern)| pattern.blanks()).collect();
+        self.blur(twin, 1);
+        let hidden = self.named().zip(before).filter(|((_, pattern), before)| pattern.blanks() > *before);
+        hidden.map(|((group, _), _)| group.into()).collect()
+    }
+
+    /// The records whose wildcards may hide more than a random token or a time.
     pub fn opaque(&self) -> BTreeSet<String> {
         let is_opaque = |pattern: &Pattern| matches!(pattern, Pattern::List(parts) if parts[1].is_opaque());
         let records = self.records.iter().zip(&self.patterns).filter(|(_, pattern)| is_opaque(pattern));
@@ -81,12 +90,12 @@ impl Contents {
     }
 
     /// Each pattern, with the group of its record.
-    fn named(&self) -> impl Iterator<Item = (&str, &Pattern)> {
+    pub fn named(&self) -> impl Iterator<Item = (&str, &Pattern)> {
         let records = self.records.iter().map(|record| record.group.as_str()).zip(&self.patterns);
         records.chain(self.results.iter().map(|result| (RESULTS, &result.pattern)))
     }
 
-    fn patterns_mut(&mut self) -> impl Iterator<Item = &mut Pattern> {
+    pub fn patterns_mut(&mut self) -> impl Iterator<Item = &mut Pattern> {
         self.patterns.iter_mut().chain(self.results.iter_mut().map(|result| &mut result.pattern))
     }
 

@@ -51,11 +51,15 @@ pub(super) fn violation(
     }
     let serial: Vec<_> = contents.results.iter().map(|it| results::quoted(&it.texts)).collect();
     let serial = if serial.is_empty() { "nothing".into() } else { serial.join(" and ") };
+    let data = match differences(comparison) {
+        lines if lines.is_empty() => "; the data is the same, and only the results differ".into(),
+        lines => format!(", and leaves other data:{lines}"),
+    };
     format!(
         "{returned}; no serial order does\n\
-         the nearest is {nearest}, which returns {serial}{}\n\
-         if a client rightly gives up, set the mark \"skipped\" in it",
-        differences(comparison)
+         the nearest is {nearest}, which returns {serial}{data}\n\
+         make the read that decides a result and its write one step: a conditional write, a transaction or a lock;\n\
+         only a client that rightly gives up without doing anything should set the mark \"skipped\""
     )
 }
 
@@ -84,7 +88,10 @@ pub(super) fn left_out(nearest: Option<&Comparison>) -> String {
 
 pub(super) fn opaque(records: &BTreeSet<String>) -> String {
     let records: Vec<_> = records.iter().map(String::as_str).take(MAX_DIFFERENCES).collect();
-    format!("a serial order fits only because a whole value was taken for random, in {}", records.join(", "))
+    format!(
+        "a lost update may be hidden in {}: a whole value changes with chance or the clock, so it was not compared",
+        records.join(", ")
+    )
 }
 
 pub(super) fn only_client(client: &str) -> String {

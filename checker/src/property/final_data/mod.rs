@@ -11,6 +11,7 @@ mod reference;
 mod results;
 mod serial;
 mod timestamps;
+mod tokens;
 
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, MutexGuard, PoisonError};
@@ -22,6 +23,7 @@ use overtake_sim::world::looks::Looks;
 use overtake_sim::world::{View, World};
 
 pub(crate) use self::check::{FinalCheck, with_log};
+pub(crate) use self::orders::PATIENCE;
 pub(crate) use self::serial::SerialOrders;
 use super::Property;
 use super::leniency::Leniency;

@@ -10,8 +10,8 @@ use super::check::with_log;
 use super::compare::Contents;
 use super::results::Returned;
 
-/// A client that polls this often in vain, with nothing pending, waits for another client.
-const PATIENCE: u32 = 128;
+/// A client that polls this often in vain, with nothing pending, does not end without another client.
+pub(crate) const PATIENCE: u32 = 128;
 
 /// One element of a serial order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]

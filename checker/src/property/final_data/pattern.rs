@@ -11,9 +11,12 @@ const JOINERS: [char; 5] = ['-', '_', '+', '/', '.'];
 /// Two random tokens share fewer bytes than this at their ends, even if they begin with a time as a UUID does.
 const MIN_ENCODED_LEN: usize = 16;
 
+/// What a wildcard has replaced, and what the twin has there. Wildcards with the same origin are copies of one value.
+pub(super) type Origin = Box<[Pattern; 2]>;
+
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Pattern {
-    /// A run of letters and digits, or one other character.
+    /// A run of letters and digits, a run of spaces, or one other character.
     Word(String),
     /// A number or a date that could be a timestamp: its Unix time in milliseconds, and its text.
     Time(i64, String),
@@ -25,9 +28,10 @@ pub(super) enum Pattern {
         suffix: String,
         /// Much of the word does not depend on chance, as in the Base64 of a record with a token.
         is_encoded: bool,
+        origin: Origin,
     },
     /// Matches anything.
-    Any,
+    Any(Origin),
     /// A string, as its words.
     Text(Vec<Pattern>),
     List(Vec<Pattern>),
@@ -61,7 +65,7 @@ impl Pattern {
     /// may everything that looks like one.
     pub fn matches(&self, value: &Self, slack: u64) -> bool {
         match (self, value) {
-            (Self::Any, _) => true,
+            (Self::Any(_), _) => true,
             (Self::Word(own), Self::Word(other)) => own == other,
             (Self::AnyWord { prefix, suffix, .. }, Self::Word(word)) => {
                 word.starts_with(prefix) && word.ends_with(suffix)
@@ -99,7 +103,7 @@ impl Pattern {
             }
             // Random bytes fall into different numbers of words.
             (Self::Text(_), Self::Text(_)) if may_blur => {
-                *self = Self::Any;
+                *self = Self::Any(Box::new([self.clone(), twin.clone()]));
                 1
             }
             _ => 0,
@@ -118,7 +122,38 @@ impl Pattern {
     }
 
     pub fn is_wildcard(&self) -> bool {
-        matches!(self, Self::Any | Self::AnyWord { .. })
+        self.origin().is_some()
+    }
+
+    pub fn origin(&self) -> Option<&Origin> {
+        match self {
+            Self::Any(origin) | Self::AnyWord { origin, .. } => Some(origin),
+            _ => None,
+        }
+    }
+
+    /// Visits the pattern and all of its parts.
+    pub fn visit<'a>(&'a self, visit: &mut impl FnMut(&'a Self)) {
+        visit(self);
+        self.parts().into_iter().flatten().for_each(|part| part.visit(visit));
+    }
+
+    /// Replaces each copy of the wildcard with the value.
+    pub fn bind(&mut self, wildcard: &Self, value: &Self) {
+        match self {
+            Self::Text(parts) | Self::List(parts) | Self::Set(parts) | Self::Field(parts) => {
+                parts.iter_mut().for_each(|part| part.bind(wildcard, value));
+            }
+            _ if self == wildcard => *self = value.clone(),
+            _ => {}
+        }
+    }
+
+    /// How many strings match anything.
+    pub fn blanks(&self) -> usize {
+        let mut count = 0;
+        self.visit(&mut |part| count += usize::from(matches!(part, Self::Any(_))));
+        count
     }
 
     /// Whether wildcards stand for all of the value, or for a word of it that is not just a token.
@@ -132,7 +167,7 @@ impl Pattern {
         let is_content = |text: &str| text.contains(char::is_alphanumeric);
         match self {
             Self::Word(word) => is_content(word),
-            Self::AnyWord { prefix, suffix, is_encoded: false } => is_content(prefix) || is_content(suffix),
+            Self::AnyWord { prefix, suffix, is_encoded: false, .. } => is_content(prefix) || is_content(suffix),
             Self::Field(parts) => parts[0] != Self::text("_id") && parts[1].has_fixed_content(),
             other => other.parts().is_some_and(|parts| parts.iter().any(Self::has_fixed_content)),
         }
@@ -175,13 +210,16 @@ fn common_ends(word: &str, twin: &str) -> Pattern {
     let common = word.bytes().zip(twin.bytes()).take_while(is_equal).count()
         + word.bytes().rev().zip(twin.bytes().rev()).take_while(is_equal).count();
     let is_encoded = common >= prefix.len() + suffix.len() + MIN_ENCODED_LEN;
-    Pattern::AnyWord { prefix: prefix.into(), suffix: suffix.into(), is_encoded }
+    let origin = Box::new([word, twin].map(|word| Pattern::Word(word.into())));
+    Pattern::AnyWord { prefix: prefix.into(), suffix: suffix.into(), is_encoded, origin }
 }
 
 fn push_words(mut text: &str, words: &mut Vec<Pattern>) {
     while let Some(first) = text.chars().next() {
         let len = text.find(|c: char| !c.is_alphanumeric() && !JOINERS.contains(&c)).unwrap_or(text.len());
-        let (word, rest) = text.split_at(len.max(first.len_utf8()));
+        // Padding, as in `Jan  1`, must not change the number of words.
+        let spaces = text.len() - text.trim_start_matches(' ').len();
+        let (word, rest) = text.split_at(len.max(spaces).max(first.len_utf8()));
         words.push(Pattern::Word(word.into()));
         text = rest;
     }
@@ -261,10 +299,17 @@ mod tests {
     }
 
     #[test]
+    fn a_padded_date_does_not_hide_the_counter_beside_it() {
+        let mut pattern = Pattern::text("2 on Dec 31");
+        pattern.blur(&Pattern::text("2 on Jan  1"), 1);
+        assert_eq!(["2 on Jan  2", "1 on Jan  2"].map(|it| pattern.matches(&Pattern::text(it), 0)), [true, false]);
+    }
+
+    #[test]
     fn a_wildcard_yields_the_element_that_another_needs() {
         let set = |words: [Pattern; 2]| Pattern::Set(words.into());
         let time = |millis: i64| Pattern::Time(millis, millis.to_string());
-        let pattern = set([Pattern::Any, Pattern::Timestamp(10)]);
+        let pattern = set([Pattern::Any(Box::new([time(0), time(1)])), Pattern::Timestamp(10)]);
         assert!(pattern.matches(&set([time(11), time(50)]), 1));
         assert!(!pattern.matches(&set([time(12), time(50)]), 1));
     }

@@ -9,7 +9,7 @@ use overtake_sim::world::{Config, Ignored, ServerData, Solo, World};
 use super::compare::{Comparison, Contents, Losses};
 use super::groups::{Group, any_order, schedules};
 use super::orders::{Breadth, Orders, Serial, Turn, delayed};
-use super::results;
+use super::tokens;
 
 /// A stream of random numbers that no search uses.
 const OTHER_STREAM: u64 = 200;
@@ -38,7 +38,7 @@ pub(super) struct Query<'a> {
     pub losses: Losses,
     pub groups: &'a [Group],
     pub breadths: &'a [Breadth],
-    /// Whether a record may match although all of it was taken for random.
+    /// Whether a record may match although all of it was taken for random or for a time.
     pub allows_opaque: bool,
 }
 
@@ -132,10 +132,14 @@ impl Reference {
         if stage >= Stage::Random && draws_numbers(setup) {
             twin_of(self.random(setup), turns, breadth, at)?.iter().for_each(|twin| expected.blur(twin, MIN_TOKEN_LEN));
         }
-        let (opaque, disagrees) = (expected.opaque(), results::split_a_token(&actual.results, &expected.results));
+        // A client that runs twice draws the same words again, whereas a restarted one does not.
+        let repeats = (0..turns.len()).any(|at| turns[..at].contains(&turns[at]));
+        let tokens = if repeats { Vec::new() } else { tokens::shared(&expected) };
+        let mut opaque = expected.opaque();
         if stage == Stage::Late && !turns.iter().any(|turn| matches!(turn, Turn::WaitUntil(_))) {
             let twin = twin_of(&mut self.plain, &delayed(turns, actual.now), breadth, at)?;
-            twin.iter().for_each(|twin| expected.blur(twin, 1));
+            twin.iter().for_each(|twin| opaque.extend(expected.blur_times(twin)));
+            opaque.extend(expected.opaque());
         }
         let slack = actual.slack(&expected, self.skew);
         let mut comparison = actual.compare(&expected, losses, slack);
@@ -151,7 +155,10 @@ impl Reference {
                 comparison = hopeful;
             }
         }
-        comparison.has_other_results |= disagrees;
+        if comparison.is_match() {
+            let compare = |serial: &Contents| actual.compare(serial, losses, slack);
+            comparison = tokens::conflict(&tokens, actual, &expected, &compare).unwrap_or(comparison);
+        }
         Ok((expected, Comparison { opaque, ..comparison }))
     }
 

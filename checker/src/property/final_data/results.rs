@@ -1,7 +1,5 @@
 //! Declared results, which must be those of a serial order as in Line-Up (Burckhardt et al., PLDI 2010).
 
-use std::collections::BTreeSet;
-
 use super::pattern::{Pattern, unpaired};
 
 /// The results of one client that has succeeded.
@@ -25,12 +23,6 @@ pub(super) fn fit(actual: &[Returned], serial: &[Returned], slack: u64) -> bool 
     let fits =
         |own: &Returned, other: &Returned| own.group == other.group && other.pattern.matches(&own.pattern, slack);
     unpaired(actual, serial, fits).0.is_empty()
-}
-
-/// Whether clients that return the same random token in the serial order have returned different ones in the run.
-pub(super) fn split_a_token(actual: &[Returned], serial: &[Returned]) -> bool {
-    let different = |results: &[Returned]| results.iter().map(|it| &it.texts).collect::<BTreeSet<_>>().len();
-    serial.iter().any(|it| it.pattern.contains(&Pattern::is_wildcard)) && different(actual) > different(serial)
 }
 
 /// Says who has returned what, as in `both clients returned 'paid out 80'`. There are `clients` in all.
