@@ -92,6 +92,7 @@ pub mod nr {
     pub const WAITID: usize = 247;
     pub const OPENAT: usize = 257;
     pub const NEWFSTATAT: usize = 262;
+    pub const STATX: usize = 332;
     pub const PSELECT6: usize = 270;
     pub const PPOLL: usize = 271;
     pub const SET_ROBUST_LIST: usize = 273;
@@ -111,6 +112,7 @@ pub mod nr {
 
 /// The results of failed system calls.
 pub mod error {
+    pub const EPERM: isize = -1;
     pub const ENOENT: isize = -2;
     pub const ESRCH: isize = -3;
     pub const EINTR: isize = -4;

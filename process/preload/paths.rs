@@ -5,9 +5,10 @@ use crate::abi::{self, AT_FDCWD};
 use crate::control;
 use crate::raw::context::Call;
 use crate::raw::sys;
-use crate::wire::{Access, Frame, Tag};
+use crate::wire::{Access, Frame, Tag, Usage};
 
 const PATH_MAX: usize = 4096;
+const AT_SYMLINK_NOFOLLOW: usize = 0x100;
 /// A confined client may write to these, as it may on a thread.
 const NO_FILES: [&[u8]; 3] = [b"/dev/null", b"/dev/stdout", b"/dev/stderr"];
 
@@ -82,9 +83,52 @@ fn targets(name: &str, call: &Call<'_>) -> Vec<Target> {
     }
 }
 
+/// What a call does with the contents of its last target, besides what it does with the name.
+#[derive(Default)]
+struct Effect {
+    /// A target that it creates is a new file, as opposed to another name for an old one.
+    makes: bool,
+    reads: bool,
+    destroys: bool,
+    follows_links: bool,
+}
+
+fn effect(name: &str, call: &Call<'_>) -> Effect {
+    let open = |flags: usize| {
+        let mode = flags & abi::O_ACCMODE;
+        let only_appends = mode == abi::O_WRONLY && flags & abi::O_APPEND != 0;
+        let destroys = flags & abi::O_TRUNC != 0 || mode != 0 && !only_appends;
+        Effect { makes: true, reads: mode != abi::O_WRONLY, destroys, follows_links: true }
+    };
+    match name {
+        "open" => open(call.arguments()[1]),
+        "openat" => open(call.arguments()[2]),
+        "creat" | "truncate" => open(abi::O_WRONLY),
+        "mkdir" | "mkdirat" | "mknod" | "mknodat" | "symlink" | "symlinkat" | "bind" => {
+            Effect { makes: true, ..Effect::default() }
+        }
+        "unlink" | "unlinkat" | "rename" | "renameat" | "renameat2" => Effect { destroys: true, ..Effect::default() },
+        _ => Effect::default(),
+    }
+}
+
 impl Target {
+    /// Tells the checker which file the path stands for now.
+    fn report(&self, usage: Usage, effect: &Effect) {
+        const STATX_BASIC_STATS: usize = 0x7FF;
+        const STATX_BTIME: usize = 0x800;
+        let (mut stat, flags) = ([0; 32], if effect.follows_links { 0 } else { AT_SYMLINK_NOFOLLOW });
+        sys::statx(self.directory, &sys::text(&self.path[..]), flags, STATX_BASIC_STATS | STATX_BTIME, &mut stat);
+        let [mask, _, _, mode, inode, size, _, _, _, _, seconds, nanos, ..] = stat;
+        let birth = seconds.wrapping_mul(1_000_000_000).wrapping_add(nanos & 0xFFFF_FFFF);
+        let birth = if mask as usize & STATX_BTIME != 0 { birth } else { 0 };
+        let has_contents = (mode >> 32) & 0o17_0000 == 0o10_0000 && size > 0;
+        if mask != 0 && (usage == Usage::Made || has_contents) {
+            control::send(&Frame::new(Tag::File, [usage as u64, inode, birth]));
+        }
+    }
+
     fn exists(&self) -> bool {
-        const AT_SYMLINK_NOFOLLOW: usize = 0x100;
         sys::stat(self.directory, &sys::text(&self.path[..]), &mut [0; 18], AT_SYMLINK_NOFOLLOW) == 0
     }
 
@@ -128,7 +172,16 @@ pub fn watch(name: &str, call: &Call<'_>, make: impl FnOnce() -> isize) -> isize
         control::refuse(Tag::ChangesFile, target.absolute());
     }
     let existed = targets.iter().any(|target| target.intent == Intent::Create && target.exists());
+    let effect = effect(name, call);
+    targets.last().filter(|_| effect.destroys).inspect(|target| target.report(Usage::Destroyed, &effect));
     let result = make();
+    if let Some(target) = targets.last().filter(|_| result >= 0) {
+        match target.access(existed, result) {
+            Some(Access::Created | Access::Claimed) if effect.makes => target.report(Usage::Made, &effect),
+            _ if effect.reads => target.report(Usage::Read, &effect),
+            _ => {}
+        }
+    }
     for target in targets.iter().filter(|target| !target.path.is_empty()) {
         if let Some(access) = target.access(existed, result) {
             control::send(&Frame::new(Tag::Path, [access as u64]).with_bytes(target.absolute()));

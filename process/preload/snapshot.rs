@@ -58,6 +58,11 @@ pub fn note_mapping(call: &Call<'_>) -> isize {
     call.forward()
 }
 
+/// Notes that the process has an object which it would share with a copy.
+pub fn note_shared_memory() {
+    HAS_SHARED_MEMORY.with(|it| *it = true);
+}
+
 /// Creates a copy that talks over the given channel. It becomes a child of the checker.
 pub fn copy(channel: usize) {
     // A copy would have neither the children nor the signals, and would share the memory and the files.

@@ -162,7 +162,7 @@ impl Cursor {
 
     /// Fails if a new turn shows that the clients coordinate through files. Other roles run alone.
     fn review(&self, instance: &Instance, turn: &Turn, reaction: &Arc<Reaction>) -> Result<(), Refusal> {
-        if self.cache.command.role != Role::Client {
+        if self.cache.command.role != Role::Client || !self.launch.has_rivals {
             return Ok(());
         }
         let history = || {

@@ -6,8 +6,9 @@
 //! - by a *rival*, with other random numbers. A path is private if the rival takes another one instead;
 //! - by a *twin*, with the same numbers. If it reacts differently, the client depends on the path.
 //!
-//! A path that is not private, and that a run holds while it waits and then removes, is a lock even if the twin breaks
-//! it as stale. A path that one run changes without a look, and that another only looks at, is a flag.
+//! A client may act on what it has found much later. So a path that is not private gets another twin when the run is
+//! done with it: at the end if it stays, and after its removal otherwise. A path that one run changes without a look,
+//! and that another only looks at, is a flag.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -15,6 +16,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use overtake_platform::Refusal;
 
 use crate::instance::paths::{self, Path, Paths, Record};
+use crate::instance::provenance::Redated;
 use crate::instance::{Instance, Launch, refusals};
 use crate::turn::{Reaction, Rest, Turn};
 
@@ -36,6 +38,8 @@ struct Known {
     scopes: BTreeMap<Path, Scope>,
     /// A run has left these behind, and its twin has behaved the same.
     lasting: BTreeSet<Path>,
+    /// A run has held and released these, and its twin has behaved the same.
+    passing: BTreeSet<Path>,
     /// Shared paths that a run has created exclusively, and that may yet turn out to be locks.
     suspects: BTreeSet<Path>,
 }
@@ -60,11 +64,6 @@ impl Contention {
     pub fn review(&self, run: &Run<'_>) -> Result<(), Refusal> {
         refuse_flags(run.paths)?;
         let scope = |path: &Path| self.known().scopes.get(path).copied();
-        if let Some(path) = run.paths.released().find(|path| scope(path) == Some(Scope::Shared)) {
-            self.known().suspects.remove(path);
-            let how = "is used as a lock: each client looks for it, creates it, and removes it after a wait";
-            return Err(refusals::shared_file(path, how));
-        }
         let is_new =
             |path: &Path| scope(path).is_none_or(|it| matches!(it, Scope::Seed(seed) if seed != run.launch.seed));
         let new: Vec<_> = run.paths.taken().map(|(path, _)| path).filter(|path| is_new(path)).collect();
@@ -77,13 +76,20 @@ impl Contention {
             );
         }
         let is_private = |path: &Path| scopes.get(path).copied().or(scope(path)) == Some(Scope::Private);
-        // A client may act on what it has found much later, so a path that stays is tested again at the end.
         let is_due = |path: &Path| scopes.contains_key(path) || run.has_exited && !self.known().lasting.contains(path);
         // The twin would collide with the run on a name that follows from their seed.
-        let has_twin = run.paths.taken().any(|(path, _)| is_due(path)) && !run.paths.taken().any(|it| is_private(it.0));
+        let has_private = run.paths.taken().any(|(path, _)| is_private(path));
+        let has_twin = run.paths.taken().any(|(path, _)| is_due(path)) && !has_private;
+        let is_ready = run.has_exited || !has_private;
         if has_twin {
             let private = run.twin()?;
             scopes.extend(private.into_iter().map(|path| (path, Scope::Private)));
+        }
+        for path in run.paths.released().filter(|path| is_ready && scope(path) == Some(Scope::Shared)) {
+            if !self.known().passing.contains(path) {
+                run.twin_of_holder(path, |path| scope(path) == Some(Scope::Private))?;
+                self.known().passing.insert(path.clone());
+            }
         }
         let mut known = self.known();
         for (path, scope) in scopes {
@@ -149,6 +155,29 @@ impl Run<'_> {
         Some(if has_retried { Scope::Private } else { Scope::Shared })
     }
 
+    /// Fails if a twin behaves differently while another run holds a path that this one has released.
+    fn twin_of_holder(&self, path: &Path, is_private: impl Fn(&Path) -> bool) -> Result<(), Refusal> {
+        let (mut holder, history) = ((self.start)(self.launch)?, (self.history)());
+        let mut turns = history.iter().take_while(|_| !paths::exists(path));
+        let started = turns.try_for_each(|(turn, _)| holder.take_turn(turn).map(drop));
+        let held = holder.paths().clone();
+        drop(holder);
+        // The twin would collide with the holder on a name that follows from their seed.
+        held.undo(|path, _| is_private(path));
+        // By the simulated clock, a real file is so old that a client would take a lock for stale.
+        let redated = Redated::new(paths::as_path(path), self.launch.wall_clock);
+        let repeated = started.and_then(|()| self.repeat(self.launch));
+        drop(redated);
+        held.undo(|path, _| !self.paths.get(path).is_some_and(|record| record.exists));
+        let (twin, difference) = repeated?;
+        let how = match (difference, twin.get(path).zip(self.paths.get(path))) {
+            (Some(difference), _) => format!("a client behaves differently while another has it\n{difference}"),
+            (None, Some((twin, own))) if twin.is_broken(own) => "a client that cannot create it breaks it".into(),
+            (None, _) => return Ok(()),
+        };
+        Err(refusals::shared_file(path, &format!("is used as a lock: {how}")))
+    }
+
     /// Fails if a twin behaves differently. Returns the paths in place of which it has taken others.
     fn twin(&self) -> Result<Vec<Path>, Refusal> {
         let undo = || self.paths.undo(|_, record| record.is_taken());
@@ -164,7 +193,7 @@ impl Run<'_> {
         };
         undo();
         // If the files are the cause, the first behaviour returns without them. A removed file cannot be put back.
-        if self.paths.taken().all(|(_, record)| record.exists) {
+        if self.paths.taken().all(|(path, record)| record.exists && !paths::exists(path)) {
             let (_, control) = self.repeat(self.launch).inspect(|(control, _)| control.undo(|_, it| it.is_taken()))?;
             if control.is_some() {
                 return Err(refusals::not_deterministic(difference));

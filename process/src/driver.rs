@@ -64,7 +64,8 @@ impl Driver {
         let setup = ctx.process_setup().expect("the client is a process");
         // Every runtime seeds a generator.
         environment::record(|usage| (usage.entropy, usage.random_numbers) = (true, true));
-        let launch = Launch { seed: setup.seed, wall_clock: setup.wall_clock, addresses: addresses(&ctx) };
+        let (seed, wall_clock, has_rivals) = (setup.seed, setup.wall_clock, setup.has_rivals);
+        let launch = Launch { seed, wall_clock, addresses: addresses(&ctx), has_rivals };
         let tape = sandbox::outside(|| Tape::start(&cache.command, &launch));
         let directory = sandbox::outside(|| cache.command.directory.canonicalize()).unwrap_or_default();
         let directory = directory.parent().map_or("\0".into(), |_| format!("{}/", directory.display()));

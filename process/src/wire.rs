@@ -35,6 +35,17 @@ pub enum Access {
     NotRemoved,
 }
 
+/// What a system call does with the contents of a file, whatever its name.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Usage {
+    /// It has made a new file, directory or symbolic link. A rename or a hard link makes none.
+    Made,
+    /// It has opened a file with contents for reading.
+    Read,
+    /// It is about to remove, replace or overwrite a file with contents.
+    Destroyed,
+}
+
 /// The kind of a frame. Its words are listed in order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Tag {
@@ -70,6 +81,8 @@ pub enum Tag {
     Unsupported,
     /// From a process: an [`Access`], with the absolute path.
     Path,
+    /// From a process: a [`Usage`], and the inode and the birth time in nanoseconds of the file.
+    File,
     /// From a confined process, with the path that it was about to change.
     ChangesFile,
     /// From a confined process that was about to fork or to execute a program.
@@ -77,7 +90,7 @@ pub enum Tag {
 }
 
 impl Tag {
-    const ALL: [Self; 17] = [
+    const ALL: [Self; 18] = [
         Self::Hello,
         Self::Welcome,
         Self::Resume,
@@ -93,6 +106,7 @@ impl Tag {
         Self::Unreachable,
         Self::Unsupported,
         Self::Path,
+        Self::File,
         Self::ChangesFile,
         Self::StartsProcess,
     ];

@@ -125,6 +125,7 @@ impl Scenario {
         self.enable_features(&mut stores);
         self.share_wall_clock();
         let (mut clients, mut programs) = (Vec::new(), Vec::new());
+        let has_rivals = self.size() > 1 || budget.restarts > 0;
         for group in &self.groups {
             let program = match only_stores {
                 true => self.program_of(group).without_zookeeper(),
@@ -132,7 +133,7 @@ impl Scenario {
             };
             for at in 0..group.count {
                 if at == 0 || program.draws_numbers() {
-                    programs.push(program.clone());
+                    programs.push(program.clone().with_rivals(has_rivals));
                 }
                 let name = match group.setup.name.as_str() {
                     "client" => format!("client {}", clients.len() + 1),

@@ -51,6 +51,8 @@ calls! {
     fn access(path: &CStr, mode: usize) = ACCESS(input(path), mode);
     fn stat(directory: usize, path: &CStr, stat: &mut [u64; 18], flags: usize) =
         NEWFSTATAT(directory, input(path), output(stat), flags);
+    fn statx(directory: usize, path: &CStr, flags: usize, mask: usize, stat: &mut [u64; 32]) =
+        STATX(directory, input(path), flags, mask, output(stat));
     fn fstat(descriptor: usize, stat: &mut [u64; 18]) = FSTAT(descriptor, output(stat));
     fn readlink(path: &CStr, buffer: &mut [u8]) = READLINK(input(path), output(buffer), buffer.len());
     fn getcwd(buffer: &mut [u8]) = GETCWD(output(buffer), buffer.len());

@@ -8,6 +8,7 @@ mod layout;
 pub mod paths;
 mod patience;
 mod probe;
+pub mod provenance;
 pub mod refusals;
 mod start;
 
@@ -31,10 +32,10 @@ pub use self::patience::Limits;
 use self::patience::Patience;
 pub use self::start::Launch;
 use self::start::{Lineage, Started, Unwelcomed};
-use crate::Command;
 use crate::output::Lines;
 use crate::turn::{ConnectionId, Event, Reaction, Rest, Turn};
 use crate::wire::{Frame, HAS_CONNECTED, IS_CONFINED, NEVER, Tag};
+use crate::{Command, Role};
 
 /// The most bytes that a client may send to the servers in one turn, and that it may print.
 const MAX_TURN_BYTES: usize = 256 << 20;
@@ -65,6 +66,8 @@ struct Progress {
     connections: ConnectionId,
     has_connected: bool,
     cannot_be_copied: bool,
+    /// It is no setup or check, whose files count as the user's.
+    is_client: bool,
 }
 
 pub struct Instance {
@@ -99,7 +102,7 @@ impl Instance {
         Ok(Self {
             child,
             processes,
-            progress: Progress::default(),
+            progress: Progress { is_client: command.role == Role::Client, ..Progress::default() },
             lineage: lineage.into(),
             unwelcomed: Some(unwelcomed),
             limits: Limits::new(Allowance::default(), command.memory),
@@ -276,6 +279,8 @@ impl Instance {
                     self.progress.lines.push(words[0] != 0, &bytes, reaction);
                 }
                 Tag::Path => self.progress.paths.note(words[0], bytes),
+                Tag::File if self.progress.is_client => provenance::note(words[0], [words[1], words[2]]),
+                Tag::File => {}
                 Tag::Exec => {
                     let path = Path::new(OsStr::from_bytes(&bytes));
                     let own = Path::new("/proc").join(id.to_string());

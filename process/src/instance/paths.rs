@@ -5,6 +5,7 @@ use std::ffi::OsStr;
 use std::os::unix::ffi::OsStrExt;
 use std::sync::Arc;
 
+use super::provenance;
 use crate::wire::Access;
 
 /// An absolute path.
@@ -26,12 +27,22 @@ pub struct Record {
     is_changed: bool,
     /// The number of the run's last access to it.
     pub last: u64,
+    /// The turn of its first access.
+    first_turn: u64,
+    /// In that turn, the run has removed it and has then created it exclusively.
+    is_remade: bool,
 }
 
 impl Record {
     /// Whether the run has changed its existence, and could have acted on what it found.
     pub fn is_taken(&self) -> bool {
         self.is_changed && self.first != Access::Created
+    }
+
+    /// Whether the run has failed to create it exclusively, and has at once removed it to try again. `unhindered` is
+    /// the record of a run that has not found it.
+    pub fn is_broken(&self, unhindered: &Self) -> bool {
+        self.first == Access::NotClaimed && self.is_remade && !unhindered.is_remade
     }
 
     /// Whether the run has changed its existence without looking first.
@@ -45,13 +56,18 @@ pub struct Paths {
     /// A runtime looks at thousands of paths while it starts, so copies share them.
     records: Arc<BTreeMap<Path, Record>>,
     accesses: u64,
+    turns: u64,
     /// The paths of the last turn, and whether each was held before it.
     recent: BTreeMap<Path, bool>,
+    /// The paths that were released in earlier turns.
+    released: BTreeSet<Path>,
     changed: BTreeSet<Path>,
 }
 
 impl Paths {
     pub(super) fn begin_turn(&mut self) {
+        self.released = self.released().cloned().collect();
+        self.turns += 1;
         self.recent.clear();
     }
 
@@ -70,9 +86,12 @@ impl Paths {
             is_opened: false,
             is_changed: false,
             last,
+            first_turn: self.turns,
+            is_remade: false,
         };
         let record = Arc::make_mut(&mut self.records).entry(path.clone()).or_insert(new);
         let was_held = record.is_taken() && record.exists;
+        record.is_remade |= access == Claimed && record.is_opened && record.first_turn == self.turns;
         if matches!(access, Created | Claimed | Removed) {
             // The opposite change undoes an earlier one.
             record.is_changed = !record.is_changed || record.exists == exists;
@@ -101,12 +120,14 @@ impl Paths {
         self.changed.iter().map(|path| (path, &self.records[path])).filter(|(_, record)| record.is_taken())
     }
 
-    /// The paths that were taken and existed before the last turn, and that it has removed.
+    /// The paths that were taken and existed at the end of one turn, and that a later one has removed.
     pub fn released(&self) -> impl Iterator<Item = &Path> {
-        self.recent.iter().filter(|(path, was_held)| **was_held && !self.records[*path].exists).map(|(path, _)| path)
+        let now = self.recent.iter().filter(|(path, was_held)| **was_held && !self.records[*path].exists);
+        now.map(|(path, _)| path).chain(&self.released)
     }
 
-    /// Removes those of the paths that the run has created which pass the test, and what it has created in them.
+    /// [Removes](remove) those of the paths that the run has created which pass the test, and what it has created in
+    /// them.
     pub fn undo(&self, test: impl Fn(&Path, &Record) -> bool) {
         let created = || self.changed.iter().filter(|path| self.records[*path].exists);
         let roots: Vec<_> = created().filter(|path| test(path, &self.records[*path])).map(|it| as_path(it)).collect();
@@ -121,7 +142,11 @@ pub fn as_path(path: &[u8]) -> &std::path::Path {
     OsStr::from_bytes(path).as_ref()
 }
 
-/// Removes a file or an empty directory.
+/// Removes a file or an empty directory, unless it may have anything of the user's.
 pub fn remove(path: &[u8]) {
-    let _ = std::fs::remove_file(as_path(path)).or_else(|_| std::fs::remove_dir(as_path(path)));
+    provenance::remove(as_path(path));
+}
+
+pub fn exists(path: &[u8]) -> bool {
+    as_path(path).symlink_metadata().is_ok()
 }

@@ -32,6 +32,8 @@ pub struct Launch {
     /// Milliseconds since 1970.
     pub wall_clock: u64,
     pub addresses: Vec<(&'static str, String)>,
+    /// Whether another client may use the same files. Runs without one are not reviewed, so they must not be shared.
+    pub has_rivals: bool,
 }
 
 /// What a process shares with its copies.

@@ -23,6 +23,9 @@ pub struct ProcessSetup {
     pub is_shifted: bool,
     /// What the run may share with others.
     pub purpose: Purpose,
+    /// Whether the scenario has another client, or another life of this one.
+    #[doc(hidden)]
+    pub has_rivals: bool,
 }
 
 /// Why a process is run.
@@ -45,7 +48,8 @@ impl ProcessSetup {
             Perturbation::All { .. } => Purpose::Verification,
             _ => Purpose::Search,
         };
-        Self { seed: seed(request), wall_clock: (1000 * EPOCH + 999 + offset) as u64, is_shifted: offset != 0, purpose }
+        let (wall_clock, has_rivals) = ((1000 * EPOCH + 999 + offset) as u64, request.program.has_rivals);
+        Self { seed: seed(request), wall_clock, is_shifted: offset != 0, purpose, has_rivals }
     }
 }
 

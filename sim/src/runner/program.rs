@@ -59,6 +59,8 @@ pub struct Program {
     /// The code, if it is a closure, so that [`on`](Self::on) can give it to another runner.
     closure: Option<Closure>,
     connected: bool,
+    /// Whether its clients may share the machine with others.
+    pub(crate) has_rivals: bool,
     pub(crate) deployment: Deployment,
     /// The facts that earlier runs have revealed.
     pub(crate) learnt: Arc<Learnt>,
@@ -139,9 +141,16 @@ impl Program {
             forked: Arc::default(),
             closure: None,
             connected: true,
+            has_rivals: true,
             deployment: Deployment::default(),
             learnt: Arc::default(),
         }
+    }
+
+    /// Declares whether the scenario has several clients, or several lives of one.
+    #[doc(hidden)]
+    pub fn with_rivals(self, has_rivals: bool) -> Self {
+        Self { has_rivals, ..self }
     }
 
     /// Declares that the world has no ZooKeeper.

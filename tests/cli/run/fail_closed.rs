@@ -15,8 +15,11 @@ const SHARED_FILE: &str = "clients coordinate through a file";
 
 /// Checks `unruly.rs`, and returns the folder too.
 fn unruly(flags: &str, client: &str) -> (Ran, Folder) {
+    unruly_in(Folder::new(), flags, client)
+}
+
+fn unruly_in(folder: Folder, flags: &str, client: &str) -> (Ran, Folder) {
     static CLIENT: LazyLock<PathBuf> = LazyLock::new(|| compile("run-unruly", include_str!("unruly.rs"), &[]));
-    let folder = Folder::new();
     std::os::unix::fs::symlink(&*CLIENT, folder.path().join("client")).unwrap();
     (ran(&mut command(&folder, flags, client)), folder)
 }
@@ -41,7 +44,7 @@ fn no_client_runs_if_the_library_cannot_be_preloaded() {
 
 #[test]
 fn a_lock_file_is_refused_and_removed() {
-    let locks = ["exclusive", "directory", "symlink", "link", "test", "stale"].map(|how| format!("lock {how}"));
+    let locks = ["exclusive", "directory", "symlink", "link", "test", "stale", "aged"].map(|how| format!("lock {how}"));
     for client in locks.iter().map(String::as_str).chain(["once exclusive", "once test", "flag"]) {
         let (ran, folder) = unruly("", client);
         expect(&ran, 6, &[SHARED_FILE, "/gate", "keep the lock or flag on a server"]);
@@ -56,6 +59,23 @@ fn logs_caches_and_unique_names_are_no_locks() {
     assert!(folder.read("logs/log").starts_with("true\n") && folder.read("table") == "1");
     for name in ["random", "id"] {
         expect(&unruly("--clients 1", &format!("scratch {name}")).0, 0, &[]);
+    }
+}
+
+#[test]
+fn a_path_is_no_lock_without_a_rival_or_if_nothing_depends_on_it() {
+    expect(&unruly("", "shared-scratch").0, 0, &[]);
+    expect(&unruly("--clients 1", "lock exclusive").0, 0, &[]);
+}
+
+#[test]
+fn a_file_of_the_user_survives_however_a_client_moves_it() {
+    for how in ["rename", "link", "copy", "truncate", "replace"] {
+        let folder = Folder::new();
+        folder.write("job", "precious");
+        let (ran, folder) = unruly_in(folder, "", &format!("move {how}"));
+        expect(&ran, 6, &[SHARED_FILE]);
+        assert_eq!(folder.read("done"), "precious", "{how}");
     }
 }
 
@@ -86,12 +106,28 @@ fn the_first_interrupt_stops_a_running_client() {
 }
 
 #[test]
-fn an_unknown_system_call_is_refused_by_name() {
-    // Without arguments, neither call would have an effect.
+fn only_a_system_call_that_shares_state_is_refused() {
     let source = r#"unsafe extern "C" { fn syscall(number: i64, ...) -> i64; }
-        fn main() { unsafe { syscall(std::env::args().nth(1).unwrap().parse().unwrap(), 0, 0, 0) }; }"#;
+        fn call(number: i64, words: [i64; 3]) -> i64 {
+            let result = unsafe { syscall(number, words[0], words[1], words[2]) };
+            if result < 0 { -i64::from(std::io::Error::last_os_error().raw_os_error().unwrap()) } else { result }
+        }
+        fn main() {
+            let (shmget, shmctl, adjtimex, settimeofday, keyctl) = (29, 31, 159, 164, 250);
+            if std::env::args().len() > 1 {
+                // Without `IPC_CREAT`, it would have no effect.
+                call(shmget, [0x4F57, 0, 0]);
+            }
+            let mut timex = [0i64; 26];
+            assert_eq!(call(adjtimex, [timex.as_mut_ptr() as i64, 0, 0]), 0);
+            assert_eq!(timex[9] as u64, std::time::UNIX_EPOCH.elapsed().unwrap().as_secs());
+            assert_eq!([settimeofday, keyctl, 999].map(|number| call(number, [0; 3])), [-1, -38, -38]);
+            assert_eq!(call(shmctl, [call(shmget, [0, 4096, 0o600]), 0, 0]), 0);
+            let mut server = std::net::TcpStream::connect("127.0.0.1:6379").unwrap();
+            std::io::Write::write_all(&mut server, b"INCR count\r\n").unwrap();
+        }"#;
     let (folder, path) = (Folder::new(), compile("run-system-call", source, &[]));
-    for (number, name) in [("65", "the system call `semop`"), ("999", "the system call number 999")] {
-        expect(&folder.run(&["run", "--redis", "--", path.to_str().unwrap(), number]), 6, &[name]);
-    }
+    let command = ["run", "--redis", "--", path.to_str().unwrap(), "shared"];
+    expect(&folder.run(&command[..4]), 0, &[]);
+    expect(&folder.run(&command), 6, &["the system call `shmget` on an object that clients can share"]);
 }

@@ -37,6 +37,10 @@ fn acquire(how: &str) -> bool {
         "test" => !Path::new("gate").exists() && !call("GET other").is_empty() && File::create("gate").is_ok(),
         // The simulated clock makes every lock look old.
         "stale" => fs::create_dir("gate").or_else(|_| fs::remove_dir("gate").and(fs::create_dir("gate"))).is_ok(),
+        "aged" => {
+            let is_old = |time: std::time::SystemTime| time.elapsed().is_ok_and(|age| age.as_secs() > 600);
+            fs::metadata("gate").and_then(|it| it.modified()).map_or(true, is_old) && File::create("gate").is_ok()
+        }
         other => panic!("there is no lock {other}"),
     }
 }
@@ -76,6 +80,25 @@ fn main() {
             fs::create_dir(&own).unwrap();
             call("INCR count");
             fs::remove_dir(own).unwrap();
+        }
+        "shared-scratch" => {
+            fs::create_dir_all("scratch").unwrap();
+            let _ = fs::remove_file("debug");
+            fs::write("debug", "started").unwrap();
+            call("INCR count");
+            let _ = (fs::remove_dir("scratch"), fs::remove_file("debug"));
+        }
+        // Takes the user's file `job` out of the way, if it is still there.
+        "move" => {
+            let is_moved = !Path::new("done").exists()
+                && match args[2].as_str() {
+                    "rename" => fs::rename("job", "done").is_ok(),
+                    "link" => fs::hard_link("job", "done").and_then(|()| fs::remove_file("job")).is_ok(),
+                    "copy" => fs::copy("job", "done").and_then(|_| fs::remove_file("job")).is_ok(),
+                    "truncate" => fs::copy("job", "done").and_then(|_| fs::write("job", "")).is_ok(),
+                    _ => File::create_new("done").and_then(|_| fs::rename("job", "done")).is_ok(),
+                };
+            call(&format!("SET moved {is_moved}"));
         }
         "allocate" => {
             call("GET count");
