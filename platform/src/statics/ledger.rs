@@ -4,8 +4,8 @@
 //! repeated in a forked child, where nothing else runs, and the statics that it writes there are *claimed*. A process
 //! with the claimed statics [reset] is one in which no client has run, but which keeps what the test itself has set.
 //!
-//! Only the statics themselves are restored, and not the memory that they point to. A reset therefore keeps a static as it
-//! is if that pointed into the heap before a client changed it, which leaves a [gap](has_gaps).
+//! Only the statics themselves are restored, and not the memory that they point to. A reset therefore keeps a static as
+//! it is if that pointed into the heap before a client changed it, which leaves a [gap](has_gaps).
 #![allow(unsafe_code, reason = "statics are restored")]
 
 use std::collections::BTreeMap;
