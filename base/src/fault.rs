@@ -44,6 +44,7 @@ macro_rules! faults {
             /// No faults.
             pub const NONE: Self = Self { $($field: 0),* };
 
+            #[inline]
             fn field(&mut self, fault: Fault) -> &mut u8 {
                 match fault { $(Fault::$kind => &mut self.$field),* }
             }
@@ -128,12 +129,14 @@ impl Budget {
     pub const MOST: u8 = 15;
 
     /// Number of faults of the kind.
+    #[inline]
     pub fn get(&self, fault: Fault) -> u8 {
         let mut copy = *self;
         *copy.field(fault)
     }
 
     /// Returns the budget with the count of one kind replaced.
+    #[inline]
     pub fn with(mut self, fault: Fault, n: u8) -> Self {
         *self.field(fault) = n;
         self
@@ -163,6 +166,7 @@ impl Budget {
     }
 
     /// The inverse of [`pack`](Self::pack).
+    #[inline]
     pub fn unpack(words: (u32, u64)) -> Self {
         Fault::ALL.into_iter().fold(Self::default(), |budget, fault| budget.with(fault, fault.left_in(words)))
     }

@@ -58,6 +58,7 @@ fn look_of_ids() -> usize {
 pub const PER_CLIENT: u16 = 16;
 
 /// The [`OwnerId`] of the `index`-th session or id of the client at `slot`.
+#[inline]
 pub fn who(slot: usize, index: usize) -> OwnerId {
     if index >= PER_CLIENT as usize {
         let evidence = format!("a client drew more than {PER_CLIENT} sessions or unique ids");
@@ -67,6 +68,7 @@ pub fn who(slot: usize, index: usize) -> OwnerId {
 }
 
 /// The slot of the client that owns the id.
+#[inline]
 pub fn slot_of(who: OwnerId) -> usize {
     (who / PER_CLIENT) as usize
 }
@@ -269,6 +271,7 @@ impl Text {
     ///
     /// # Panics
     /// If it holds [`HOLES`] sequence numbers already.
+    #[inline]
     pub fn with_seq(self, number: i32) -> Self {
         let t = template(self.template);
         let used = t.seqs;
@@ -292,6 +295,7 @@ impl Text {
     }
 
     /// The parent of a path, `None` for `/` and for a text without a slash.
+    #[inline]
     pub fn parent(self) -> Option<Self> {
         let (parent, _) = template(self.template).parent_and_leaf()?;
         let t = template(parent);
@@ -307,6 +311,7 @@ impl Text {
     }
 
     /// The last component of a path.
+    #[inline]
     pub fn leaf(self) -> Self {
         let t = template(self.template);
         let Some((parent, leaf)) = t.parent_and_leaf() else { return self };
@@ -325,6 +330,7 @@ impl Text {
     }
 
     /// Returns the last sequence number in the text, if any.
+    #[inline]
     pub fn last_seq(self) -> Option<i32> {
         template(self.template).seqs.checked_sub(1).map(|i| self.seq[i])
     }
@@ -367,6 +373,7 @@ impl Text {
     }
 
     /// Returns the full text as a program sees it. This equals the output of [`fmt::Display`], but is faster.
+    #[inline]
     pub fn full(self) -> String {
         let (mut out, look) = (String::with_capacity(64), look_of_ids());
         self.fill(
@@ -399,6 +406,7 @@ impl fmt::Debug for Text {
 }
 
 impl VisitIds for Text {
+    #[inline]
     fn names(&mut self, visit: &mut dyn FnMut(Id<'_>)) {
         let t = template(self.template);
         let (mut s, mut w) = (0, 0);

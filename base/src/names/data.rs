@@ -175,12 +175,14 @@ impl VisitIds for BTreeSet<Data> {
 impl Deref for Data {
     type Target = [u8];
 
+    #[inline]
     fn deref(&self) -> &[u8] {
         &self.0
     }
 }
 
 impl Borrow<[u8]> for Data {
+    #[inline]
     fn borrow(&self) -> &[u8] {
         self
     }

@@ -21,6 +21,7 @@ pub(super) enum Hole {
 
 impl Hole {
     /// How many places for owners it takes.
+    #[inline]
     pub(super) fn whos(self) -> usize {
         match self {
             Hole::Seq => 0,
