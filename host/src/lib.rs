@@ -18,7 +18,7 @@ mod transport;
 pub use protocol::memcached;
 #[cfg(feature = "mongodb")]
 pub use protocol::mongodb;
-pub use protocol::redis::resp;
+pub use protocol::resp;
 pub use runtime::machine;
 #[doc(hidden)]
 pub use runtime::{forked, network::Network};

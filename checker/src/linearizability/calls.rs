@@ -8,15 +8,14 @@ use overtake_recipes::client::stores::dht::{Request, Response, Updated};
 use overtake_recipes::client::stores::{Expiration, Item, Texts, Version};
 use overtake_sim::names::Text;
 use overtake_sim::stores::dht::metadata::payload;
-use overtake_sim::stores::server::Kind;
-use overtake_sim::stores::{self, Answer, Call, RecordedCall, StoredValue as Value};
+use overtake_sim::stores::{Answer, Call, RecordedCall, StoredValue as Value};
 use overtake_sim::world::View;
 
 use super::document::{self, Document, Reply};
 use super::history::{History, Operation};
 use super::register::Register;
 use super::spec::{Parse, Spec, Word};
-use super::{Argument, MAX_CONFIGURATIONS, Outcome, argument, redis};
+use super::{Argument, MAX_CONFIGURATIONS, Outcome, argument};
 
 /// Formats a value as one word, which is never the reserved `nil`.
 fn word(value: &Value) -> Word {
@@ -111,7 +110,7 @@ fn operation<O, A>(view: &View<'_>, call: &RecordedCall, op: O, answer: Option<A
     }
 }
 
-fn check_keys(view: &View<'_>, calls: &[&RecordedCall]) -> Option<Argument> {
+pub(super) fn check_keys(view: &View<'_>, calls: &[&RecordedCall]) -> Option<Argument> {
     let initial = view.world().setup().stores.dht.as_ref()?;
     let mut spec = Register::with_versions();
     if initial.stops_at_zero() {
@@ -135,7 +134,7 @@ fn check_keys(view: &View<'_>, calls: &[&RecordedCall]) -> Option<Argument> {
     first_violation(&spec, &histories)
 }
 
-fn check_documents(view: &View<'_>, calls: &[&RecordedCall]) -> Option<Argument> {
+pub(super) fn check_documents(view: &View<'_>, calls: &[&RecordedCall]) -> Option<Argument> {
     let initial = view.world().setup().stores.documents.as_ref()?;
     let mut histories = BTreeMap::new();
     for call in &merge_retries(calls) {
@@ -182,21 +181,4 @@ pub(super) fn first_violation<S: Spec>(spec: &S, histories: &BTreeMap<String, Hi
             }
         }
     })
-}
-
-/// Explains why the calls that led to this state are not linearizable, or returns `None` if they are.
-///
-/// # Panics
-/// If the calling property does not require [`RecordedCalls`](crate::property::Requirement::RecordedCalls), or a call
-/// is not supported.
-pub fn check_calls(view: &View<'_>) -> Option<Argument> {
-    let calls = view.recorded_calls().expect("the property needs .requires(Requirement::RecordedCalls)");
-    let reached_the_store = |call: &&RecordedCall| !matches!(call.reply, Some((_, Err(StoreError::Unavailable))));
-    let served: Vec<_> = calls.iter().filter(reached_the_store).collect();
-    check_keys(view, &served).or_else(|| check_documents(view, &served)).or_else(|| redis::check(view, &calls))
-}
-
-/// Whether [`check_calls`] judges the calls to this kind of server.
-pub(crate) fn has_spec(kind: &Kind) -> bool {
-    [&stores::memcached::KIND, &stores::mongodb::KIND, &stores::redis::KIND].contains(&kind)
 }

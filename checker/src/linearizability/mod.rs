@@ -28,9 +28,13 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::path::Path;
 
+use overtake_recipes::StoreError;
+use overtake_sim::stores::server::Kind;
+use overtake_sim::stores::{self, RecordedCall};
+use overtake_sim::world::View;
+
 pub use argument::Argument;
-pub use calls::check_calls;
-pub(crate) use calls::has_spec;
+use calls::{check_documents, check_keys};
 use history::{Event, History};
 use register::Register;
 use spec::Parse;
@@ -199,4 +203,21 @@ impl Verdict {
         }
         Ok(())
     }
+}
+
+/// Explains why the calls that led to this state are not linearizable, or returns `None` if they are.
+///
+/// # Panics
+/// If the calling property does not require [`RecordedCalls`](crate::property::Requirement::RecordedCalls), or a call
+/// is not supported.
+pub fn check_calls(view: &View<'_>) -> Option<Argument> {
+    let calls = view.recorded_calls().expect("the property needs .requires(Requirement::RecordedCalls)");
+    let reached_the_store = |call: &&RecordedCall| !matches!(call.reply, Some((_, Err(StoreError::Unavailable))));
+    let served: Vec<_> = calls.iter().filter(reached_the_store).collect();
+    check_keys(view, &served).or_else(|| check_documents(view, &served)).or_else(|| redis::check(view, &calls))
+}
+
+/// Whether [`check_calls`] judges the calls to this kind of server.
+pub(crate) fn has_spec(kind: &Kind) -> bool {
+    [&stores::memcached::KIND, &stores::mongodb::KIND, &stores::redis::KIND].contains(&kind)
 }

@@ -104,11 +104,11 @@ impl Scenario {
         use Fault::*;
         let source = self.wording;
         let allow = |fault: Fault| format!("add {}", source.set(Setting::Fault(fault.name()), 1));
-        let [redis, memcached] = ["redis", "memcached"].map(|server| source.name(Setting::Server(server)));
-        let add_table = source.pick("add `.hash_table(…)`".into(), format!("add {memcached}"));
+        let server = |name| source.name(Setting::Server(name));
+        let add_table = source.pick("add `.hash_table(…)`".into(), format!("add {}", server("memcached")));
         let add_store = source.pick(
             "add the store that the clients use, as in `.hash_table(…)`".into(),
-            format!("add {redis} or {memcached}"),
+            format!("add {} or {}", server("redis"), server("memcached")),
         );
         let (stores, budget) = (self.stores.resolve(), self.budget());
         let has_server = stores.iter().any(|server| server.kind().faults.contains(&fault));

@@ -7,7 +7,7 @@ pub(super) fn without_info(text: &str) -> String {
     const START: &str = "\"# Server";
     let mut parts = text.split(START);
     let first = parts.next().unwrap_or_default().to_owned();
-    parts.fold(first, |text, part| match part.strip_prefix("\\r\\nredis_version:").and_then(|it| it.split_once('"')) {
+    parts.fold(first, |text, part| match part.strip_prefix("\\r\\n").and_then(|it| it.split_once('"')) {
         Some((_, rest)) => format!("{text}{START}…\"{rest}"),
         None => format!("{text}{START}{part}"),
     })

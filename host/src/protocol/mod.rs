@@ -8,3 +8,5 @@ pub mod memcached;
 pub mod mongodb;
 pub mod redis;
 pub mod zookeeper;
+
+pub use redis::resp;

@@ -1,12 +1,14 @@
-//! The servers as a struct.
+//! The servers as a struct, and each as a [`Service`].
 
 use std::any::Any;
+use std::convert::Infallible;
 
+use overtake_base::fault::Fault;
 use overtake_base::names::{Id, OwnerId, VisitIds};
 
-use super::{Answer, Call, Inner, Progress};
+use super::{Answer, Call, Inner, Progress, Service};
 use crate::server::{AnyServer, Kind, Served, absent};
-use crate::{Documents, HashTable, Queues, Redis, Search};
+use crate::{Documents, HashTable, Queues, Redis, Search, memcached, mongodb, queues, redis};
 
 #[doc(hidden)]
 #[deprecated(note = "use `HashTable`")]
@@ -147,3 +149,49 @@ impl From<HashTable> for Stores {
         Self { dht: Some(table), ..Self::default() }
     }
 }
+
+/// Forwards to the inherent methods of the same names.
+macro_rules! service {
+    ($server:ty, $module:ident, $progress:ty $(, $normalise:ident)?) => {
+        impl Service for $server {
+            type Request = $module::Request;
+            type Response = $module::Response;
+            type Progress = $progress;
+            type Inner = $module::Inner;
+
+            fn serve(
+                &mut self,
+                caller: OwnerId,
+                request: &Self::Request,
+                progress: Option<&Self::Progress>,
+            ) -> Served<Self::Response, Self::Progress> {
+                Self::serve(self, caller, request, progress)
+            }
+
+            fn inner(&self) -> Vec<Self::Inner> {
+                Self::inner(self)
+            }
+
+            fn fault(inner: &Self::Inner) -> Option<Fault> {
+                Self::fault(inner)
+            }
+
+            fn take(&mut self, inner: &Self::Inner) {
+                Self::take(self, inner);
+            }
+
+            fn describe(&self, inner: &Self::Inner) -> String {
+                Self::describe(self, inner)
+            }
+
+            $(fn $normalise(&mut self) {
+                Self::$normalise(self);
+            })?
+        }
+    };
+}
+
+service!(HashTable, memcached, memcached::Progress, normalise);
+service!(Documents, mongodb, mongodb::Progress);
+service!(Queues, queues, Infallible);
+service!(Redis, redis, redis::Progress, normalise);
