@@ -8,7 +8,7 @@ use overtake_base::names::{Id, OwnerId, Text, VisitIds};
 use overtake_base::record::Record;
 
 use crate::Value;
-use crate::server::{Kind, Profile, RecordNames, Served, Server};
+use crate::server::{Kind, Profile, RecordNames, Served, Server, Writes};
 
 #[doc(hidden)]
 pub static KIND: Kind = Kind {
@@ -69,6 +69,10 @@ impl Server for Search {
     }
 
     fn hash_data(&self, _: &mut dyn Hasher) {}
+
+    fn writes(&mut self, _: &Self, _: &Text, _: Option<&Text>, _: RecordNames<'_>) -> Writes {
+        Writes::default()
+    }
 
     fn values(&self, _: &Named) -> Option<Vec<&Value>> {
         Some(Vec::new())

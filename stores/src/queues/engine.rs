@@ -10,7 +10,7 @@ use overtake_base::record::Record;
 
 use super::{Inner, Queues, Request, Response};
 use crate::Value;
-use crate::server::{Kind, Profile, RecordNames, Served, Server};
+use crate::server::{Kind, Profile, RecordNames, Served, Server, Writes};
 use crate::value::{short, take_texts};
 
 #[doc(hidden)]
@@ -104,6 +104,10 @@ impl Server for Queues {
 
     fn hash_data(&self, mut hasher: &mut dyn Hasher) {
         self.hash(&mut hasher);
+    }
+
+    fn writes(&mut self, _: &Self, _: &Request, _: Option<&Response>, _: RecordNames<'_>) -> Writes {
+        Writes::default()
     }
 
     fn has(&self, item: &Named) -> bool {

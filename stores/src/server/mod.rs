@@ -270,16 +270,15 @@ pub trait Server: Value + VisitIds {
     /// Precedes a step that is passed to [`writes`](Self::writes).
     fn track_writes(&mut self) {}
 
-    /// What one step has written or tried to write, besides the changes that its records show.
+    /// What one step has written or tried to write, besides the changes that its records show. A write of the
+    /// value that is already there must be reported, because that is how an update is lost.
     fn writes(
         &mut self,
         before: &Self,
         request: &Self::Request,
         reply: Option<&Self::Reply>,
         names: RecordNames<'_>,
-    ) -> Writes {
-        Writes::default()
-    }
+    ) -> Writes;
 
     /// Whether an item that a property reads exists.
     fn has(&self, item: &Named) -> bool {

@@ -49,5 +49,5 @@ fn it_has_a_flag_a_variable_and_a_key() {
     let trace = std::fs::read_dir(&out).unwrap().map(|entry| entry.unwrap().path());
     let trace = trace.filter(|path| path.extension().is_some_and(|it| it == "trace")).last().unwrap();
     assert!(std::fs::read_to_string(&trace).unwrap().contains("set 1"));
-    assert_eq!(overtake(&["--config", &saved, "replay", trace.to_str().unwrap()]), Exit::Falsified);
+    assert_eq!(overtake(&["--config", &saved, "replay", trace.to_str().unwrap()]), Exit::AsExpected);
 }

@@ -9,7 +9,7 @@ use overtake_host::peer::{Acceptor, Incoming};
 use overtake_host::sequential::{self, Exchange};
 use overtake_sim::names::{Id, OwnerId, Text, VisitIds};
 use overtake_sim::program::Context;
-use overtake_sim::stores::server::{Endpoint, Kind, Profile, RecordNames, Served, Server};
+use overtake_sim::stores::server::{Endpoint, Kind, Profile, RecordNames, Served, Server, Writes};
 use overtake_sim::world::{Life, Record, Shape};
 
 pub static KIND: Kind = Kind {
@@ -116,6 +116,11 @@ impl Server for Tally {
 
     fn contents(&self) -> Vec<(String, String)> {
         vec![("the tally".into(), self.state().count.to_string())]
+    }
+
+    fn writes(&mut self, _: &Self, request: &Text, _: Option<&i64>, _: RecordNames<'_>) -> Writes {
+        let written = Vec::from_iter(request.full().starts_with("set").then(|| "the tally".into()));
+        Writes { accepted: written.clone(), blind: written, sought: Vec::new() }
     }
 
     fn hash_data(&self, hasher: &mut dyn Hasher) {
