@@ -43,6 +43,6 @@ pub use finding::trace::Trace;
 #[doc(hidden)]
 pub use overtake_platform::Diagnostic;
 #[doc(hidden)]
-pub use overtake_platform::advice::Source;
+pub use overtake_platform::advice::{Setting, Source};
 pub use property::Property;
 pub use scenario::{Expected, Scenario, scenario};

@@ -47,6 +47,8 @@ pub enum Setting {
     Ignore,
     /// The program that judges the final data.
     Check,
+    /// That this default property of commands is off. This has no method.
+    Without(&'static str),
     /// Only an exhaustive proof passes. This has no key.
     Strict,
     /// No fault hits a client. This has no flag.
@@ -73,6 +75,7 @@ impl Setting {
             Self::HitWhile => "hit-while",
             Self::Ignore => "ignore",
             Self::Check => "check",
+            Self::Without(_) => "without",
             Self::Strict => "strict",
             Self::Spared => "spared",
         };
@@ -97,6 +100,8 @@ impl Source {
         let (method, key) = (setting.method(), setting.key());
         let is_switch = matches!(setting, Server(_) | Switch(_) | Strict | Spared);
         match (self, setting) {
+            (Self::File, Without(property)) => format!("`{key} = [\"{property}\"]`"),
+            (_, Without(property)) => format!("`--{key} {property}`"),
             (Self::Library | Self::Rust, _) => format!("`.{method}({})`", if is_switch { "" } else { "…" }),
             (Self::Flags, Ignore) => format!("`--{key} PATTERN`"),
             (Self::Flags, Check) => format!("`--{key} CMD`"),
@@ -154,6 +159,7 @@ mod tests {
             (Switch("may-fail"), ["`.may_fail()`", "`--may-fail`", "`may-fail = true`"]),
             (Ignore, ["`.ignoring(…)`", "`--ignore PATTERN`", "`ignore = [\"PATTERN\"]`"]),
             (Check, ["`.final_check(…)`", "`--check CMD`", "`check = \"CMD\"`"]),
+            (Without("ends"), ["`--without ends`", "`--without ends`", "`without = [\"ends\"]`"]),
             (Strict, ["`.strict()`", "`--strict`", "`--strict`"]),
             (Spared, ["`.spared()`", "`spared = true`", "`spared = true`"]),
         ] {

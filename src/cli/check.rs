@@ -44,8 +44,23 @@ impl Demands {
 /// How the checks have ended.
 pub(super) struct Report {
     pub exit: Exit,
-    #[cfg_attr(not(feature = "process"), allow(dead_code, reason = "only `run` reads it"))]
-    pub has_saved_warnings: bool,
+    has_saved_warnings: bool,
+}
+
+impl Report {
+    /// Whether the user may want to replay a trace or to go on with the scenario.
+    pub fn needs_definition(&self) -> bool {
+        self.has_saved_warnings || matches!(self.exit, Exit::Falsified | Exit::Inconclusive)
+    }
+}
+
+/// Where `run` keeps its scenario.
+#[derive(Debug)]
+#[cfg_attr(not(feature = "process"), allow(dead_code, reason = "only `run` has one"))]
+pub(super) struct DefinitionFile {
+    pub path: String,
+    /// Otherwise it is written only if the report [needs it](Report::needs_definition).
+    pub is_saved: bool,
 }
 
 pub(super) fn check(
@@ -80,7 +95,7 @@ pub(super) fn check(
             Err(why) => {
                 failure = Some(Failure::bad_input(format!("{}: {why}", scenario.name())));
                 let result = ScenarioResult::impossible(scenario, why);
-                cases.push(result.case(scenario.subject_name(), result.verdict_exit));
+                cases.push(result.case(&line.program, scenario.subject_name(), result.verdict_exit));
                 told.push(result.json());
                 break;
             }
@@ -91,7 +106,7 @@ pub(super) fn check(
         has_saved_warnings |= result.warnings.iter().any(|warning| warning.file.is_some());
         warnings::annotate(&result);
         exit = exit.worse(result.verdict_exit);
-        cases.push(result.case(scenario.subject_name(), result.verdict_exit));
+        cases.push(result.case(&line.program, scenario.subject_name(), result.verdict_exit));
         if output.json {
             let mut value = result.json();
             value["reproduce"] = reproduce.into();
@@ -115,9 +130,7 @@ pub(super) fn check(
                 for (at, found) in findings.iter().enumerate() {
                     let is_told = at > 0 && findings[at - 1].trace.all_steps() == found.trace.all_steps();
                     finding(&checked, found, output.verbose, is_told)?;
-                    for warning in checked.warnings().iter().filter(|warning| warning.property == found.property) {
-                        field("help", warning.help)?;
-                    }
+                    checked.help(found.property).into_iter().try_for_each(|help| field("help", help))?;
                     // A finding is reported even if it could not be saved.
                     if let Some(file) = result.findings[at].file.as_deref().filter(|_| !is_told) {
                         kept(line, scenario, file)?;
@@ -139,18 +152,23 @@ pub(super) fn check(
         }
     }
     let exit = failure.as_ref().map_or(exit, |failure| failure.exit);
+    let report = Report { exit, has_saved_warnings };
     if output.json {
-        say(json!({
+        let mut all = json!({
             "scenarios": told,
             "not_run": wanted.len() - told.len(),
             "exit": exit as u8,
-        }))?;
+        });
+        if let Some(DefinitionFile { path, is_saved }) = &line.definition {
+            all["config"] = json!((*is_saved || failure.is_none() && report.needs_definition()).then_some(path));
+        }
+        say(all)?;
     }
     let not_run =
         wanted[cases.len()..].iter().map(|(_, scenario)| junit::not_run(scenario.subject_name(), scenario.name()));
     cases.extend(not_run.collect::<Vec<_>>());
     junit::write(output.junit.as_deref(), "check", cases)?;
-    failure.map_or(Ok(Report { exit, has_saved_warnings }), Err)
+    failure.map_or(Ok(report), Err)
 }
 
 /// A scenario with an expected violation is searched by one thread by default, so that the result is deterministic.

@@ -64,8 +64,8 @@ pub(super) fn not_run(class: &str, name: &str) -> TestCase {
 }
 
 impl ScenarioResult {
-    /// The test case of this result, classified by `exit`.
-    pub fn case(&self, class: &str, exit: Exit) -> TestCase {
+    /// The test case of this result, classified by `exit`. `program` is the command that replays its traces.
+    pub fn case(&self, program: &str, class: &str, exit: Exit) -> TestCase {
         let found =
             || self.findings.iter().map(|finding| format!("{}: {}", finding.trace.violates, finding.trace.because));
         let sentence = [&self.failure_alone, &self.unexpected, &self.why].into_iter().find_map(Clone::clone);
@@ -74,7 +74,7 @@ impl ScenarioResult {
         case.set_time(self.seen.time);
         if !self.warnings.is_empty() {
             let describe = |warning: &SavedWarning| {
-                let replay = warning.file.as_deref().map(|file| format!("replay: overtake replay {}\n", quoted(file)));
+                let replay = warning.file.as_deref().map(|file| format!("replay: {program} replay {}\n", quoted(file)));
                 format!("warning: {}\n{}", warning.text(), replay.unwrap_or_default())
             };
             case.add_properties(self.warnings.iter().map(|it| ("warning", it.warning.kind)));
@@ -83,7 +83,7 @@ impl ScenarioResult {
         if exit != Exit::AsExpected {
             let steps = self.findings.iter().map(|finding| {
                 let replay =
-                    finding.file.as_deref().map(|file| format!("\nreplay: overtake replay {}\n", quoted(file)));
+                    finding.file.as_deref().map(|file| format!("\nreplay: {program} replay {}\n", quoted(file)));
                 let steps = finding.trace.all_steps().join("\n");
                 format!("{}\n\n{steps}\n{}", finding.trace.violates, replay.unwrap_or_default())
             });

@@ -76,6 +76,8 @@ pub struct CommandLine {
     program: String,
     /// Replaces the command that `check` prints for repeating a check.
     reproduce: Option<String>,
+    /// The file that defines the scenario of `run`.
+    definition: Option<check::DefinitionFile>,
 }
 
 impl CommandLine {
@@ -90,6 +92,7 @@ impl CommandLine {
             default_config: None,
             program: "overtake".into(),
             reproduce: None,
+            definition: None,
         }
     }
 

@@ -124,11 +124,12 @@ pub(super) fn everything(line: &CommandLine, args: &Cli) -> Outcome {
         look_closer(line, &done)?;
     }
     let cases = line.scenarios.iter().zip(&results).map(|(scenario, result)| match result {
-        Some(result) => result.case(scenario.subject_name(), result.expected_exit()),
+        Some(result) => result.case(&line.program, scenario.subject_name(), result.expected_exit()),
         None => junit::not_run(scenario.subject_name(), scenario.name()),
     });
     let unrun = line.threads[of_threads.len()..].iter().map(|program| junit::not_run("threads", program.name()));
-    let threads = of_threads.iter().map(|result| result.case("threads", result.expected_exit())).chain(unrun);
+    let threads =
+        of_threads.iter().map(|result| result.case(&line.program, "threads", result.expected_exit())).chain(unrun);
     junit::write(args.output.junit.as_deref(), "overtake", cases.chain(threads))?;
     failure.map_or(Ok(exit), Err)
 }

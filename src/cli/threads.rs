@@ -136,7 +136,9 @@ pub(super) fn threads(line: &CommandLine, names: &[String], how: &Threading, out
         print_each(THREADS, &results)?;
         summary(THREADS, &results, not_run, exit, begin.elapsed())?;
     }
-    let cases = results.iter().map(|one| one.case("threads", if all { one.expected_exit() } else { one.verdict_exit }));
+    let cases = results
+        .iter()
+        .map(|one| one.case(&line.program, "threads", if all { one.expected_exit() } else { one.verdict_exit }));
     let unrun = wanted[results.len()..].iter().map(|program| junit::not_run("threads", program.name()));
     junit::write(output.junit.as_deref(), "threads", cases.chain(unrun))?;
     failure.map_or(Ok(exit), Err)

@@ -49,7 +49,7 @@ pub struct Coverage {
     /// The earliest time after which idle clients were taken to stay idle forever.
     pub idle_after: Option<Duration>,
     /// The properties that no run has put to the test: a goal that every run was cut before, or a default property of
-    /// commands about a mark that is never set.
+    /// commands about a mark that is never set. The comparisons of results and of output count as properties here.
     pub untested: Vec<&'static str>,
     /// The clients that do not end when they run alone, if a run was cut or has stayed idle.
     pub endless: Vec<String>,

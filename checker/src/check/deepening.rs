@@ -5,7 +5,7 @@
 
 use std::time::Instant;
 
-use overtake_sim::program::ProgramError;
+use overtake_sim::program::{Program, ProgramError};
 use overtake_sim::world::{Budget, Cuts, Reductions, World};
 
 use super::alone::Alone;
@@ -16,12 +16,18 @@ use super::levels::{DepthNeed, Level};
 use super::reason::Reason;
 use super::rounds::Round;
 use super::warnings::{Suspects, Warning};
-use super::{Options, Vacuity, timed_liveness, vacuity};
+use super::{Options, Vacuity, has_results, timed_liveness, vacuity};
 use crate::property::final_data::SERIALIZABLE;
-use crate::property::{Kind, Property};
+use crate::property::leniency::Leniency;
+use crate::property::{Kind, Property, everybody_is_done};
 use crate::scenario::Scenario;
 use crate::search::space::WorldSpace;
 use crate::search::{Limits, Seen, Stopped, breadth_first};
+
+/// Stands for the comparison of results among the properties that were not tested.
+const RESULTS: &str = "the declared results are those of a serial order";
+/// The name of the liveness property whose goal is the default one.
+const EVERYBODY_ENDS: &str = "everybody ends";
 
 /// A level that was searched completely, without a violation.
 struct Passed<'w> {
@@ -278,6 +284,16 @@ impl<'a> Deepening<'a> {
             }
             _ => true,
         });
+        if coverage.untested.contains(&EVERYBODY_ENDS) {
+            coverage.untested.retain(|name| *name != everybody_is_done().name);
+        }
+        let compares = scenario.all_properties().iter().any(|property| property.name == SERIALIZABLE);
+        if compares && !coverage.has_complete_run && has_results(world) {
+            coverage.untested.push(RESULTS);
+        }
+        if scenario.check_replaces_output() && !world.setup().programs.iter().any(Program::is_production_closure) {
+            coverage.untested.push(Leniency::Output.name());
+        }
         vacuous
     }
 }

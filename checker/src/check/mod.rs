@@ -12,6 +12,7 @@ mod deepening;
 mod error;
 mod evaluate;
 mod growth;
+mod help;
 mod levels;
 mod reason;
 mod rounds;
@@ -25,7 +26,7 @@ use std::time::Instant;
 use overtake_platform::{Refusal, panics};
 use overtake_sim::program::{NodeId, ProgramError};
 use overtake_sim::runner::Profile;
-use overtake_sim::world::Reductions;
+use overtake_sim::world::{Reductions, World};
 
 use self::alone::Alone;
 pub use self::assumptions::Assumption;
@@ -76,7 +77,7 @@ pub(crate) fn try_check(scenario: &Scenario, options: &Options) -> Result<Checke
         validate(&scenario)?;
         let alone = follow_alone(&scenario, options)?;
         let mut checked = search_each_random_stream(&scenario, &options.since(start), &alone)?;
-        if matches!(checked.verdict, Verdict::Proved) && scenario.leaves_results_open() && has_results(&checked) {
+        if matches!(checked.verdict, Verdict::Proved) && scenario.leaves_results_open() && has_results(&checked.world) {
             let scenario = scenario.clone().serializable_if_it_applies();
             validate(&scenario)?;
             checked = search_each_random_stream(&scenario, &options.since(start), &alone)?;
@@ -116,8 +117,8 @@ fn follow_alone(scenario: &Scenario, options: &Options) -> Result<Alone, CheckEr
     })
 }
 
-fn has_results(checked: &Checked) -> bool {
-    let automaton = checked.world.automaton();
+fn has_results(world: &World) -> bool {
+    let automaton = world.automaton();
     (0..automaton.len() as NodeId).any(|id| !automaton.state(id).output().results.is_empty())
 }
 
@@ -198,6 +199,7 @@ fn search(scenario: &Scenario, options: &Options, alone: &Alone, scope: Scope) -
     let is_failure = |it: &Finding| [no_program_fails().name, no_program_panics().name].contains(&it.property);
     let has_failure = matches!(&verdict, Verdict::Falsified(findings) if findings.iter().any(is_failure));
     Ok(Checked {
+        help: help::for_verdict(scenario, &world, alone, &verdict),
         failure_alone: alone.failure.clone().filter(|_| has_failure),
         warnings,
         verdict,

@@ -92,6 +92,8 @@ pub struct Checked {
     pub(super) assumptions: Vec<Assumption>,
     pub(super) warnings: Vec<Warning>,
     pub(super) failure_alone: Option<String>,
+    /// Advice, by the name of a violated property.
+    pub(super) help: Vec<(&'static str, String)>,
     /// The typed form of [`Verdict::why`].
     pub(crate) reason: Option<Reason>,
 }
@@ -120,6 +122,13 @@ impl Checked {
     /// they are the verdict's counterexamples, too.
     pub fn warnings(&self) -> &[Warning] {
         &self.warnings
+    }
+
+    /// What to do about the violation of this property, if it is a denied warning or may be intended.
+    #[doc(hidden)]
+    pub fn help(&self, property: &str) -> Option<&str> {
+        let of_warning = self.warnings.iter().find(|warning| warning.property == property).map(|it| it.help);
+        self.help.iter().find(|(name, _)| *name == property).map(|(_, help)| help.as_str()).or(of_warning)
     }
 
     /// If a client's failure is no race, because it also fails alone and without faults: its error and its last output.

@@ -15,7 +15,7 @@ use crate::search::{Limits, Stopped, shortest};
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Warning {
-    /// A stable name: `output`, `left-out`, `random`, `own-concurrency` or `uncaught`.
+    /// A stable name: `output`, `left-out`, `random`, `timestamp`, `own-concurrency` or `uncaught`.
     pub kind: &'static str,
     /// The strict property that does not hold.
     pub property: &'static str,

@@ -256,7 +256,9 @@ pub(crate) fn scenario_of(scenarios: &[Scenario], trace: &Trace) -> Result<Scena
     }
     let help = match former::lookup(&trace.scenario) {
         Some(former) => former.notice(),
-        None => "run the test that has it (`overtake::traces::guard`), or look at `list`".into(),
+        None => "name the file that defines its commands with `--config FILE`, run the test that has it \
+                 (`overtake::traces::guard`), or look at `list`"
+            .into(),
     };
     Err(format!("the trace is of the scenario {:?}, which is not here: {help}", excerpt(&trace.scenario)))
 }

@@ -15,6 +15,8 @@ pub(crate) enum Leniency {
     LeftOut,
     /// A word that changes with the random numbers matches any word.
     Random,
+    /// A timestamp may differ by the whole length of the runs, even by the time after their last writes.
+    Timestamp,
     /// Every outcome of a client's own concurrency is a serial one.
     OwnConcurrency,
     /// Only a process's exit code says whether it has failed.
@@ -22,13 +24,15 @@ pub(crate) enum Leniency {
 }
 
 impl Leniency {
-    pub const ALL: [Self; 5] = [Self::Output, Self::LeftOut, Self::Random, Self::OwnConcurrency, Self::Uncaught];
+    pub const ALL: [Self; 6] =
+        [Self::Output, Self::LeftOut, Self::Random, Self::Timestamp, Self::OwnConcurrency, Self::Uncaught];
 
     pub fn kind(self) -> &'static str {
         match self {
             Self::Output => "output",
             Self::LeftOut => "left-out",
             Self::Random => "random",
+            Self::Timestamp => "timestamp",
             Self::OwnConcurrency => "own-concurrency",
             Self::Uncaught => "uncaught",
         }
@@ -40,6 +44,7 @@ impl Leniency {
             Self::Output => "the output is that of a serial order",
             Self::LeftOut => "no successful client is left out",
             Self::Random => "no record is taken for random",
+            Self::Timestamp => "the clock explains every timestamp",
             Self::OwnConcurrency => "the serial order has no race of its own",
             Self::Uncaught => "no thread dies of an exception",
         }
@@ -68,8 +73,8 @@ impl Leniency {
         match self {
             Self::Output if has_closures => "declare what the caller is told with `host.result(…)`".into(),
             Self::Output => {
-                "print `overtake: result TEXT` for what the caller is told, or use `--without output` for a mere log"
-                    .into()
+                let without = source.name(Setting::Without("output"));
+                format!("print `overtake: result TEXT` for what the caller is told, or use {without} for a mere log")
             }
             Self::LeftOut if has_closures => {
                 "fix the lost write, or call `host.mark(\"skipped\")` in a client that gives up".into()
@@ -78,6 +83,7 @@ impl Leniency {
                 "fix the lost write, or print `overtake: mark skipped` in a client that rightly gives up".into()
             }
             Self::Random => format!("test the value with {check}, or leave it out with {ignore}"),
+            Self::Timestamp => format!("make its read and its write one step, or leave it out with {ignore}"),
             Self::OwnConcurrency => source.pick(
                 format!("run each task as a client of its own, or use {check} instead of `.serializable()`"),
                 format!("run each task as a client of its own, or state what must hold with {check}"),

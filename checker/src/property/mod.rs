@@ -15,6 +15,10 @@ pub(crate) use requirement::Unused;
 use overtake_platform::panics::in_callback;
 use overtake_sim::world::View;
 
+/// Starts the part of a violation that names the setting for a key that is no lock. A replay does not compare that.
+#[doc(hidden)]
+pub const LOCK_ADVICE: &str = "; if that is no lock, use ";
+
 type Check = dyn Fn(&View<'_>) -> Result<(), String> + Send + Sync;
 type Reach = dyn Fn(&View<'_>) -> bool + Send + Sync;
 

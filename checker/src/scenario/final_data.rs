@@ -75,9 +75,10 @@ impl Scenario {
     ///
     /// The comparison leaves out generated ids, random words of eight or more characters, versions, TTLs, ephemeral
     /// nodes, empty parent nodes, the sequence numbers of nodes, and the order of documents and of a set's members.
-    /// A number that moves with the wall clock may differ by the length of the runs. Data with a TTL is compared only
-    /// if both sides have it and it cannot have expired during the run. Use [`ignoring`](Self::ignoring) for anything
-    /// else, such as a counter of attempts. A pass lists what was left out among its assumptions.
+    /// A number that moves with the wall clock may differ by the length of the runs, with a warning if that needs the
+    /// time after the last writes. Data with a TTL is compared only if both sides have it and it cannot have expired
+    /// during the run. Use [`ignoring`](Self::ignoring) for anything else, such as a counter of attempts. A pass lists
+    /// what was left out among its assumptions.
     ///
     /// ```
     /// # async fn increment(_: String) {}
@@ -140,6 +141,11 @@ impl Scenario {
         self.has_clock() && !self.final_data.is_serializable && !self.final_data.ignores_results
     }
 
+    /// Whether only the check keeps the output of commands from being compared with that of serial orders.
+    pub(crate) fn check_replaces_output(&self) -> bool {
+        self.final_data.check.is_some() && self.leaves_results_open() && !self.final_data.ignores_output
+    }
+
     /// Adds the named property if a check can add it by itself: for declared results, or for a warning.
     pub(crate) fn with_implied_property(self, name: &str) -> Self {
         let leniency = Leniency::ALL.into_iter().find(|leniency| leniency.name() == name);
@@ -172,7 +178,8 @@ impl Scenario {
         let serial = is_serializable.then(|| {
             let ignored = Ignored::new(ignored, !naming.literal_numbers);
             world.track_writes(ignored.clone());
-            SerialOrders::new(world, ignored, self.time.bounds().skew, !ignores_output, end.cloned(), self.wording)
+            let skew = self.time.bounds().skew;
+            SerialOrders::new(world, ignored, skew, !ignores_output, check.is_some(), end.cloned(), self.wording)
         });
         if *ignores_output || !is_serializable {
             world.automaton().forget_printed();

@@ -9,7 +9,7 @@ use super::definition::{DefaultProperty, Definition, Words};
 use super::servers::Servers;
 use crate::cli::args::{Output, Search};
 use crate::cli::bounds::{self, Bounds};
-use crate::cli::check::Demands;
+use crate::cli::check::{DefinitionFile, Demands};
 use crate::cli::exit::{Exit, Failure, Outcome};
 use crate::cli::screen::quoted;
 use crate::cli::wording::{SOURCE, Source};
@@ -118,6 +118,7 @@ pub fn run(line: &CommandLine, how: &Running, typed: &[OsString]) -> Outcome {
     let own = CommandLine {
         program: format!("{} --config {}", line.program, quoted(&path.to_string_lossy())),
         reproduce: Some([line.program.clone()].into_iter().chain(arguments).collect::<Vec<_>>().join(" ")),
+        definition: Some(DefinitionFile { path: path.display().to_string(), is_saved: how.save.is_some() }),
         ..CommandLine::new(vec![scenario])
     };
     let (names, bounds) = ([definition.name], Bounds::default());
@@ -125,7 +126,7 @@ pub fn run(line: &CommandLine, how: &Running, typed: &[OsString]) -> Outcome {
     match report.exit {
         Exit::Falsified | Exit::Inconclusive => files::write(&path, &text)?,
         // A pass does not depend on a writable folder.
-        _ if report.has_saved_warnings => _ = files::write(&path, &text),
+        _ if report.needs_definition() => _ = files::write(&path, &text),
         _ => {}
     }
     Ok(report.exit)

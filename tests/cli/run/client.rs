@@ -189,6 +189,40 @@ fn main() {
             thread::sleep(Duration::from_secs(1));
             redis.call(&format!("SET record {}{:x}", char::from(count + 1), wall_seconds()));
         }
+        "numbered-payout" => {
+            let mut redis = Redis::connect();
+            let request = redis.call("INCR requests");
+            if redis.call("GET paid").is_empty() && redis.call(format!("SET paid 1 {}", args[2]).trim_end()) == "OK" {
+                println!("request {request}: paid out 80");
+            }
+        }
+        "ticket" => {
+            let mut redis = Redis::connect();
+            for attempt in 1.. {
+                println!("attempt {attempt}");
+                if redis.call("SETNX lock 1") == "1" {
+                    break;
+                }
+                thread::sleep(Duration::from_secs(1));
+            }
+            println!("got ticket {}", redis.call("INCR tickets"));
+            redis.call("DEL lock");
+        }
+        "poll" => {
+            let mut redis = Redis::connect();
+            args.iter().skip(2).for_each(|line| println!("{line}"));
+            while redis.call("GET stop").is_empty() {
+                thread::sleep(Duration::from_secs(1));
+            }
+        }
+        "barrier" => {
+            let mut redis = Redis::connect();
+            redis.call("INCR count");
+            while redis.number("count") < 2 {
+                thread::sleep(Duration::from_secs(1));
+            }
+            println!("overtake: result passed");
+        }
         "logged-payout" => {
             let mut redis = Redis::connect();
             let is_first = redis.call("GET paid").is_empty() && redis.call("SET paid 1") == "OK";

@@ -37,7 +37,7 @@ fn a_record_that_changes_with_the_clock_as_a_whole_is_a_warning() {
 fn a_line_that_is_printed_too_often_is_a_warning() {
     expect(&run("", "payout ''"), 0, &["(with 1 warning)", TWICE, "overtake: result TEXT"]);
     expect(&run("--deny-warnings", "payout ''"), 1, &[TWICE, "the output is that of a serial order"]);
-    expect(&run("--deny-warnings --without output", "payout ''"), 0, &["what clients print"]);
+    expect(&run("--deny-warnings --without output", "payout ''"), 0, &["what clients print; TTLs"]);
     expect(&run("--deny-warnings", "atomic-payout ''"), 0, &[]);
 }
 
@@ -54,7 +54,9 @@ fn a_warning_reaches_json_junit_and_annotations_and_its_trace_replays() {
     let warning = &passed.json()["scenarios"][0]["warnings"][0];
     assert_eq!((passed.code, &warning["kind"], &warning["message"]), (0, &"output".into(), &TWICE.into()));
     assert!(passed.err.contains("::warning title=") && passed.err.contains(TWICE), "{}", passed.err);
-    assert!(folder.read("report.xml").contains("is printed twice"));
+    let report = folder.read("report.xml");
+    assert!(report.contains("is printed twice") && report.contains("--config saved.toml replay"), "{report}");
+    assert_eq!(passed.json()["config"], "saved.toml");
     expect(&folder.run(&["--config", "saved.toml", "replay", warning["file"].as_str().unwrap()]), 0, &[TWICE]);
 }
 
@@ -83,6 +85,7 @@ fn the_first_line_names_an_endless_worker() {
     let passed = run("--clients 1", "worker");
     assert!(passed.out.lines().next().unwrap().ends_with("steps: client 1 is an endless worker)"), "{}", passed.out);
     expect(&passed, 0, &["holds no program fails not tested everybody ends"]);
+    assert!(!passed.out.contains("is done"), "{}", passed.out);
 }
 
 #[test]
@@ -105,4 +108,25 @@ fn an_abandoned_request_is_late_by_at_most_the_longest_pause() {
     let flags = "--clients 1 --connection-losses 1";
     expect(&run(flags, "idempotent 3600"), 0, &["an abandoned request arrives within 120 s"]);
     expect(&run(flags, "idempotent 60"), 1, &["count is \"2\""]);
+}
+
+#[test]
+fn a_number_in_a_line_does_not_hide_that_it_is_printed_too_often() {
+    expect(&run("", "numbered-payout ''"), 0, &["'request …: paid out …' is printed twice, and at most once"]);
+    expect(&run("--deny-warnings", "numbered-payout NX"), 0, &[]);
+    expect(&run("--deny-warnings", "ticket"), 0, &[]);
+}
+
+#[test]
+fn results_and_output_that_were_not_compared_are_not_tested() {
+    let untested = |flags: &str, client, name: &str| {
+        let passed = run(&format!("--json {flags}"), client).json();
+        passed["scenarios"][0]["coverage"]["untested_properties"].as_array().unwrap().contains(&name.into())
+    };
+    let (results, output) =
+        ("the declared results are those of a serial order", "the output is that of a serial order");
+    assert!(untested("--clients 1 --without ends", "poll 'overtake: result started'", results));
+    assert!(!untested("", "atomic-payout 'overtake: result '", results));
+    assert!(untested("--check './client send PING'", "payout ''", output));
+    assert!(!untested("", "payout ''", output));
 }

@@ -134,3 +134,32 @@ fn the_reply_to_info_is_abridged() {
     expect(&found, 1, &["INFO: \"# Server…\""]);
     assert!(!found.out.contains("redis_version"), "{}", found.out);
 }
+
+#[test]
+fn a_file_turns_properties_off_with_a_key() {
+    let check = |keys: &str| with_config(&scenario("it", keys)).run(&["check", "it"]);
+    expect(&check("command = ['./client', 'payout', '']"), 0, &["`without = [\"output\"]`"]);
+    expect(&check("command = './client lock 4'\nwithout = ['holds']"), 1, &["`without = [\"keys\"]`"]);
+    let barrier = "command = './client barrier'\ncheck = './client expect 2'";
+    expect(&check(barrier), 6, &["no serial order ends", "`without = [\"serial\"]`"]);
+    expect(&check(&format!("{barrier}\nwithout = ['serial']")), 0, &[]);
+}
+
+#[test]
+fn a_violation_that_may_be_intended_names_its_setting() {
+    expect(&run("--clients 1", "poll"), 1, &["everybody ends", "meant to run forever, use `--without ends`"]);
+    expect(&run("--clients 1 --connection-losses 1", "atomic"), 1, &["no program fails", "`--may-fail`"]);
+    assert!(!run("--clients 1 --connection-losses 1", "abort").out.contains("may-fail"));
+}
+
+#[test]
+fn json_and_junit_name_the_file_that_a_replay_needs() {
+    let folder = folder();
+    let found = ran(&mut command(&folder, "--json --junit report.xml --without holds", "lock 4"));
+    let (trace, config) = (finding(&folder, ".trace"), finding(&folder, ".toml"));
+    assert_eq!(found.json()["config"], config.as_str());
+    assert!(folder.read("report.xml").contains(&format!("--config {config} replay {trace}")));
+    expect(&folder.run(&["--config", &config, "replay", &trace]), 0, &["`without = [\"keys\"]`"]);
+    expect(&folder.run(&["replay", &trace]), 5, &["`--config FILE`"]);
+    assert!(run("--json", "atomic").json()["config"].is_null());
+}

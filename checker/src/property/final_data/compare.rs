@@ -10,10 +10,12 @@ use super::results::{self, Returned};
 /// Timestamps may always differ by this many milliseconds, because a server makes successive ones distinct.
 const MIN_SLACK: u64 = 10;
 /// A timestamp may have been rounded to seconds.
-const ROUNDING: u64 = 1_000;
+pub(super) const ROUNDING: u64 = 1_000;
 /// How many characters of a value a message has.
 const MAX_SHOWN: usize = 160;
 
+/// The kind of data that matches within a slack.
+const TIMESTAMPS: &str = "timestamps";
 /// Stands for the results where records are named.
 const RESULTS: &str = "a result";
 
@@ -52,6 +54,11 @@ pub(super) struct Comparison {
 impl Comparison {
     pub fn is_match(&self) -> bool {
         self.distance() == (false, 0)
+    }
+
+    /// The records with a timestamp that was given a slack.
+    pub fn timestamps(&self) -> BTreeSet<String> {
+        self.left_out.iter().filter(|(kind, _)| *kind == TIMESTAMPS).map(|(_, group)| group.clone()).collect()
     }
 
     pub fn distance(&self) -> (bool, usize) {
@@ -130,9 +137,10 @@ impl Contents {
         self.patterns_mut().for_each(|pattern| pattern.let_times_move(&|time| moved.contains(&time)));
     }
 
-    /// By how much a timestamp of this run may differ from that of a serial order. Wall clocks differ by up to `skew`.
-    pub fn slack(&self, serial: &Self, skew: u64) -> u64 {
-        let elapsed = self.now + serial.now + skew;
+    /// By how much a timestamp of this serial order may differ from that of a run of this length. Wall clocks differ by
+    /// up to `skew`.
+    pub fn slack(&self, length: u64, skew: u64) -> u64 {
+        let elapsed = self.now + length + skew;
         MIN_SLACK + if elapsed > 0 { elapsed + ROUNDING } else { 0 }
     }
 
@@ -205,7 +213,7 @@ impl Contents {
         let mut inexact = BTreeSet::new();
         for (group, pattern) in self.named() {
             let kinds = [
-                ("timestamps", pattern.contains(&|part| matches!(part, Pattern::Timestamp(_)))),
+                (TIMESTAMPS, pattern.contains(&|part| matches!(part, Pattern::Timestamp(_)))),
                 ("values that depend on chance or the clock", pattern.contains(&Pattern::is_wildcard)),
             ];
             inexact.extend(kinds.into_iter().filter(|(_, applies)| *applies).map(|it| (it.0, group.to_owned())));

@@ -94,6 +94,15 @@ pub(super) fn opaque(records: &BTreeSet<String>) -> String {
     )
 }
 
+pub(super) fn timestamps(records: &BTreeSet<String>) -> String {
+    let records: Vec<_> = records.iter().map(String::as_str).take(MAX_DIFFERENCES).collect();
+    format!(
+        "a lost update may be hidden in {}: a timestamp differs from that of every serial order by more than the \
+         time up to the last write or result explains",
+        records.join(", ")
+    )
+}
+
 pub(super) fn only_client(client: &str) -> String {
     format!("{client} has concurrent requests and no rival to compare with, so the serial order may contain its race")
 }

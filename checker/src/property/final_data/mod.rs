@@ -77,7 +77,8 @@ pub(crate) fn serializable() -> Property {
 
 /// The reason for a violation of this property, without the advice that depends on where the scenario is defined.
 pub(crate) fn without_advice<'a>(property: &str, because: &'a str) -> &'a str {
-    because.rsplit_once(explain::ADVICE).filter(|_| property == SERIALIZABLE).map_or(because, |(reason, _)| reason)
+    let advice = if property == SERIALIZABLE { explain::ADVICE } else { super::LOCK_ADVICE };
+    because.rsplit_once(advice).map_or(because, |(reason, _)| reason)
 }
 
 /// The comparison with serial orders, without this leniency.

@@ -38,6 +38,8 @@ pub(super) struct Ended {
     pub slot: usize,
     pub has_failed: bool,
     pub output: Output,
+    /// In trimmed orders, how long it has run on after its last write or result, if it has one.
+    pub tail: Option<u64>,
 }
 
 /// One outcome of a sequence of turns.
@@ -60,13 +62,17 @@ pub(super) struct Orders {
     pub measures: FxHashMap<usize, Measures>,
     /// The slot of the first client that did not end, and why.
     pub first_hang: Option<(usize, String)>,
+    /// Whether a turn ends with the client's last write or result, and not with the client.
+    is_trimmed: bool,
+    /// Whether time has passed after a client's last write or result.
+    pub has_tails: bool,
 }
 
 impl Orders {
-    pub fn new(solo: Solo, initial: ServerData, ignored: Ignored) -> Self {
-        let (data, indices, edges, measures) = Default::default();
+    pub fn new(solo: Solo, initial: ServerData, ignored: Ignored, is_trimmed: bool) -> Self {
+        let (data, indices, edges, measures, first_hang, has_tails) = Default::default();
         let solo = solo.with_patience(PATIENCE);
-        let mut orders = Self { solo, ignored, data, indices, edges, measures, first_hang: None };
+        let mut orders = Self { solo, ignored, data, indices, edges, measures, first_hang, is_trimmed, has_tails };
         orders.intern(initial);
         orders
     }
@@ -108,15 +114,19 @@ impl Orders {
             (Turn::Run(slot), None) => (slot, vec![self.solo.run(slot, data)?]),
             (Turn::Run(slot), Some(orders)) => (slot, self.solo.run_all(slot, data, orders)?),
         };
-        Ok(runs.into_iter().filter_map(|run| self.edge(slot, run)).collect())
+        Ok(runs.into_iter().filter_map(|run| self.edge(from, slot, run)).collect())
     }
 
-    fn edge(&mut self, slot: usize, run: SoloRun) -> Option<Serial> {
+    fn edge(&mut self, from: usize, slot: usize, run: SoloRun) -> Option<Serial> {
         let why = match run.ending {
             Ending::Ended(outcome) => {
                 self.measures.entry(slot).or_insert(run.measures);
-                let ended = Ended { slot, has_failed: outcome != Outcome::Finished, output: run.output };
-                return Some(Serial { data: self.intern(run.data), runs: vec![ended.into()] });
+                let tail = run.data.now() - run.last_effect.as_ref().unwrap_or(&self.data[from].0).now();
+                self.has_tails |= tail > 0;
+                let tail = (self.is_trimmed && run.last_effect.is_some()).then_some(tail);
+                let data = if self.is_trimmed { run.last_effect } else { Some(run.data) };
+                let ended = Ended { slot, has_failed: outcome != Outcome::Finished, output: run.output, tail };
+                return Some(Serial { data: data.map_or(from, |data| self.intern(data)), runs: vec![ended.into()] });
             }
             Ending::Hangs(why) => why,
             Ending::Cut => format!("it is still running after {} steps", Solo::MAX_STEPS),

@@ -191,6 +191,17 @@ impl Pattern {
         }
     }
 
+    /// Makes each timestamp so many milliseconds later.
+    pub fn postpone(&mut self, by: u64) {
+        match self {
+            Self::Timestamp(time) => *time += by as i64,
+            Self::Text(parts) | Self::List(parts) | Self::Set(parts) | Self::Field(parts) => {
+                parts.iter_mut().for_each(|part| part.postpone(by));
+            }
+            _ => {}
+        }
+    }
+
     fn len(&self) -> usize {
         match self {
             Self::Word(word) => word.len(),

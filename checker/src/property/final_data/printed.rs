@@ -61,11 +61,42 @@ fn generalise(lines: &Lines, templates: &[Template]) -> Lines {
     general
 }
 
-/// Describes a line that the run prints too often, unless one serial order prints each line at least as often. A line
-/// that no serial order prints is due to contention, and is ignored.
-pub(super) fn excess(actual: &Lines, serial: &[Lines], templates: &[Template]) -> Option<String> {
-    let actual = generalise(actual, templates);
-    let serial: Vec<_> = serial.iter().map(|lines| generalise(lines, templates)).collect();
+/// The line without its numbers. Letters next to a digit belong to the number, as in a hexadecimal id.
+fn form(line: &str) -> String {
+    let parts = line.split_inclusive(|c: char| !c.is_alphanumeric()).flat_map(|part| {
+        let (word, rest) = part.split_at(part.trim_end_matches(|c: char| !c.is_alphanumeric()).len());
+        [if word.contains(|c: char| c.is_ascii_digit()) { "…" } else { word }, rest]
+    });
+    parts.collect()
+}
+
+fn forms<'a>(lines: impl Iterator<Item = (&'a String, &'a u32)>) -> Lines {
+    let mut forms = Lines::new();
+    lines.for_each(|(line, count)| *forms.entry(form(line)).or_default() += count);
+    forms
+}
+
+/// Describes a line that the clients of a run print too often, unless one serial order prints each line at least as
+/// often.
+///
+/// A line with other numbers than in any serial order counts as one of the same form, but only as a client's first of
+/// that form: its further ones are due to contention, like "attempt 2" after "attempt 1".
+pub(super) fn excess(clients: &[Lines], serial: &[Lines], templates: &[Template]) -> Option<String> {
+    let [clients, serial] =
+        [clients, serial].map(|all| all.iter().map(|lines| generalise(lines, templates)).collect::<Vec<_>>());
+    surplus(&sum(clients.iter()), &serial).or_else(|| {
+        let counted = |lines: &Lines| {
+            let mut counted = forms(lines.iter().filter(|(line, _)| serial.iter().any(|it| it.contains_key(*line))));
+            lines.keys().for_each(|line| _ = counted.entry(form(line)).or_insert(1));
+            counted
+        };
+        let clients: Vec<_> = clients.iter().map(counted).collect();
+        surplus(&sum(clients.iter()), &serial.iter().map(|lines| forms(lines.iter())).collect::<Vec<_>>())
+    })
+}
+
+/// Compares the counts. A line that no serial order prints is due to contention, and is ignored.
+fn surplus(actual: &Lines, serial: &[Lines]) -> Option<String> {
     let count = |order: &Lines, line: &str| order.get(line).copied().unwrap_or(0);
     let most = |line: &str| serial.iter().map(|order| count(order, line)).max().unwrap_or(0);
     let known: Vec<_> = actual.iter().filter(|(line, _)| most(line) > 0).collect();
@@ -100,9 +131,18 @@ mod tests {
     #[test]
     fn lines_that_exclude_each_other_are_in_excess_together() {
         let serial = [lines(&[("ann won", 1), ("lost", 1)]), lines(&[("bob won", 1), ("lost", 1)])];
-        assert_eq!(excess(&lines(&[("bob won", 1), ("retrying", 3)]), &serial, &[]), None);
-        let both = excess(&lines(&[("ann won", 1), ("bob won", 1)]), &serial, &[]).unwrap();
+        assert_eq!(excess(&[lines(&[("bob won", 1), ("retrying", 3)])], &serial, &[]), None);
+        let both = excess(&[lines(&[("ann won", 1), ("bob won", 1)])], &serial, &[]).unwrap();
         assert!(both.contains("'ann won' and 'bob won' together"), "{both}");
+    }
+
+    #[test]
+    fn other_numbers_do_not_make_another_line() {
+        let each = |all: &[&str]| all.iter().map(|line| lines(&[(line, 1)])).collect::<Vec<_>>();
+        let serial = each(&["request 1: paid out 80"]);
+        assert_eq!(excess(&each(&["request 2: paid out 80"]), &serial, &[]), None);
+        let twice = excess(&each(&["request 1: paid out 80", "request 2: paid out 80"]), &serial, &[]).unwrap();
+        assert!(twice.starts_with("'request …: paid out …' is printed twice"), "{twice}");
     }
 
     #[test]
@@ -110,7 +150,7 @@ mod tests {
         let serial = [lines(&[("Dec 31 23:59:59 started", 1), ("Jan 1 00:00:01 started", 1), ("00:00:01 paid", 1)])];
         let later = lines(&[("Jan 1 00:00:02 started", 1), ("Jan 1 00:00:03 started", 1), ("00:00:03 paid", 1)]);
         let templates = Template::between(&serial[0], &later);
-        assert_eq!(excess(&lines(&[("Dec 31 23:59:59 started", 2)]), &serial, &templates), None);
-        assert!(excess(&lines(&[("00:00:01 paid", 2)]), &serial, &templates).unwrap().starts_with("'… paid'"));
+        assert_eq!(excess(&[lines(&[("Dec 31 23:59:59 started", 2)])], &serial, &templates), None);
+        assert!(excess(&[lines(&[("00:00:01 paid", 2)])], &serial, &templates).unwrap().starts_with("'… paid'"));
     }
 }

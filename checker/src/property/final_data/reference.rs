@@ -6,8 +6,8 @@
 use overtake_sim::program::{End, ProgramError};
 use overtake_sim::world::{Config, Ignored, ServerData, Solo, World};
 
-use super::compare::{Comparison, Contents, Losses};
-use super::groups::{Group, any_order, schedules};
+use super::compare::{Comparison, Contents, Losses, ROUNDING};
+use super::groups::{Group, any_order, schedules, turns};
 use super::orders::{Breadth, Orders, Serial, Turn, delayed};
 use super::tokens;
 
@@ -40,6 +40,38 @@ pub(super) struct Query<'a> {
     pub breadths: &'a [Breadth],
     /// Whether a record may match although all of it was taken for random or for a time.
     pub allows_opaque: bool,
+    pub timing: Timing,
+}
+
+/// How the time of a run may have moved its timestamps.
+#[derive(Clone, Copy, Default)]
+pub(super) struct Timing {
+    /// The part of the run that may have moved them either way. A serial order may start that late.
+    length: u64,
+    /// By how much more they may be later.
+    extra: u64,
+    /// Replaces the slack that follows from those.
+    slack: Option<u64>,
+}
+
+impl Timing {
+    /// All of the run counts.
+    pub fn whole(actual: &Contents) -> Self {
+        Self { length: actual.now, ..Self::default() }
+    }
+
+    /// The run counts without its last `tail` milliseconds. If their number is unknown, all of it may have made a
+    /// timestamp later, but not earlier.
+    pub fn trimmed(actual: &Contents, tail: Option<u64>) -> Self {
+        match tail {
+            Some(tail) => Self { length: actual.now.saturating_sub(tail), ..Self::default() },
+            None => Self { extra: actual.now + ROUNDING, ..Self::default() },
+        }
+    }
+
+    pub fn with_slack(self, slack: u64) -> Self {
+        Self { extra: 0, slack: Some(slack), ..self }
+    }
 }
 
 /// A serial order, and how it differs from the run.
@@ -48,6 +80,8 @@ pub(super) struct Candidate {
     pub comparison: Comparison,
     pub contents: Contents,
     pub breadth: Breadth,
+    /// By how much timestamps were allowed to differ.
+    pub slack: u64,
 }
 
 pub(super) enum Found {
@@ -61,6 +95,7 @@ pub(super) struct Reference {
     ignored: Ignored,
     skew: u64,
     end: Option<End>,
+    is_trimmed: bool,
     pub plain: Orders,
     /// The same with other random numbers.
     random: Option<Orders>,
@@ -81,15 +116,39 @@ fn twin_of(orders: &mut Orders, turns: &[Turn], breadth: Breadth, at: usize) -> 
 }
 
 impl Reference {
-    pub fn new(world: &World, ignored: Ignored, skew: u64, end: Option<End>) -> Self {
-        let plain = Orders::new(Solo::beside(world).until(end.clone()), initial_data(world.config()), ignored.clone());
+    /// In trimmed orders, each client starts right after the last write or result of the one before.
+    pub fn new(world: &World, ignored: Ignored, skew: u64, end: Option<End>, is_trimmed: bool) -> Self {
+        let solo = Solo::beside(world).until(end.clone());
+        let plain = Orders::new(solo, initial_data(world.config()), ignored.clone(), is_trimmed);
         // Without a shared clock, each client has its own time.
         let skew = if world.has_clock() { skew } else { u32::MAX.into() };
-        Self { ignored, skew, end, plain, random: None }
+        Self { ignored, skew, end, is_trimmed, plain, random: None }
+    }
+
+    /// The least time that a client of these trimmed orders runs on after its last write or result. `None` if that
+    /// changes with the start times or the random numbers, and so may be less in another run.
+    pub fn shortest_tail(&mut self, setup: &Config, groups: &[Group]) -> Result<Option<u64>, ProgramError> {
+        let tails =
+            |outcomes: &[Serial]| -> Vec<_> { outcomes.iter().flat_map(|it| &it.runs).map(|it| it.tail).collect() };
+        let mut all = Vec::new();
+        let varies = any_order(groups, &mut Vec::new(), &mut |order| {
+            let plain = turns(groups, order);
+            let outcomes = self.plain.outcomes(&plain, None)?;
+            let Some(end) = outcomes.first().map(|it| self.plain.contents(it).now) else { return Ok(false) };
+            let own = tails(&outcomes);
+            all.extend(own.iter().flatten().copied());
+            for turns in schedules(groups, order, Some(end + SHORT_DELAY)) {
+                if tails(&self.plain.outcomes(&turns, None)?) != own {
+                    return Ok(true);
+                }
+            }
+            Ok(draws_numbers(setup) && tails(&self.random(setup).outcomes(&plain, None)?) != own)
+        })?;
+        Ok(all.into_iter().min().filter(|_| !varies))
     }
 
     pub fn find(&mut self, query: Query<'_>) -> Result<Found, ProgramError> {
-        let (now, clients) = (query.actual.now, query.setup.clients.len());
+        let (now, clients) = (query.timing.length, query.setup.clients.len());
         let stages =
             [Some(Stage::Plain), draws_numbers(query.setup).then_some(Stage::Random), (now > 0).then_some(Stage::Late)];
         let (mut best, mut has_complete_order) = (None::<Candidate>, false);
@@ -99,11 +158,12 @@ impl Reference {
                     for turns in schedules(query.groups, order, (stage == Stage::Late).then_some(now)) {
                         for outcome in self.plain.outcomes(&turns, breadth)?.iter().enumerate() {
                             has_complete_order |= order.len() >= clients;
-                            let (contents, comparison) = self.compare(query, (&turns, breadth), outcome, stage)?;
+                            let (contents, comparison, slack) =
+                                self.compare(query, (&turns, breadth), outcome, stage)?;
                             let is_fit = comparison.is_match() && (query.allows_opaque || comparison.opaque.is_empty());
                             if is_fit || best.as_ref().is_none_or(|it| comparison.distance() < it.comparison.distance())
                             {
-                                best = Some(Candidate { order: order.into(), comparison, contents, breadth });
+                                best = Some(Candidate { order: order.into(), comparison, contents, breadth, slack });
                             }
                             if is_fit {
                                 return Ok(true);
@@ -120,14 +180,14 @@ impl Reference {
         Ok(best.filter(|_| has_complete_order).map_or(Found::Nothing, Found::Nearest))
     }
 
-    /// Compares the run with one outcome of the turns, which it returns as a pattern.
+    /// Compares the run with one outcome of the turns, which it returns as a pattern, with the slack.
     fn compare(
         &mut self,
-        Query { setup, actual, losses, .. }: Query<'_>,
+        Query { setup, actual, losses, timing, .. }: Query<'_>,
         (turns, breadth): (&[Turn], Breadth),
         (at, outcome): (usize, &Serial),
         stage: Stage,
-    ) -> Result<(Contents, Comparison), ProgramError> {
+    ) -> Result<(Contents, Comparison, u64), ProgramError> {
         let mut expected = self.plain.contents(outcome);
         if stage >= Stage::Random && draws_numbers(setup) {
             twin_of(self.random(setup), turns, breadth, at)?.iter().for_each(|twin| expected.blur(twin, MIN_TOKEN_LEN));
@@ -137,19 +197,25 @@ impl Reference {
         let tokens = if repeats { Vec::new() } else { tokens::shared(&expected) };
         let mut opaque = expected.opaque();
         if stage == Stage::Late && !turns.iter().any(|turn| matches!(turn, Turn::WaitUntil(_))) {
-            let twin = twin_of(&mut self.plain, &delayed(turns, actual.now), breadth, at)?;
+            let twin = twin_of(&mut self.plain, &delayed(turns, timing.length), breadth, at)?;
             twin.iter().for_each(|twin| opaque.extend(expected.blur_times(twin)));
             opaque.extend(expected.opaque());
         }
-        let slack = actual.slack(&expected, self.skew);
+        // The slack applies either way, so the extra time moves the middle of the range.
+        let middle = timing.extra.div_ceil(2);
+        let slack = timing.slack.unwrap_or_else(|| expected.slack(timing.length, self.skew) + middle);
+        let postpone = |serial: &mut Contents| serial.patterns_mut().for_each(|pattern| pattern.postpone(middle));
         let mut comparison = actual.compare(&expected, losses, slack);
         if !comparison.is_match() && expected.has_times() {
             // The twin needs new runs, so it is asked only if its answer can make the order fit.
-            let hopeful = actual.compare(&expected.clone().with_moving_times(), losses, slack);
+            let mut moving = expected.clone().with_moving_times();
+            postpone(&mut moving);
+            let hopeful = actual.compare(&moving, losses, slack);
             if hopeful.is_match() {
                 let delay = if slack < MINUTE { SHORT_DELAY } else { slack.min(1 << 32).next_power_of_two() };
                 let twin = twin_of(&mut self.plain, &delayed(turns, delay), breadth, at)?;
                 twin.iter().for_each(|twin| expected.find_moving_times(twin, delay));
+                postpone(&mut expected);
                 comparison = actual.compare(&expected, losses, slack);
             } else {
                 comparison = hopeful;
@@ -159,7 +225,7 @@ impl Reference {
             let compare = |serial: &Contents| actual.compare(serial, losses, slack);
             comparison = tokens::conflict(&tokens, actual, &expected, &compare).unwrap_or(comparison);
         }
-        Ok((expected, Comparison { opaque, ..comparison }))
+        Ok((expected, Comparison { opaque, ..comparison }, slack))
     }
 
     fn random(&mut self, setup: &Config) -> &mut Orders {
@@ -168,7 +234,7 @@ impl Reference {
             let mut reseeded = setup.clone();
             reseeded.programs = programs.collect();
             let solo = Solo::new(reseeded);
-            Orders::new(solo.until(self.end.clone()), initial_data(setup), self.ignored.clone())
+            Orders::new(solo.until(self.end.clone()), initial_data(setup), self.ignored.clone(), self.is_trimmed)
         })
     }
 }

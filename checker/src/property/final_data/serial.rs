@@ -12,7 +12,7 @@ use super::compare::{Contents, Losses};
 use super::groups::{Group, any_order, groups, has_struck, has_succeeded, is_complete, names, turns};
 use super::orders::{Breadth, Serial, Turn, delayed};
 use super::printed::{self, Lines, Template};
-use super::reference::{Candidate, Found, Query, Reference, SHORT_DELAY};
+use super::reference::{Candidate, Found, Query, Reference, SHORT_DELAY, Timing};
 use super::results::Returned;
 use super::{Judgement, explain};
 use crate::property::leniency::Leniency;
@@ -43,15 +43,21 @@ struct Fit {
     /// It fits only with another order of a client's own requests.
     interleaves: bool,
     opaque: BTreeSet<String>,
+    /// The records whose timestamps differ, and by how much they were allowed to.
+    timestamps: BTreeSet<String>,
+    slack: u64,
 }
 
 pub(crate) struct SerialOrders {
     ignored: Ignored,
     compares_output: bool,
+    has_check: bool,
     reference: Reference,
+    /// The orders without the time after each client's last write or result.
+    trimmed: Reference,
     known: FxHashMap<Case, Result<Fit, String>>,
     known_strictly: FxHashMap<(Case, Leniency), Option<String>>,
-    known_output: FxHashMap<(Vec<Group>, Lines), Option<String>>,
+    known_output: FxHashMap<(Vec<Group>, Vec<Lines>), Option<String>>,
     /// The leniencies that a final state has needed.
     pub needed: Vec<Leniency>,
     left_out: BTreeSet<(&'static str, String)>,
@@ -66,16 +72,20 @@ impl SerialOrders {
         ignored: Ignored,
         skew: u64,
         compares_output: bool,
+        has_check: bool,
         end: Option<End>,
         wording: Source,
     ) -> Self {
-        let reference = Reference::new(world, ignored.clone(), skew, end);
+        let [reference, trimmed] =
+            [false, true].map(|it| Reference::new(world, ignored.clone(), skew, end.clone(), it));
         let (known, known_strictly, known_output, needed, left_out, has_left_clients_out, has_results) =
             Default::default();
         Self {
             ignored,
             compares_output,
+            has_check,
             reference,
+            trimmed,
             known,
             known_strictly,
             known_output,
@@ -145,16 +155,19 @@ impl SerialOrders {
             return Ok(known.clone());
         }
         let breadths = [None, narrow(), Some(Interleavings::new(MAX_OVERTAKES, case.reorderings))];
-        let (losses, groups) = (case.losses, &case.lenient[..]);
-        let query = Query { setup, actual, losses, groups, breadths: &breadths, allows_opaque: true };
+        let (losses, groups, timing) = (case.losses, &case.lenient[..], Timing::whole(actual));
+        let query = Query { setup, actual, losses, groups, breadths: &breadths, allows_opaque: true, timing };
         let fit = match self.reference.find(query)? {
-            Found::Fit(Candidate { order, comparison, breadth, .. }) => {
+            Found::Fit(Candidate { order, comparison, breadth, slack, .. }) => {
+                let timestamps = comparison.timestamps();
                 self.left_out.extend(comparison.left_out);
                 self.has_left_clients_out |= order.len() < setup.clients.len();
                 Ok(Fit {
                     leaves_out: !is_complete(&case.strict, &order),
                     interleaves: breadth.is_some(),
                     opaque: comparison.opaque,
+                    timestamps,
+                    slack,
                 })
             }
             Found::Nearest(nearest) => {
@@ -177,6 +190,7 @@ impl SerialOrders {
             Leniency::OwnConcurrency => return Ok(fit.interleaves.then(explain::interleaved)),
             Leniency::LeftOut if fit.leaves_out => &case.strict,
             Leniency::Random if !fit.opaque.is_empty() => &case.lenient,
+            Leniency::Timestamp => return self.hidden_by_tails(setup, judged),
             _ => return Ok(None),
         };
         let key = (case.clone(), leniency);
@@ -184,7 +198,8 @@ impl SerialOrders {
             return Ok(known.clone());
         }
         let (losses, allows_opaque) = (case.losses, leniency != Leniency::Random && !fit.opaque.is_empty());
-        let query = Query { setup, actual, losses, groups, breadths: &[None, narrow()], allows_opaque };
+        let timing = Timing::whole(actual);
+        let query = Query { setup, actual, losses, groups, breadths: &[None, narrow()], allows_opaque, timing };
         let warning = match self.reference.find(query)? {
             Found::Fit(_) => None,
             _ if leniency == Leniency::Random => Some(explain::opaque(&fit.opaque)),
@@ -195,11 +210,37 @@ impl SerialOrders {
         Ok(warning)
     }
 
-    fn output(&mut self, view: &View<'_>) -> Judgement {
-        let actual = printed::sum(view.clients().filter_map(|client| Some(&client.output()?.printed)));
-        if actual.is_empty() {
+    /// Says which timestamps fit only because of the time that passes after the clients' last writes and results.
+    ///
+    /// That is no violation: the run does match a serial order, and a state does not say when its last write was. The
+    /// serial runs stand in for that, which they cannot do after a fault or a failure.
+    fn hidden_by_tails(&mut self, setup: &Config, (case, actual, fit): (&Case, &Contents, &Fit)) -> Judgement {
+        if fit.timestamps.is_empty() || fit.interleaves || case.losses.cleanup || !self.reference.plain.has_tails {
             return Ok(None);
         }
+        let key = (case.clone(), Leniency::Timestamp);
+        if let Some(known) = self.known_strictly.get(&key) {
+            return Ok(known.clone());
+        }
+        let (losses, groups) = (case.losses, &case.lenient[..]);
+        let timing = Timing::trimmed(actual, self.trimmed.shortest_tail(setup, groups)?);
+        let mut fits = |timing| {
+            let query = Query { setup, actual, losses, groups, breadths: &[None], allows_opaque: true, timing };
+            self.trimmed.find(query).map(|found| matches!(found, Found::Fit(_)))
+        };
+        // A trimmed order may differ in more than its timestamps, as when a key has not expired yet.
+        let is_hidden = !fits(timing)? && fits(timing.with_slack(fit.slack))?;
+        let warning = is_hidden.then(|| explain::timestamps(&fit.timestamps));
+        self.known_strictly.insert(key, warning.clone());
+        Ok(warning)
+    }
+
+    fn output(&mut self, view: &View<'_>) -> Judgement {
+        let mut actual: Vec<_> = view.clients().filter_map(|client| Some(client.output()?.printed.clone())).collect();
+        if actual.iter().all(Lines::is_empty) {
+            return Ok(None);
+        }
+        actual.sort_unstable();
         let key = (groups(view, |_| false), actual);
         if !self.known_output.contains_key(&key) {
             let excess = self.excess(&key.0, &key.1)?;
@@ -208,7 +249,8 @@ impl SerialOrders {
         Ok(self.known_output[&key].clone())
     }
 
-    fn excess(&mut self, groups: &[Group], actual: &Lines) -> Judgement {
+    fn excess(&mut self, groups: &[Group], actual: &[Lines]) -> Judgement {
+        let total = printed::sum(actual.iter());
         let mut all = Vec::new();
         any_order(groups, &mut Vec::new(), &mut |order| {
             all.push(turns(groups, order));
@@ -218,7 +260,7 @@ impl SerialOrders {
         for breadth in [None, narrow()] {
             for turns in &all {
                 let lines = self.lines(turns, breadth)?;
-                if lines.iter().any(|lines| printed::covers(lines, actual)) {
+                if lines.iter().any(|lines| printed::covers(lines, &total)) {
                     return Ok(None);
                 }
                 serial.extend(lines);
@@ -250,13 +292,22 @@ impl SerialOrders {
         let (slot, why) = self.reference.plain.first_hang.clone().unwrap_or_default();
         let client = &setup.clients[slot];
         let check = self.wording.name(Setting::Check);
+        let without = self.wording.name(Setting::Without("serial"));
+        let help = match self.wording.is_rust() {
+            true if self.has_results => {
+                format!("declare no results, and state what must hold with {check} instead of `.serializable()`")
+            }
+            true => format!("state what must hold with `--check CMD` or {check} instead of `.serializable()`"),
+            false if self.has_check => {
+                format!("results are compared even beside a check; turn that off with {without}")
+            }
+            false if self.has_results => format!("use {without}, and state what must hold with {check} instead"),
+            false => format!("state what must hold with {check} instead"),
+        };
         let diagnostic = Diagnostic::new(
             "no serial order ends",
             format!("in every order, a client cannot end without the others; {} does not because {why}", client.name),
-            self.wording.pick(
-                format!("state what must hold with `--check CMD` or {check} instead of `.serializable()`"),
-                format!("state what must hold with {check} instead"),
-            ),
+            help,
         );
         let program = setup.programs[usize::from(client.program)].name().into();
         ProgramError::Limit { program, what: diagnostic.to_string() }
@@ -278,8 +329,11 @@ impl SerialOrders {
             "clients that failed, skipped or left no write"
         };
         let clients = self.has_left_clients_out.then(|| clients.into());
-        let sees_output = self.compares_output && !setup.programs.iter().any(|it| it.is_production_closure());
-        let output = (!sees_output && !self.has_results).then(|| "what clients print or return".into());
+        let output = match setup.programs.iter().any(|it| it.is_production_closure()) {
+            _ if self.has_results => None,
+            true => Some("what clients print or return".into()),
+            false => (!self.compares_output).then(|| "what clients print".into()),
+        };
         patterns
             .chain(kinds)
             .chain(clients)

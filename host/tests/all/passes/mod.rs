@@ -2,6 +2,7 @@
 
 mod ends;
 mod results;
+mod timestamps;
 mod warnings;
 
 use std::io::Result;

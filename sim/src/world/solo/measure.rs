@@ -26,14 +26,19 @@ impl Measures {
         (self.steps, self.idle) = (self.steps.max(clock.clients[0].steps + 1), self.idle.max(clock.idle));
         let Some(key) = world.clients.get(state[2]).key(&world.automaton) else { return };
         self.is_concurrent |= requests(key) > 1;
-        self.writes |= key.ops.iter().any(|op| match op {
-            Operation::Call(call, _) => call.data_requests() > 0 && call.outlives_its_caller(),
-            Operation::Request(request, _) => {
-                matches!(request, Request::Write(_) | Request::Create2(_) | Request::Multi(_))
-            }
-            _ => false,
-        });
+        self.writes |= is_writing(key);
     }
+}
+
+/// Whether the client has a write in flight.
+pub(super) fn is_writing(key: &ProgramState) -> bool {
+    key.ops.iter().any(|op| match op {
+        Operation::Call(call, _) => call.data_requests() > 0 && call.outlives_its_caller(),
+        Operation::Request(request, _) => {
+            matches!(request, Request::Write(_) | Request::Create2(_) | Request::Multi(_))
+        }
+        _ => false,
+    })
 }
 
 fn requests(key: &ProgramState) -> usize {

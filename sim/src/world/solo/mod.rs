@@ -56,6 +56,9 @@ pub struct SoloRun {
     pub output: Output,
     /// How long it was.
     pub measures: Measures,
+    /// The data at the last instant at which it has written or declared a result, if there is one.
+    #[doc(hidden)]
+    pub last_effect: Option<ServerData>,
 }
 
 impl SoloRun {
@@ -69,7 +72,8 @@ impl SoloRun {
             None => Ending::Hangs(format!("it waits for {}", client.waits_for().join(" and "))),
         };
         let output = client.output().cloned().unwrap_or_default();
-        Self { ending, data: ServerData::of(last), logged: Vec::new(), output, measures: Measures::default() }
+        let (logged, measures, last_effect) = Default::default();
+        Self { ending, data: ServerData::of(last), logged, output, measures, last_effect }
     }
 }
 
@@ -123,7 +127,7 @@ impl Solo {
     }
 
     /// Like [`run`](Self::run), in every order of the client's own requests. Returns one run for each outcome in which
-    /// it ends, without log and measures.
+    /// it ends, without log, measures and last effect.
     ///
     /// # Errors
     /// If the program cannot be checked.
@@ -208,6 +212,8 @@ fn run_to_end(world: &World, now: u64, max_growth: Option<usize>) -> SoloRun {
     let (mut logged, mut enabled) = (world.view(&state).client(0).logged_since(None), Vec::new());
     let (mut is_cut, mut measures) = (true, Measures::default());
     let (first_size, mut growth) = (measure::data_size(world, &state), 0);
+    let mut last_effect = LastEffect::default();
+    last_effect.note(world, &state);
     for _ in 0..Solo::MAX_STEPS {
         if world.view(&state).everybody_is_done() || world.error().is_some() || max_growth.is_some_and(|it| growth > it)
         {
@@ -222,12 +228,32 @@ fn run_to_end(world: &World, now: u64, max_growth: Option<usize>) -> SoloRun {
         };
         let before = state.clone();
         engine.take(&mut state, step);
+        last_effect.note(world, &state);
         logged.extend(world.view(&state).client(0).logged_since(Some(&world.view(&before).client(0))));
         if max_growth.is_some() && state[1] != before[1] {
             growth += measure::data_size(world, &state).saturating_sub(first_size);
         }
     }
-    SoloRun { logged, measures, ..SoloRun::of(&world.view(&state), is_cut) }
+    let last_effect = last_effect.state.map(|state| ServerData::of(&world.view(&state)));
+    SoloRun { logged, measures, last_effect, ..SoloRun::of(&world.view(&state), is_cut) }
+}
+
+/// Follows a run to find the last state of the last instant with a write or a new result.
+#[derive(Default)]
+struct LastEffect {
+    state: Option<Vec<u32>>,
+    results: usize,
+}
+
+impl LastEffect {
+    fn note(&mut self, world: &World, state: &[u32]) {
+        let (view, key) = (world.view(state), world.clients.get(state[2]).key(&world.automaton));
+        let results = view.client(0).output().map_or(0, |output| output.results.len());
+        let is_same_instant = self.state.as_ref().is_some_and(|last| world.view(last).now() == view.now());
+        if is_same_instant || results > self.results || key.is_some_and(measure::is_writing) {
+            *self = Self { state: Some(state.into()), results };
+        }
+    }
 }
 
 /// What is due expires first, and time passes only when nothing else can happen. Work takes no time.
