@@ -7,10 +7,10 @@ use overtake_sim::stores::Call;
 
 use super::data::{list, masked};
 use super::link::{Link, Reply};
-use super::protocol::zookeeper::Session;
 use super::protocol::{Address, Kind, Likeness};
 use super::server::Servers;
-use super::sessions::Sessions;
+use super::zookeeper::Session;
+use super::zookeeper::sessions::Sessions;
 use super::{Result, Stop};
 use crate::Command;
 use crate::instance::{Instance, Launch, refusals};

@@ -9,9 +9,9 @@ use super::calls::{self, Served};
 use super::client::{Client, Stage, State};
 use super::protocol::Address;
 use super::server::Servers;
-use super::sessions::Sessions;
 use super::tape::Recording;
-use super::{Place, Result, Run, Stop};
+use super::zookeeper::sessions::Sessions;
+use super::{Place, Result, Run, Stop, zookeeper};
 use crate::Role;
 use crate::instance::Launch;
 use crate::turn::{Reaction, Rest};
@@ -160,10 +160,10 @@ impl Gate<'_> {
                     *deviation = Some("a real server cannot be stopped inside a request");
                 }
             }
-            Action::Request { .. } => calls::forward_to_zookeeper(&mut self.clients[slot].0)?,
+            Action::Request { .. } => zookeeper::calls::forward_to_zookeeper(&mut self.clients[slot].0)?,
             Action::Accept { .. } => {
                 let (session, _) = before.ensemble().adrift[usize::from(step.arg)];
-                calls::forward_adrift(&mut self.clients[slot_of(session)].0)?;
+                zookeeper::calls::forward_adrift(&mut self.clients[slot_of(session)].0)?;
             }
             Action::Expire { at_once: false, .. } => sessions.expire(session(step), servers)?,
             Action::Expire { .. } | Action::End { .. } => sessions.end(session(step), servers)?,

@@ -11,10 +11,13 @@ mod data;
 mod gate;
 mod group;
 mod link;
+mod memcached;
+mod mongodb;
 mod protocol;
+mod redis;
 mod server;
-mod sessions;
 pub(crate) mod tape;
+mod zookeeper;
 
 use std::io;
 

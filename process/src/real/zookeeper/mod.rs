@@ -1,5 +1,8 @@
 //! A standalone ZooKeeper, whose sessions last a day. Its clients are told the timeout that they would get elsewhere.
 
+pub mod calls;
+pub mod sessions;
+
 use std::io::{Read, Write};
 use std::net::{Ipv4Addr, TcpStream};
 use std::path::Path;
@@ -9,10 +12,10 @@ use std::time::Duration;
 use overtake_sim::stores::server::Endpoint;
 use overtake_sim::world::View;
 
-use super::{Clock, Expect, Protocol, Request};
-use crate::real::Result;
-use crate::real::data::{Entry, list, masked, quoted, set};
-use crate::real::link::Link;
+use super::Result;
+use super::data::{Entry, list, masked, quoted, set};
+use super::link::Link;
+use super::protocol::{Clock, Expect, Protocol, Request};
 
 const SCRIPT: &str = "zkServer.sh";
 /// Debian's package has no script on PATH.

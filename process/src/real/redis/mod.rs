@@ -1,6 +1,7 @@
 //! Redis. Its clock follows the trace, so TTLs, `TIME` and the timeouts of blocking commands are exact.
 
 mod order;
+mod pipeline;
 mod value;
 
 use std::collections::BTreeMap;
@@ -14,10 +15,10 @@ use overtake_sim::stores::{self, redis::Reply};
 use overtake_sim::world::{ServerData, View};
 
 use self::value::Value;
-use super::{Clock, Expect, Likeness, Protocol, Request, clock_runs, line, number, unexpected};
-use crate::real::data::{Entry, masked, quoted};
-use crate::real::link::Link;
-use crate::real::{Result, Stop};
+use super::data::{Entry, masked, quoted};
+use super::link::Link;
+use super::protocol::{Clock, Expect, Likeness, Protocol, Request, clock_runs, line, number, unexpected};
+use super::{Result, Stop};
 
 pub struct Redis;
 

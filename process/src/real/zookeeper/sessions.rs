@@ -2,11 +2,11 @@
 
 use overtake_sim::names::OwnerId;
 
-use super::Result;
-use super::link::Link;
-use super::protocol::Address;
-use super::protocol::zookeeper::Session;
-use super::server::Servers;
+use super::Session;
+use crate::real::Result;
+use crate::real::link::Link;
+use crate::real::protocol::Address;
+use crate::real::server::Servers;
 
 struct Known {
     real: Session,

@@ -11,10 +11,10 @@ use overtake_sim::stores::StoredValue;
 use overtake_sim::stores::server::Endpoint;
 use overtake_sim::world::{ServerData, View};
 
-use super::{Clock, Expect, Protocol, Request, unexpected};
-use crate::real::Result;
-use crate::real::data::{ANY_ID, Entry, list, masked, quoted, set};
-use crate::real::link::Link;
+use super::Result;
+use super::data::{ANY_ID, Entry, list, masked, quoted, set};
+use super::link::Link;
+use super::protocol::{Clock, Expect, Protocol, Request, unexpected};
 
 const HEADER: usize = 16;
 const OP_REPLY: i32 = 1;

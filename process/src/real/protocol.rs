@@ -1,10 +1,5 @@
 //! What the gate must know about each kind of server: its frames, how to start it, and how to read its data.
 
-mod memcached;
-mod mongodb;
-pub mod redis;
-pub mod zookeeper;
-
 use std::collections::BTreeMap;
 use std::path::Path;
 use std::process::Command;
@@ -14,7 +9,7 @@ use overtake_sim::world::View;
 
 use super::data::Entry;
 use super::link::Link;
-use super::{Result, Stop};
+use super::{Result, Stop, memcached, mongodb, redis, zookeeper};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Kind {
@@ -169,19 +164,19 @@ pub trait Protocol {
 }
 
 /// Splits the bytes after the first line break, and drops that.
-fn line(bytes: &[u8]) -> Option<(&[u8], &[u8])> {
+pub fn line(bytes: &[u8]) -> Option<(&[u8], &[u8])> {
     let end = bytes.iter().position(|byte| *byte == b'\n')?;
     Some((bytes[..end].strip_suffix(b"\r").unwrap_or(&bytes[..end]), &bytes[end + 1..]))
 }
 
-fn number(digits: &[u8]) -> Option<i64> {
+pub fn number(digits: &[u8]) -> Option<i64> {
     str::from_utf8(digits).ok()?.parse().ok()
 }
 
-fn unexpected(server: &str, reply: impl std::fmt::Display) -> Stop {
+pub fn unexpected(server: &str, reply: impl std::fmt::Display) -> Stop {
     Stop::server_failed(format!("{server} has answered the checker with {reply}"))
 }
 
-fn clock_runs(program: &str) -> Stop {
+pub fn clock_runs(program: &str) -> Stop {
     Stop::server_failed(format!("the clock of `{program}` cannot be set; it must link glibc dynamically"))
 }

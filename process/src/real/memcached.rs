@@ -7,10 +7,10 @@ use overtake_sim::stores::dht::metadata::{flags, payload};
 use overtake_sim::stores::server::Endpoint;
 use overtake_sim::world::{ServerData, View};
 
-use super::{Clock, Expect, Protocol, Request, clock_runs, line, number};
-use crate::real::Result;
-use crate::real::data::{Entry, masked, quoted};
-use crate::real::link::Link;
+use super::Result;
+use super::data::{Entry, masked, quoted};
+use super::link::Link;
+use super::protocol::{Clock, Expect, Protocol, Request, clock_runs, line, number};
 
 /// The numbers of the slab classes.
 const CLASSES: std::ops::Range<u8> = 1..64;
