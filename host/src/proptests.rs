@@ -34,3 +34,13 @@ pub fn feed<T, E>(
     }
     (parsed, None)
 }
+
+/// Asserts that `len` finds each frame in front of the others, and waits while any part of it is missing.
+#[track_caller]
+pub fn assert_frames(len: fn(&[u8]) -> Option<usize>, frames: &[impl AsRef<[u8]>]) {
+    let frames: Vec<&[u8]> = frames.iter().map(AsRef::as_ref).collect();
+    for (at, frame) in frames.iter().enumerate() {
+        assert_eq!(len(&frames[at..].concat()), Some(frame.len()), "frame {at}");
+        assert!((0..frame.len()).all(|end| len(&frame[..end]).is_none()), "frame {at}");
+    }
+}

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
+use overtake_host::framing::zookeeper::Session;
 use overtake_platform::Refusal;
 use overtake_sim::stores::Call;
 
@@ -9,7 +10,6 @@ use super::data::{list, masked};
 use super::link::{Link, Reply};
 use super::protocol::{Address, Kind, Likeness};
 use super::server::Servers;
-use super::zookeeper::Session;
 use super::zookeeper::sessions::Sessions;
 use super::{Result, Stop};
 use crate::Command;

@@ -3,6 +3,7 @@
 use std::path::Path;
 use std::process::Command;
 
+use overtake_host::framing::memcached::{self as framing, split_line};
 use overtake_sim::stores::dht::metadata::{flags, payload};
 use overtake_sim::stores::server::Endpoint;
 use overtake_sim::world::{ServerData, View};
@@ -10,30 +11,12 @@ use overtake_sim::world::{ServerData, View};
 use super::Result;
 use super::data::{Entry, masked, quoted};
 use super::link::Link;
-use super::protocol::{Clock, Expect, Protocol, Request, clock_runs, line, number};
+use super::protocol::{Clock, Expect, Protocol, Request, clock_runs, number};
 
 /// The numbers of the slab classes.
 const CLASSES: std::ops::Range<u8> = 1..64;
 
 pub struct Memcached;
-
-/// The words of the first line, and what follows it.
-fn split(bytes: &[u8]) -> Option<(Vec<&[u8]>, &[u8])> {
-    let (head, rest) = line(bytes)?;
-    Some((head.split(|byte| *byte == b' ').filter(|word| !word.is_empty()).collect(), rest))
-}
-
-fn frame_len(bytes: &[u8]) -> Option<usize> {
-    let (words, rest) = split(bytes)?;
-    let data = match words[..] {
-        [b"set" | b"add" | b"replace" | b"append" | b"prepend" | b"cas", _, _, _, len, ..]
-        | [b"ms", _, len, ..]
-        | [b"VALUE", _, _, len, ..]
-        | [b"VA", len, ..] => number(len).and_then(|len| usize::try_from(len).ok()),
-        _ => None,
-    };
-    Some(bytes.len() - rest.len() + data.map_or(0, |len| len + 2)).filter(|len| *len <= bytes.len())
-}
 
 fn entry(key: &[u8], flags: &str, data: &[u8]) -> Entry {
     // `decr` pads a number that has become shorter.
@@ -44,7 +27,7 @@ fn entry(key: &[u8], flags: &str, data: &[u8]) -> Entry {
 
 /// The entry in a `VALUE` frame.
 fn read_entry(frame: &[u8]) -> Option<Entry> {
-    let (words, data) = split(frame)?;
+    let (words, data) = split_line(frame)?;
     let [b"VALUE", key, flags, ..] = words[..] else { return None };
     Some(entry(key, &masked(flags), data.strip_suffix(b"\r\n")?))
 }
@@ -59,11 +42,11 @@ impl Protocol for Memcached {
     }
 
     fn request_len(&self, bytes: &[u8]) -> Option<usize> {
-        frame_len(bytes)
+        framing::request_len(bytes)
     }
 
     fn reply_len(&self, bytes: &[u8]) -> Option<usize> {
-        frame_len(bytes)
+        framing::reply_len(bytes)
     }
 
     fn expect(&self, request: &[u8]) -> Expect {
@@ -71,11 +54,11 @@ impl Protocol for Memcached {
     }
 
     fn is_aside(&self, request: &[u8], _: bool) -> bool {
-        split(request).is_some_and(|(words, _)| matches!(words[..], [] | [b"version" | b"mn" | b"quit", ..]))
+        split_line(request).is_some_and(|(words, _)| matches!(words[..], [] | [b"version" | b"mn" | b"quit", ..]))
     }
 
     fn is_batch(&self, request: &[u8]) -> bool {
-        let words = split(request).unwrap_or_default().0;
+        let words = split_line(request).unwrap_or_default().0;
         matches!(words[..], [b"get" | b"gets", _, _, ..] | [b"gat" | b"gats", _, _, _, ..])
     }
 
@@ -91,7 +74,7 @@ impl Protocol for Memcached {
         if let Some(Entry { name, value, .. }) = read_entry(reply) {
             return format!("{name} is {value}");
         }
-        let (mut words, data) = split(reply).unwrap_or_default();
+        let (mut words, data) = split_line(reply).unwrap_or_default();
         match words[..] {
             [b"VERSION" | b"CLIENT_ERROR" | b"SERVER_ERROR", ..] => words.truncate(1),
             // The flags of a meta command for the version, the TTL and the time of the last access.
@@ -136,7 +119,7 @@ impl Protocol for Memcached {
         let dump: String = CLASSES.map(|class| format!("stats cachedump {class} 0\r\n")).collect();
         let mut entries = Vec::new();
         for line in admin.ask_all(dump.as_bytes())? {
-            if let [b"ITEM", key, ..] = split(&line).unwrap_or_default().0[..] {
+            if let [b"ITEM", key, ..] = split_line(&line).unwrap_or_default().0[..] {
                 entries
                     .extend(admin.ask_all(&[b"get ", key, b"\r\n"].concat())?.iter().filter_map(|it| read_entry(it)));
             }

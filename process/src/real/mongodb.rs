@@ -6,6 +6,7 @@ use std::time::SystemTime;
 
 use bson::spec::BinarySubtype;
 use bson::{Bson, Document, doc};
+use overtake_host::framing::mongodb::{self as framing, body, request};
 use overtake_recipes::client::stores::Value;
 use overtake_sim::stores::StoredValue;
 use overtake_sim::stores::server::Endpoint;
@@ -15,12 +16,6 @@ use super::Result;
 use super::data::{ANY_ID, Entry, list, masked, quoted, set};
 use super::link::Link;
 use super::protocol::{Clock, Expect, Protocol, Request, unexpected};
-
-const HEADER: usize = 16;
-const OP_REPLY: i32 = 1;
-const OP_QUERY: i32 = 2004;
-const OP_MSG: i32 = 2013;
-const MORE_TO_COME: i32 = 2;
 
 /// The fields of a reply that hold its result. The others describe the server, or explain an error.
 const RESULTS: &[&str] = &[
@@ -40,43 +35,6 @@ const RESULTS: &[&str] = &[
 ];
 
 pub struct MongoDb;
-
-fn word(bytes: &[u8], at: usize) -> Option<i32> {
-    Some(i32::from_le_bytes(*bytes.get(at..)?.first_chunk()?))
-}
-
-/// Where the document of a message starts.
-fn body_offset(message: &[u8]) -> Option<usize> {
-    match word(message, 12)? {
-        OP_REPLY => Some(HEADER + 20),
-        OP_QUERY => Some(HEADER + 4 + message.get(HEADER + 4..)?.iter().position(|byte| *byte == 0)? + 9),
-        _ => {
-            let mut at = HEADER + 4;
-            // A sequence of documents may come first.
-            while *message.get(at)? != 0 {
-                at += 1 + usize::try_from(word(message, at + 1)?).ok()?;
-            }
-            Some(at + 1)
-        }
-    }
-}
-
-fn body(message: &[u8]) -> Document {
-    body_offset(message).and_then(|at| Document::from_reader(message.get(at..)?).ok()).unwrap_or_default()
-}
-
-/// `start` is everything before the document.
-fn message(start: &[u8], body: &Document) -> Vec<u8> {
-    let mut message = [start, &body.to_vec().expect("the document is valid")].concat();
-    let len = message.len() as i32;
-    message[..4].copy_from_slice(&len.to_le_bytes());
-    message
-}
-
-fn request(database: &str, mut command: Document) -> Vec<u8> {
-    command.insert("$db", database);
-    message(&[&[0; 12][..], &OP_MSG.to_le_bytes(), &[0; 5]].concat(), &command)
-}
 
 fn ask(admin: &mut Link, database: &str, command: Document) -> Result<Document> {
     let reply = body(&admin.ask(&request(database, command))?);
@@ -161,26 +119,24 @@ impl Protocol for MongoDb {
     }
 
     fn request_len(&self, bytes: &[u8]) -> Option<usize> {
-        Some(usize::try_from(word(bytes, 0)?).ok()?.max(HEADER)).filter(|len| *len <= bytes.len())
+        framing::request_len(bytes)
     }
 
     fn reply_len(&self, bytes: &[u8]) -> Option<usize> {
-        self.request_len(bytes)
+        framing::reply_len(bytes)
     }
 
     fn expect(&self, request: &[u8]) -> Expect {
-        let flags = word(request, HEADER).filter(|_| word(request, 12) == Some(OP_MSG)).unwrap_or(0);
-        if flags & MORE_TO_COME == 0 { Expect::Reply } else { Expect::Nothing }
+        if framing::expects_reply(request) { Expect::Reply } else { Expect::Nothing }
     }
 
     fn is_aside(&self, request: &[u8], _: bool) -> bool {
         const NAMES: [&str; 6] = ["hello", "ismaster", "ping", "buildinfo", "endsessions", "refreshsessions"];
-        body(request).keys().next().is_some_and(|name| NAMES.contains(&&*name.to_lowercase()))
+        framing::command(request).keys().next().is_some_and(|name| NAMES.contains(&&*name.to_lowercase()))
     }
 
     fn is_batch(&self, request: &[u8]) -> bool {
-        let mut input = request.to_vec();
-        let Some((_, command)) = overtake_host::mongodb::next(&mut input) else { return false };
+        let command = framing::command(request);
         ["documents", "updates", "deletes", "ops"].iter().any(|field| documents(&command, field).count() > 1)
     }
 
@@ -193,7 +149,8 @@ impl Protocol for MongoDb {
     }
 
     fn describe(&self, request: Option<&Request>, reply: &[u8]) -> String {
-        let (command, reply) = (request.map(|request| body(&request.bytes)).unwrap_or_default(), body(reply));
+        let command = request.map(|request| framing::command(&request.bytes)).unwrap_or_default();
+        let reply = body(reply);
         let mut result: Document = reply.clone().into_iter().filter(|(name, _)| RESULTS.contains(&&**name)).collect();
         let only = |document: &Document, names: &[&str]| -> Document {
             document.clone().into_iter().filter(|(name, _)| names.contains(&&**name)).collect()
@@ -216,13 +173,15 @@ impl Protocol for MongoDb {
 
     fn disguise(&self, request: &Request, reply: Vec<u8>, port: u16) -> Vec<u8> {
         let mut hello = if request.is_aside { body(&reply) } else { Document::new() };
-        let Some(offset) = body_offset(&reply).filter(|_| hello.contains_key("hosts")) else { return reply };
+        if !hello.contains_key("hosts") {
+            return reply;
+        }
         let me = format!("127.0.0.1:{port}");
         hello.extend(doc! { "hosts": [&me], "primary": &me, "me": &me });
         // With these, a driver would compress its messages, and wait for news on a further connection.
         hello.remove("compression");
         hello.remove("topologyVersion");
-        message(&reply[..offset], &hello)
+        framing::with_body(reply, &hello)
     }
 
     fn clock(&self) -> Clock {

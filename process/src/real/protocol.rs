@@ -163,12 +163,6 @@ pub trait Protocol {
     fn remove(&self, admin: &mut Link, entry: &Entry, is_due: bool) -> Result<()>;
 }
 
-/// Splits the bytes after the first line break, and drops that.
-pub fn line(bytes: &[u8]) -> Option<(&[u8], &[u8])> {
-    let end = bytes.iter().position(|byte| *byte == b'\n')?;
-    Some((bytes[..end].strip_suffix(b"\r").unwrap_or(&bytes[..end]), &bytes[end + 1..]))
-}
-
 pub fn number(digits: &[u8]) -> Option<i64> {
     str::from_utf8(digits).ok()?.parse().ok()
 }

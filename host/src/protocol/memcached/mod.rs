@@ -6,6 +6,8 @@
 mod backend;
 mod classic;
 mod connection;
+#[doc(hidden)]
+pub mod framing;
 mod meta;
 pub(crate) mod port;
 mod request;

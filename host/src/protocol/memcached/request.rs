@@ -64,12 +64,23 @@ impl Parser {
 
 /// The next command, taken off the bytes; `None` until all of it is there.
 pub fn next(input: &mut Vec<u8>) -> Option<Command> {
+    let (command, len) = first(input)?;
+    input.drain(..len);
+    Some(command)
+}
+
+/// The first command and its length in bytes, once all of it is there.
+pub(super) fn first(input: &[u8]) -> Option<(Command, usize)> {
     let (command, len) = parse(input)?;
     let len = if matches!(command.block, Block::Unreadable(_)) { input.len() } else { len };
-    (len <= input.len()).then(|| {
-        input.drain(..len);
-        command
-    })
+    (len <= input.len()).then_some((command, len))
+}
+
+/// The words of the first line, and what follows that line.
+pub fn split_line(bytes: &[u8]) -> Option<(Vec<&[u8]>, &[u8])> {
+    let end = bytes.iter().position(|byte| *byte == b'\n')?;
+    let line = bytes[..end].strip_suffix(b"\r").unwrap_or(&bytes[..end]);
+    Some((line.split(|byte| *byte == b' ').filter(|word| !word.is_empty()).collect(), &bytes[end + 1..]))
 }
 
 /// The first command and its length in bytes, which exceeds the input if the rest is to be discarded.
@@ -78,12 +89,12 @@ fn parse(input: &[u8]) -> Option<(Command, usize)> {
     if *input.first()? == BINARY_PROTOCOL_MAGIC {
         return Some(unreadable("the binary protocol"));
     }
-    let Some(end) = input.iter().take(MAX_LINE).position(|byte| *byte == b'\n') else {
+    let head = &input[..input.len().min(MAX_LINE)];
+    let Some((mut words, after)) = split_line(head) else {
         return (input.len() >= MAX_LINE).then(|| unreadable("command lines of more than 1 MiB"));
     };
-    let (line, rest) = (&input[..end], &input[end + 1..]);
-    let line = line.strip_suffix(b"\r").unwrap_or(line);
-    let mut words: Vec<&[u8]> = line.split(|byte| *byte == b' ').filter(|word| !word.is_empty()).collect();
+    let line_len = head.len() - after.len();
+    let rest = &input[line_len..];
     let noreply = match words[..] {
         [b"get" | b"gets" | b"gat" | b"gats" | [b'm', _], ..] | [b"delete", _] => false,
         [_, .., b"noreply"] => true,
@@ -99,7 +110,7 @@ fn parse(input: &[u8]) -> Option<(Command, usize)> {
             None => (Block::Invalid("CLIENT_ERROR bad data chunk"), len + 2),
         },
     };
-    Some((Command { words: words.into_iter().map(encode_bytes).collect(), noreply, block }, end + 1 + len))
+    Some((Command { words: words.into_iter().map(encode_bytes).collect(), noreply, block }, line_len + len))
 }
 
 /// The length of the data block. After an invalid command line, memcached reads the data as the next command.
@@ -124,7 +135,7 @@ fn declared_length(words: &[&[u8]]) -> Result<Option<usize>, &'static str> {
     }
 }
 
-fn number<T: std::str::FromStr>(word: &[u8]) -> Result<T, &'static str> {
+pub(super) fn number<T: std::str::FromStr>(word: &[u8]) -> Result<T, &'static str> {
     String::from_utf8_lossy(word).parse().map_err(|_| MALFORMED)
 }
 

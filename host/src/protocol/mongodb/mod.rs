@@ -10,6 +10,8 @@ mod concerns;
 mod connection;
 mod error;
 mod fields;
+#[doc(hidden)]
+pub mod framing;
 mod operation;
 pub(crate) mod port;
 mod query;

@@ -40,26 +40,46 @@ fn word(bytes: &[u8], at: usize) -> Option<i32> {
     Some(i32::from_le_bytes(bytes.get(at..at + 4)?.try_into().ok()?))
 }
 
+/// The first message, once all of it is there, or its declared length if that is invalid.
+pub fn first_message(input: &[u8]) -> Option<std::result::Result<&[u8], i32>> {
+    let declared = word(input.get(..HEAD)?, 0)?;
+    match usize::try_from(declared) {
+        Ok(length @ HEAD..=MAX_MESSAGE_SIZE) => input.get(..length).map(Ok),
+        _ => Some(Err(declared)),
+    }
+}
+
+/// The flags of an `OP_MSG`, and none for any other message.
+fn flags(message: &[u8]) -> i32 {
+    word(message, HEAD).filter(|_| word(message, 12) == Some(OP_MSG)).unwrap_or_default()
+}
+
+/// Whether the server answers this message.
+pub fn expects_reply(message: &[u8]) -> bool {
+    flags(message) & MORE_TO_COME == 0
+}
+
+/// The body of a whole message from a client, with document sequences as fields.
+pub fn read_command(message: &[u8]) -> Result<Document> {
+    match word(message, 12).ok_or_else(truncated)? {
+        OP_MSG => read_sections(&message[HEAD..], flags(message)),
+        OP_QUERY => read_query(&message[HEAD..]),
+        other => Err(Error::unsupported(format!("the opcode {other}"))),
+    }
+}
+
 /// Takes the next message off the input, once all of it is there.
 pub fn take_frame(input: &mut Vec<u8>) -> Option<Frame> {
     let asked = Asked { number: word(input, 4)?, protocol: word(input, 12)? };
-    let declared = word(input, 0)?;
-    let Some(length) = usize::try_from(declared).ok().filter(|length| (HEAD..=MAX_MESSAGE_SIZE).contains(length))
-    else {
-        input.clear();
-        let why = format!("message length {declared} is not between {HEAD} and {MAX_MESSAGE_SIZE}");
-        let command = Err(Error::new(Code::ProtocolError, why));
-        return Some(Frame { asked, command, expects_reply: true, is_fatal: true });
-    };
-    let body = input.get(HEAD..length)?;
-    let flags = word(body, 0).filter(|_| asked.protocol == OP_MSG).unwrap_or_default();
-    let command = match asked.protocol {
-        OP_MSG => read_sections(body, flags),
-        OP_QUERY => read_query(body),
-        other => Err(Error::unsupported(format!("the opcode {other}"))),
+    let (length, command, expects_reply, is_fatal) = match first_message(input)? {
+        Ok(message) => (message.len(), read_command(message), expects_reply(message), false),
+        Err(declared) => {
+            let why = format!("message length {declared} is not between {HEAD} and {MAX_MESSAGE_SIZE}");
+            (input.len(), Err(Error::new(Code::ProtocolError, why)), true, true)
+        }
     };
     input.drain(..length);
-    Some(Frame { asked, command, expects_reply: flags & MORE_TO_COME == 0, is_fatal: false })
+    Some(Frame { asked, command, expects_reply, is_fatal })
 }
 
 /// The next message, taken off the bytes, and its document with sequences of documents as fields.
@@ -154,12 +174,22 @@ fn read_sections(body: &[u8], flags: i32) -> Result<Document> {
 /// A message with the reply, in the protocol of the one that it answers.
 pub fn message(asked: Asked, reply: &Document) -> Vec<u8> {
     let head = |protocol: i32| [[0; 4], [0; 4], asked.number.to_le_bytes(), protocol.to_le_bytes()].concat();
-    let mut bytes = match asked.protocol {
+    let start = match asked.protocol {
         // Flags, no cursor, from the first document on, one document.
         OP_QUERY => [head(OP_REPLY), [8, 0, 0, 0].into(), vec![0; 12], [1, 0, 0, 0].into()].concat(),
         _ => [head(OP_MSG), vec![0; 5]].concat(),
     };
-    reply.to_writer(&mut bytes).expect("a reply is a document");
+    finish(start, reply)
+}
+
+/// Where the document of a reply starts. A server sends no document sequences.
+pub fn reply_offset(reply: &[u8]) -> usize {
+    HEAD + if word(reply, 12) == Some(OP_REPLY) { 20 } else { 5 }
+}
+
+/// Appends the document to the start of a message, and fills in the length.
+pub fn finish(mut bytes: Vec<u8>, document: &Document) -> Vec<u8> {
+    document.to_writer(&mut bytes).expect("the document is valid");
     let length = (bytes.len() as i32).to_le_bytes();
     bytes[..4].copy_from_slice(&length);
     bytes

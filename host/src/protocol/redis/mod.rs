@@ -1,5 +1,7 @@
-//! Redis' protocol, RESP 2 and 3. Searches and ports share the parser and the encoder.
+//! Redis' protocol, RESP 2 and 3. Searches, ports and `--real` share the parser and the encoder.
 
+#[doc(hidden)]
+pub mod framing;
 pub mod port;
 mod request;
 pub mod resp;

@@ -50,12 +50,13 @@ impl Parser {
     /// Takes the next command off the input, or returns `None` until it is complete.
     pub fn next(&mut self, input: &mut Vec<u8>) -> Result<Option<Command>, ProtocolError> {
         let mut rest = &input[..];
-        let command = self.parse(&mut rest);
+        let command = self.parse(&mut rest, Data::from_program);
         input.drain(..input.len() - rest.len());
         command
     }
 
-    fn parse(&mut self, input: &mut &[u8]) -> Result<Option<Command>, ProtocolError> {
+    /// Advances the input over what it has read. `wrap` makes a word of its bytes.
+    pub fn parse(&mut self, input: &mut &[u8], wrap: impl Fn(&[u8]) -> Data) -> Result<Option<Command>, ProtocolError> {
         while self.words.is_empty() || self.missing > 0 {
             let Some(end) = input.iter().take(MAX_LINE).position(|byte| *byte == b'\n') else {
                 return if input.len() < MAX_LINE { Ok(None) } else { Err(ProtocolError::LineTooLong) };
@@ -66,13 +67,13 @@ impl Parser {
                     let count = length(line).filter(|count| *count <= MAX_ARGUMENTS);
                     self.missing = count.ok_or(ProtocolError::ArrayLength)?.max(0) as usize;
                 }
-                (0, _) => self.words = inline(line).ok_or(ProtocolError::UnbalancedQuotes)?,
+                (0, _) => self.words = inline(line, &wrap).ok_or(ProtocolError::UnbalancedQuotes)?,
                 (_, b'$') => {
                     let allowed = 0..=(MAX_COMMAND_BYTES - self.bytes) as i64;
                     let len =
                         length(line).filter(|len| allowed.contains(len)).ok_or(ProtocolError::BulkLength)? as usize;
                     let Some(word) = rest.split_off(..len + 2) else { return Ok(None) };
-                    self.words.push(Data::from_program(&word[..len]));
+                    self.words.push(wrap(&word[..len]));
                     self.missing -= 1;
                     self.bytes += len;
                 }
@@ -89,7 +90,7 @@ fn length(line: &[u8]) -> Option<i64> {
 }
 
 /// Splits a line as `redis-cli` does. Returns `None` if a quote is not closed, or not followed by a space.
-fn inline(line: &[u8]) -> Option<Command> {
+fn inline(line: &[u8], wrap: impl Fn(&[u8]) -> Data) -> Option<Command> {
     let (mut words, mut rest) = (Vec::new(), line.trim_ascii_start());
     while !rest.is_empty() {
         let mut word = Vec::new();
@@ -99,7 +100,7 @@ fn inline(line: &[u8]) -> Option<Command> {
                 _ => word.push(byte),
             }
         }
-        words.push(Data::from_program(&word));
+        words.push(wrap(&word));
         rest = rest.trim_ascii_start();
     }
     Some(words)

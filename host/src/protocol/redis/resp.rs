@@ -50,7 +50,7 @@ pub(super) fn encode(reply: &Reply, version: u8) -> Vec<u8> {
     bytes
 }
 
-fn head(out: &mut Vec<u8>, kind: char, len: usize) {
+pub(super) fn head(out: &mut Vec<u8>, kind: char, len: usize) {
     out.extend(format!("{kind}{len}\r\n").bytes());
 }
 
@@ -61,7 +61,7 @@ fn line(out: &mut Vec<u8>, kind: char, text: &Data) {
     out.extend(b"\r\n");
 }
 
-fn bulk(out: &mut Vec<u8>, kind: char, bytes: &[u8]) {
+pub(super) fn bulk(out: &mut Vec<u8>, kind: char, bytes: &[u8]) {
     head(out, kind, bytes.len());
     out.extend(bytes);
     out.extend(b"\r\n");

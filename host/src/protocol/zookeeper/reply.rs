@@ -5,10 +5,10 @@ use overtake_recipes::{EventKind, Stat, ZkError};
 use overtake_sim::names::Text;
 use overtake_sim::zookeeper::{MultiResult, Request, Response};
 
-use super::wire::{Acl, Ask, Connect, Frame, Kept, op};
+use super::wire::{Acl, Ask, Connect, EVENT_XID, Frame, Kept, op};
 
 /// The length, xid, zxid and error code in front of a reply's body.
-const HEADER: usize = 20;
+pub const HEADER: usize = 20;
 
 impl Connect {
     /// The answer. A session that is over has the number 0.
@@ -151,7 +151,7 @@ pub fn event(kind: EventKind, path: &str) -> Vec<u8> {
     });
     out.put_i32(CONNECTED);
     put_buffer(&mut out, path.as_bytes());
-    reply(-1, -1, 0, &out)
+    reply(EVENT_XID, -1, 0, &out)
 }
 
 fn reply(xid: i32, zxid: i64, error: i32, body: &[u8]) -> Vec<u8> {
@@ -163,7 +163,8 @@ fn reply(xid: i32, zxid: i64, error: i32, body: &[u8]) -> Vec<u8> {
     framed(&out)
 }
 
-fn framed(record: &[u8]) -> Vec<u8> {
+/// A frame or a buffer: the bytes after their length.
+pub fn framed(record: &[u8]) -> Vec<u8> {
     let mut frame = Vec::with_capacity(4 + record.len());
     put_buffer(&mut frame, record);
     frame

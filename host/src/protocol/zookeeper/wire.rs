@@ -13,6 +13,7 @@ use overtake_sim::zookeeper::{Request, WatchTable, WatcherType, Write};
 use self::Invalid::Malformed;
 
 /// Numbers of operations.
+#[doc(hidden)]
 pub mod op {
     pub const CREATE: i32 = 1;
     pub const DELETE: i32 = 2;
@@ -59,15 +60,22 @@ impl From<TryGetError> for Invalid {
 type Read<T> = Result<T, Invalid>;
 
 /// The longest frame that a server takes (`jute.maxbuffer`).
-const LONGEST: u32 = 0xF_FFFF;
+const LONGEST: usize = 0xF_FFFF;
+
+/// The xid of a watch event. Lower ones are those of pings and the like.
+pub const EVENT_XID: i32 = -1;
+
+/// The length of the first frame with its prefix, once that prefix has come.
+pub fn declared_len(mut input: &[u8]) -> Option<usize> {
+    Some((input.try_get_u32().ok()? as usize).saturating_add(4))
+}
 
 /// Takes the next whole frame off the input; `None` while it has not all come.
 pub fn next_frame(input: &mut Vec<u8>) -> Read<Option<Vec<u8>>> {
-    let Ok(length) = input.as_slice().try_get_u32() else { return Ok(None) };
-    if length > LONGEST {
+    let Some(end) = declared_len(input) else { return Ok(None) };
+    if end - 4 > LONGEST {
         return Err(Malformed);
     }
-    let end = 4 + length as usize;
     if input.len() < end {
         return Ok(None);
     }
@@ -81,7 +89,7 @@ fn bool(r: &mut &[u8]) -> Read<bool> {
 }
 
 /// A length of −1 stands for no buffer.
-fn buffer<'a>(r: &mut &'a [u8]) -> Read<Option<&'a [u8]>> {
+pub fn buffer<'a>(r: &mut &'a [u8]) -> Read<Option<&'a [u8]>> {
     let Ok(length) = usize::try_from(r.try_get_i32()?) else { return Ok(None) };
     let (buffer, rest) = r.split_at_checked(length).ok_or(Malformed)?;
     *r = rest;

@@ -8,34 +8,26 @@ use std::collections::BTreeMap;
 use std::path::Path;
 use std::process::Command;
 
+use overtake_host::framing::redis::{self as framing, Value, words};
 use overtake_host::resp;
 use overtake_sim::names::Data;
 use overtake_sim::stores::server::Endpoint;
 use overtake_sim::stores::{self, redis::Reply};
 use overtake_sim::world::{ServerData, View};
 
-use self::value::Value;
 use super::data::{Entry, masked, quoted};
 use super::link::Link;
-use super::protocol::{Clock, Expect, Likeness, Protocol, Request, clock_runs, line, number, unexpected};
+use super::protocol::{Clock, Expect, Likeness, Protocol, Request, clock_runs, number, unexpected};
 use super::{Result, Stop};
 
 pub struct Redis;
-
-/// The words of a request, which may be an inline command.
-pub fn words(request: &[u8]) -> Vec<&[u8]> {
-    match request.first() {
-        Some(b'*') => Value::of(request).elements().iter().map(Value::text).collect(),
-        _ => request.split(u8::is_ascii_whitespace).filter(|word| !word.is_empty()).collect(),
-    }
-}
 
 fn name(request: &[u8]) -> String {
     word(&words(request), 0)
 }
 
 /// A word of a command in upper case, or nothing.
-fn word(command: &[&[u8]], at: usize) -> String {
+fn word(command: &[Data], at: usize) -> String {
     command.get(at).map(|word| masked(word).to_uppercase()).unwrap_or_default()
 }
 
@@ -46,9 +38,7 @@ fn encoded(reply: &Reply) -> Vec<u8> {
 }
 
 fn ask(admin: &mut Link, words: &[&[u8]]) -> Result<Vec<u8>> {
-    let mut request = format!("*{}\r\n", words.len()).into_bytes();
-    words.iter().for_each(|word| request.extend([format!("${}\r\n", word.len()).as_bytes(), word, b"\r\n"].concat()));
-    let reply = admin.ask(&request)?;
+    let reply = admin.ask(&framing::request(words))?;
     if reply.starts_with(b"-") { Err(unexpected("Redis", quoted(&reply))) } else { Ok(reply) }
 }
 
@@ -68,7 +58,8 @@ fn read(databases: Vec<usize>, mut ask: impl FnMut(&[&[u8]]) -> Result<Vec<u8>>)
                 "stream" => &[b"XRANGE", key, b"-", b"+"],
                 _ => &[b"GET", key],
             };
-            let value = order::describe(command, &[], &Value::of(&ask(command)?));
+            let words: Vec<_> = command.iter().copied().map(Data::from).collect();
+            let value = order::describe(&words, &[], &Value::of(&ask(command)?));
             let ttl = if Value::of(&ask(&[b"PTTL", key])?).text() == b"-1" { "" } else { " with a TTL" };
             entries.push(Entry {
                 name: format!("the key {}{}", masked(key), if database == 0 { "" } else { &place }),
@@ -90,18 +81,18 @@ impl Protocol for Redis {
     }
 
     fn request_len(&self, bytes: &[u8]) -> Option<usize> {
-        if bytes.starts_with(b"*") { self.reply_len(bytes) } else { Some(bytes.len() - line(bytes)?.1.len()) }
+        framing::request_len(bytes)
     }
 
     fn reply_len(&self, bytes: &[u8]) -> Option<usize> {
-        Some(bytes.len() - Value::parse(bytes)?.1.len())
+        framing::reply_len(bytes)
     }
 
     fn expect(&self, request: &[u8]) -> Expect {
-        let command: Vec<Data> = words(request).into_iter().map(Data::from).collect();
+        let command = words(request);
         match () {
             () if command.first().is_none_or(|name| name.is_empty()) => Expect::Nothing,
-            () if name(request).ends_with("SUBSCRIBE") => Expect::Nothing,
+            () if word(&command, 0).ends_with("SUBSCRIBE") => Expect::Nothing,
             () if stores::Redis::may_wait(&command) => Expect::LateReply,
             () => Expect::Reply,
         }
@@ -118,7 +109,7 @@ impl Protocol for Redis {
     }
 
     fn describe(&self, request: Option<&Request>, reply: &[u8]) -> String {
-        let Some(request) = request else { return Value::of(reply).describe() };
+        let Some(request) = request else { return value::text(&Value::of(reply)) };
         order::describe(&words(&request.bytes), &request.queued, &Value::of(reply))
     }
 

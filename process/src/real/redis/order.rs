@@ -1,18 +1,21 @@
 //! Compares Redis's replies apart from the orders that it does not promise, also inside transactions and scripts.
 
-use super::value::Value;
-use super::{name, word, words};
+use overtake_host::framing::redis::{Value, words};
+use overtake_sim::names::Data;
+
+use super::value::{text, unordered};
+use super::{name, word};
 use crate::real::data::{list, set};
 use crate::real::protocol::{Likeness, Request};
 
 const REARRANGED: &str = "a script has rearranged a hash, whose order a real server chooses itself";
 
-pub fn is_script(command: &[&[u8]]) -> bool {
+pub fn is_script(command: &[Data]) -> bool {
     matches!(&*word(command, 0), "EVAL" | "EVAL_RO" | "EVALSHA" | "EVALSHA_RO")
 }
 
 /// If the command lists entries in no particular order, the number of elements in each.
-fn entry_width(command: &[&[u8]]) -> Option<usize> {
+fn entry_width(command: &[Data]) -> Option<usize> {
     match &*word(command, 0) {
         "HGETALL" | "HSCAN" | "ZSCAN" => Some(2),
         "HRANDFIELD" | "ZRANDMEMBER" => Some(if command.len() > 3 { 2 } else { 1 }),
@@ -24,19 +27,19 @@ fn entry_width(command: &[&[u8]]) -> Option<usize> {
 }
 
 /// The reply to a command as a text that shows only promised orders. `queued` are the requests that an `EXEC` runs.
-pub fn describe(command: &[&[u8]], queued: &[Vec<u8>], reply: &Value<'_>) -> String {
+pub fn describe(command: &[Data], queued: &[Vec<u8>], reply: &Value<'_>) -> String {
     match (&*word(command, 0), entry_width(command), reply.elements()) {
         ("HELLO" | "INFO" | "CLIENT" | "COMMAND" | "CONFIG", ..) => "something about the server".into(),
         ("EXEC", _, replies @ [_, ..]) if replies.len() == queued.len() => {
             list(queued.iter().zip(replies).map(|(request, reply)| describe(&words(request), &[], reply)))
         }
         (name, Some(width), [cursor, entries]) if name.ends_with("SCAN") => {
-            list([cursor.describe(), entries.describe_unordered(width)])
+            list([text(cursor), unordered(entries, width)])
         }
         // Version 3 gives each pair a list of its own.
-        (_, Some(_), [Value::Many(..), ..]) => reply.describe_unordered(1),
-        (_, Some(width), _) => reply.describe_unordered(width),
-        (_, None, _) => reply.describe(),
+        (_, Some(_), [Value::Many(..), ..]) => unordered(reply, 1),
+        (_, Some(width), _) => unordered(reply, width),
+        (_, None, _) => text(reply),
     }
 }
 
@@ -63,14 +66,14 @@ pub fn compare(request: &Request, simulated: &Value<'_>, real: &Value<'_>) -> Li
 fn width_in_scripts(request: &Request) -> Option<usize> {
     let sent = |command: &str| request.queued.iter().filter(|queued| name(queued) == command).count() as u64;
     let called = request.calls.iter().filter(|(command, count)| **count > sent(command));
-    called.filter_map(|(command, _)| entry_width(&command.split('|').map(str::as_bytes).collect::<Vec<_>>())).min()
+    called.filter_map(|(command, _)| entry_width(&command.split('|').map(Data::from).collect::<Vec<_>>())).min()
 }
 
 /// The value as a text that shows no order at all.
 fn contents(value: &Value<'_>) -> String {
     match value {
         Value::Many(b'*', elements) => set(elements.iter().map(contents)),
-        _ => value.describe(),
+        _ => text(value),
     }
 }
 
@@ -78,7 +81,7 @@ fn contents(value: &Value<'_>) -> String {
 /// own elements in front of the entries, so they can start anywhere.
 fn is_permutation(one: &Value<'_>, other: &Value<'_>, width: usize) -> bool {
     let (Value::Many(b'*', one), Value::Many(b'*', other)) = (one, other) else {
-        return one.describe() == other.describe();
+        return text(one) == text(other);
     };
     let agree = |start| {
         let mut pairs = sorted(one, start, width).into_iter().zip(sorted(other, start, width));
@@ -114,9 +117,9 @@ mod tests {
     fn likeness(commands: &[&str], calls: &[&str], simulated: &str, real: &str) -> Likeness {
         let (bytes, queued) = if let [command] = commands { (*command, &[][..]) } else { ("EXEC", commands) };
         let request = Request {
-            queued: queued.iter().map(|command| command.as_bytes().into()).collect(),
+            queued: queued.iter().map(|command| format!("{command}\r\n").into()).collect(),
             calls: calls.iter().map(|command| (command.to_string(), 1)).collect(),
-            ..Request::new(bytes.into(), Expect::Reply)
+            ..Request::new(format!("{bytes}\r\n").into(), Expect::Reply)
         };
         let [simulated, real] = [simulated, real].map(|text| parse(&mut text.split(' ')).unwrap());
         compare(&request, &simulated, &real)

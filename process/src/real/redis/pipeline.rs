@@ -2,10 +2,10 @@
 
 use std::collections::VecDeque;
 
+use overtake_host::framing::redis::words;
 use overtake_sim::stores::Call;
 use overtake_sim::stores::redis::{Ask, Command};
 
-use super::words;
 use crate::real::Result;
 use crate::real::calls::{Served, address};
 use crate::real::client::{Client, Connection};
@@ -19,7 +19,7 @@ impl Served {
         } else {
             let (first, steps) = (first_command(&self.call), steps_of(commands));
             let is_rival = |(call, is_begun): &&(Call, bool)| !is_begun && is_alike(call, &self.call);
-            let fits = |request: &[u8]| words(request).into_iter().map(masked).eq(first.iter().cloned());
+            let fits = |request: &[u8]| words(request).iter().map(|word| masked(word)).eq(first.iter().cloned());
             let mut connection = self.choose(client, self.older.iter().filter(is_rival).count(), fits);
             connection.iter_mut().for_each(|it| it.call = Some((self.call.clone(), steps.clone())));
             connection

@@ -9,6 +9,7 @@ use std::path::Path;
 use std::process::Command;
 use std::time::Duration;
 
+use overtake_host::framing::zookeeper::{self as framing, EVENT_XID, Reader, Session, Stat, framed, op, opcode, xid};
 use overtake_sim::stores::server::Endpoint;
 use overtake_sim::world::View;
 
@@ -26,144 +27,58 @@ const JAVA_OPTIONS: &str = "-XX:TieredStopAtLevel=1 -XX:-UsePerfData -Dznode.con
 const SETTINGS: &str = "clientPortAddress=127.0.0.1\nadmin.enableServer=false\nmaxClientCnxns=0\nforceSync=no\n\
                         preAllocSize=64\nminSessionTimeout=86400000\nmaxSessionTimeout=86400000\n";
 
-/// The xid of a watch event. Lower ones are those of pings and the like.
-const EVENT: i32 = -1;
-
-mod op {
-    pub const CREATE: i32 = 1;
-    pub const DELETE: i32 = 2;
-    pub const EXISTS: i32 = 3;
-    pub const GET_DATA: i32 = 4;
-    pub const SET_DATA: i32 = 5;
-    pub const GET_CHILDREN: i32 = 8;
-    pub const SYNC: i32 = 9;
-    pub const GET_CHILDREN2: i32 = 12;
-    pub const MULTI: i32 = 14;
-    pub const CREATE2: i32 = 15;
-    pub const CREATE_CONTAINER: i32 = 19;
-    pub const CREATE_TTL: i32 = 21;
-    pub const CLOSE_SESSION: i32 = -11;
-    pub const ERROR: i32 = -1;
-}
-
 pub struct ZooKeeper;
 
-/// Reads the fields of a frame. Those beyond its end are zero.
-struct Reader<'a>(&'a [u8]);
-
-impl<'a> Reader<'a> {
-    /// Starts after the length and so many further bytes.
-    fn at(frame: &'a [u8], offset: usize) -> Self {
-        Self(frame.get(4 + offset..).unwrap_or_default())
-    }
-
-    /// Starts after the xid, the zxid and the error code of a reply.
-    fn body(reply: &'a [u8]) -> Self {
-        Self::at(reply, 16)
-    }
-
-    fn take<const N: usize>(&mut self) -> [u8; N] {
-        self.0.split_off(..N.min(self.0.len())).and_then(|bytes| bytes.try_into().ok()).unwrap_or([0; N])
-    }
-
-    fn int(&mut self) -> i32 {
-        i32::from_be_bytes(self.take())
-    }
-
-    fn buffer(&mut self) -> &'a [u8] {
-        let len = usize::try_from(self.int()).unwrap_or(0);
-        self.0.split_off(..len).unwrap_or_default()
-    }
-
-    /// The names of children, without the server's own node.
-    fn names(&mut self) -> Vec<&'a [u8]> {
-        (0..self.int()).map(|_| self.buffer()).filter(|name| *name != b"zookeeper").collect()
-    }
-
-    /// The version, and whether the node is ephemeral. A reply has the number of children where it matters.
-    fn stat(&mut self) -> String {
-        let (_zxids_and_times, version, _other_versions) = (self.take::<32>(), self.int(), self.take::<8>());
-        let (owner, _sizes_and_zxid) = (self.take::<8>(), self.take::<16>());
-        describe_stat(version, owner != [0; 8])
-    }
-
-    fn result(&mut self, op: i32) -> String {
-        match op {
-            op::CREATE | op::SYNC => masked(self.buffer()),
-            op::CREATE2 | op::CREATE_CONTAINER | op::CREATE_TTL => format!("{} {}", masked(self.buffer()), self.stat()),
-            op::EXISTS | op::SET_DATA => self.stat(),
-            op::GET_DATA => format!("{} {}", quoted(self.buffer()), self.stat()),
-            op::GET_CHILDREN | op::GET_CHILDREN2 => set(self.names().into_iter().map(masked)),
-            op::ERROR => format!("the error {}", self.int()),
-            op::MULTI => list(std::iter::from_fn(|| {
-                let (op, [is_done], _error) = (self.int(), self.take(), self.int());
-                let result = (is_done == 0 && op != 0).then(|| self.result(op))?;
-                // Whether a creation has a stat depends on the version.
-                Some(result.split(" (version").next().filter(|_| op != op::SET_DATA).unwrap_or(&result).to_owned())
-            })),
-            _ => "done".into(),
-        }
-    }
+/// The names of children, without the server's own node.
+fn names<'a>(body: &mut Reader<'a>) -> Vec<&'a [u8]> {
+    (0..body.int()).map(|_| body.buffer()).filter(|name| *name != b"zookeeper").collect()
 }
 
-fn describe_stat(version: i32, is_ephemeral: bool) -> String {
+/// The number of children is left out, because a reply lists them where it matters.
+fn describe_stat(Stat { version, is_ephemeral }: Stat) -> String {
     format!("(version {version}{})", if is_ephemeral { ", ephemeral" } else { "" })
 }
 
-/// A handshake has its protocol version there, which is 0.
-fn xid(frame: &[u8]) -> i32 {
-    Reader::at(frame, 0).int()
-}
-
-fn opcode(request: &[u8]) -> i32 {
-    Reader::at(request, 4).int()
-}
-
-fn with_len(bytes: &[u8]) -> Vec<u8> {
-    [&(bytes.len() as i32).to_be_bytes(), bytes].concat()
+fn describe_result(body: &mut Reader<'_>, op: i32) -> String {
+    match op {
+        op::CREATE | op::SYNC => masked(body.buffer()),
+        op::CREATE_2 | op::CREATE_CONTAINER | op::CREATE_TTL => {
+            format!("{} {}", masked(body.buffer()), describe_stat(body.stat()))
+        }
+        op::EXISTS | op::SET_DATA => describe_stat(body.stat()),
+        op::GET_DATA => format!("{} {}", quoted(body.buffer()), describe_stat(body.stat())),
+        op::GET_CHILDREN | op::GET_CHILDREN_2 => set(names(body).into_iter().map(masked)),
+        op::ERROR => format!("the error {}", body.int()),
+        op::MULTI => list(std::iter::from_fn(|| {
+            let op = body.member()?;
+            let result = describe_result(body, op);
+            // Whether a creation has a stat depends on the version.
+            Some(result.split(" (version").next().filter(|_| op != op::SET_DATA).unwrap_or(&result).to_owned())
+        })),
+        _ => "done".into(),
+    }
 }
 
 fn ask(admin: &mut Link, op: i32, body: &[&[u8]]) -> Result<Vec<u8>> {
-    admin.ask(&with_len(&[&1_i32.to_be_bytes()[..], &op.to_be_bytes(), &body.concat()].concat()))
+    admin.ask(&framing::request(1, op, &body.concat()))
 }
 
 /// Whether a request after the handshake only reads.
-pub fn is_read(request: &Request) -> bool {
-    [op::EXISTS, op::GET_DATA, op::GET_CHILDREN, op::GET_CHILDREN2].contains(&opcode(&request.bytes))
+fn is_read(request: &Request) -> bool {
+    [op::EXISTS, op::GET_DATA, op::GET_CHILDREN, op::GET_CHILDREN_2].contains(&opcode(&request.bytes))
 }
 
-/// The id and the password of a session.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Session([u8; 8], [u8; 16]);
+/// Moves a session to a new connection, so that the server closes its old one. Returns whether it is alive.
+fn attach(session: &Session, link: &mut Link) -> Result<bool> {
+    Ok(link.ask_all(&session.handshake())?.pop().as_deref().and_then(Session::granted).is_some())
+}
 
-impl Session {
-    fn read(mut reader: Reader<'_>) -> Option<Self> {
-        Some(Self(reader.take(), reader.buffer().try_into().ok()?)).filter(|session| session.0 != [0; 8])
+/// Ends a session, if it is alive, over a new connection.
+fn close(session: &Session, mut link: Link) -> Result<()> {
+    if attach(session, &mut link)? {
+        ask(&mut link, op::CLOSE_SESSION, &[])?;
     }
-
-    /// The session that the reply to a handshake grants.
-    pub fn granted(reply: &[u8]) -> Option<Self> {
-        Self::read(Reader::at(reply, 8))
-    }
-
-    /// The session that a handshake wants to resume.
-    pub fn wanted(request: &[u8]) -> Option<Self> {
-        Self::read(Reader::at(request, 16))
-    }
-
-    /// Moves the session to a new connection, so that the server closes its old one. Returns whether it is alive.
-    pub fn attach(&self, link: &mut Link) -> Result<bool> {
-        let handshake = [&[0; 12][..], &i32::MAX.to_be_bytes(), &self.0, &with_len(&self.1), &[0]].concat();
-        Ok(link.ask_all(&with_len(&handshake))?.pop().as_deref().and_then(Self::granted).is_some())
-    }
-
-    /// Ends the session, if it is alive, over a new connection.
-    pub fn close(&self, mut link: Link) -> Result<()> {
-        if self.attach(&mut link)? {
-            ask(&mut link, op::CLOSE_SESSION, &[])?;
-        }
-        Ok(())
-    }
+    Ok(())
 }
 
 fn entry(path: &[u8], value: String) -> Entry {
@@ -180,11 +95,11 @@ impl Protocol for ZooKeeper {
     }
 
     fn request_len(&self, bytes: &[u8]) -> Option<usize> {
-        Some(4 + u32::from_be_bytes(*bytes.first_chunk()?) as usize).filter(|len| *len <= bytes.len())
+        framing::request_len(bytes)
     }
 
     fn reply_len(&self, bytes: &[u8]) -> Option<usize> {
-        self.request_len(bytes)
+        framing::reply_len(bytes)
     }
 
     fn expect(&self, _: &[u8]) -> Expect {
@@ -192,7 +107,7 @@ impl Protocol for ZooKeeper {
     }
 
     fn is_aside(&self, request: &[u8], is_first: bool) -> bool {
-        !is_first && (xid(request) < EVENT || Reader::at(request, 8).buffer() == b"/zookeeper/config")
+        !is_first && (xid(request) < EVENT_XID || framing::path(request) == b"/zookeeper/config")
     }
 
     fn answers(&self, request: &Request, reply: &[u8]) -> bool {
@@ -200,15 +115,15 @@ impl Protocol for ZooKeeper {
     }
 
     fn is_pushed(&self, reply: &[u8]) -> bool {
-        xid(reply) == EVENT
+        xid(reply) == EVENT_XID
     }
 
     fn lane(&self, reply: &[u8]) -> i32 {
-        xid(reply).min(EVENT)
+        xid(reply).min(EVENT_XID)
     }
 
     fn describe(&self, request: Option<&Request>, reply: &[u8]) -> String {
-        let (error, mut body) = (Reader::at(reply, 12).int(), Reader::body(reply));
+        let (error, mut body) = (framing::error_code(reply), Reader::body(reply));
         match request {
             _ if self.is_pushed(reply) => {
                 let (kind, _state, path) = (body.int(), body.int(), body.buffer());
@@ -219,16 +134,14 @@ impl Protocol for ZooKeeper {
             Some(request) if request.is_first => "the session has expired".into(),
             Some(request) if request.is_aside => "something about the connection".into(),
             // Some versions also report the failure of a multi in the header.
-            Some(request) if error == 0 || !body.0.is_empty() => body.result(opcode(&request.bytes)),
+            Some(request) if error == 0 || !body.is_empty() => describe_result(&mut body, opcode(&request.bytes)),
             Some(_) => format!("the error {error}"),
         }
     }
 
     fn disguise(&self, request: &Request, mut reply: Vec<u8>, _: u16) -> Vec<u8> {
-        if request.is_first && Session::granted(&reply).is_some() {
-            // The bounds of a server with the usual ticks of 2 s.
-            let timeout = Reader::at(&request.bytes, 12).int().clamp(4_000, 40_000);
-            reply[8..12].copy_from_slice(&timeout.to_be_bytes());
+        if request.is_first {
+            framing::renegotiate_timeout(&request.bytes, &mut reply);
         }
         reply
     }
@@ -260,7 +173,7 @@ impl Protocol for ZooKeeper {
         stream.set_read_timeout(Some(Duration::from_secs(1)))?;
         let _ = stream.write_all(b"srvr").and_then(|()| stream.read_to_string(&mut status));
         let Some(version) = status.strip_prefix("Zookeeper version: ") else { return Ok(None) };
-        Session::default().attach(admin)?;
+        attach(&Session::default(), admin)?;
         Ok(version.split(['-', ',']).next().map(String::from))
     }
 
@@ -268,7 +181,8 @@ impl Protocol for ZooKeeper {
         let nodes = view.zookeeper().nodes().filter(|(path, _)| path.full() != "/");
         let entries = nodes.map(|(path, stat)| {
             let data = view.zookeeper().data(path).flatten().map(|data| data.to_bytes()).unwrap_or_default();
-            entry(&path.to_bytes(), format!("{} {}", quoted(&data), describe_stat(stat.version, stat.owner.is_some())))
+            let stat = Stat { version: stat.version, is_ephemeral: stat.owner.is_some() };
+            entry(&path.to_bytes(), format!("{} {}", quoted(&data), describe_stat(stat)))
         });
         entries.collect()
     }
@@ -276,10 +190,10 @@ impl Protocol for ZooKeeper {
     fn real_data(&self, admin: &mut Link) -> Result<Vec<Entry>> {
         let (mut entries, mut parents) = (Vec::new(), vec![b"/".to_vec()]);
         while let Some(parent) = parents.pop() {
-            for name in Reader::body(&ask(admin, op::GET_CHILDREN, &[&with_len(&parent), &[0]])?).names() {
+            for name in names(&mut Reader::body(&ask(admin, op::GET_CHILDREN, &[&framed(&parent), &[0]])?)) {
                 let path = [parent.strip_suffix(b"/").unwrap_or(&parent), b"/", name].concat();
-                let reply = ask(admin, op::GET_DATA, &[&with_len(&path), &[0]])?;
-                entries.push(entry(&path, Reader::body(&reply).result(op::GET_DATA)));
+                let reply = ask(admin, op::GET_DATA, &[&framed(&path), &[0]])?;
+                entries.push(entry(&path, describe_result(&mut Reader::body(&reply), op::GET_DATA)));
                 parents.push(path);
             }
         }
@@ -288,6 +202,6 @@ impl Protocol for ZooKeeper {
 
     fn remove(&self, admin: &mut Link, entry: &Entry, _: bool) -> Result<()> {
         const ANY_VERSION: i32 = -1;
-        ask(admin, op::DELETE, &[&with_len(&entry.handle[0]), &ANY_VERSION.to_be_bytes()]).map(drop)
+        ask(admin, op::DELETE, &[&framed(&entry.handle[0]), &ANY_VERSION.to_be_bytes()]).map(drop)
     }
 }

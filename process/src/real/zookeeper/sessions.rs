@@ -1,8 +1,9 @@
 //! The real ZooKeeper sessions, which the gate ends behind their clients' backs.
 
+use overtake_host::framing::zookeeper::Session;
 use overtake_sim::names::OwnerId;
 
-use super::Session;
+use super::{attach, close};
 use crate::real::Result;
 use crate::real::link::Link;
 use crate::real::protocol::Address;
@@ -34,7 +35,7 @@ impl Sessions {
     /// Takes a session from its client, and leaves its nodes.
     pub fn expire(&mut self, session: OwnerId, servers: &mut Servers) -> Result<()> {
         for known in self.0.iter_mut().filter(|known| known.simulated == Some(session)) {
-            known.real.attach(known.seized.insert(servers.at(Address::ZOOKEEPER).link()))?;
+            attach(&known.real, known.seized.insert(servers.at(Address::ZOOKEEPER).link()))?;
         }
         Ok(())
     }
@@ -54,7 +55,7 @@ impl Sessions {
 
     fn close(&mut self, is_meant: impl Fn(&Known) -> bool, servers: &mut Servers) -> Result<bool> {
         let ended: Vec<_> = self.0.extract_if(.., |known| is_meant(known)).collect();
-        ended.iter().try_for_each(|known| known.real.close(servers.at(Address::ZOOKEEPER).link()))?;
+        ended.iter().try_for_each(|known| close(&known.real, servers.at(Address::ZOOKEEPER).link()))?;
         Ok(!ended.is_empty())
     }
 }
