@@ -1,12 +1,11 @@
 //! Finds the held requests that a step applies, and forwards them.
 
 use overtake_sim::stores::Call;
-use overtake_sim::stores::redis::Ask;
 use overtake_sim::world::{ClientView, Flight, Step};
 
 use super::Result;
 use super::client::{Client, Connection, State};
-use super::protocol::{Address, Kind};
+use super::kind::Address;
 use super::server::Servers;
 
 /// In a step, the numbers of late calls start here.
@@ -21,15 +20,6 @@ pub struct Served {
     pub is_finished: bool,
     /// The client's older calls that have no answer yet, and whether each has begun.
     pub older: Vec<(Call, bool)>,
-}
-
-pub fn address(call: &Call) -> Address {
-    match call {
-        Call::Redis(request) => Address { kind: Kind::Redis, index: request.server },
-        Call::HashTable(request) => Address { kind: Kind::Memcached, index: request.node().0 },
-        Call::Documents(_) => Address { kind: Kind::MongoDb, index: 0 },
-        Call::Queues(_) | Call::Search(_) => unreachable!("a process cannot reach this store"),
-    }
 }
 
 impl Served {
@@ -47,24 +37,21 @@ impl Served {
         Self { call, is_late, is_begun, is_finished, older }
     }
 
-    /// Redis can be given a pipeline in parts. Another server gets a request whole, in the last step of its first call.
     pub fn forward(&self, client: &mut Client, servers: &mut Servers) -> Result<()> {
-        let server = address(&self.call);
-        let Call::Redis(request) = &self.call else {
-            let rank = self.older.iter().filter(|(call, _)| address(call) == server).count();
-            let Some(connection) = self.choose(client, rank, |_| true).filter(|_| self.is_finished) else {
-                return Ok(());
-            };
-            let link = &mut connection.link;
-            connection.is_in_batch = link.next_call().is_some_and(|request| link.protocol().is_batch(&request.bytes));
-            return link.forward_call();
+        let address = Address::of(&self.call);
+        address.kind.forward(self, client, servers.at(address))
+    }
+
+    /// Forwards a request whole, in the last step of its first call.
+    pub fn forward_whole(&self, client: &mut Client) -> Result<()> {
+        let server = Address::of(&self.call);
+        let rank = self.older.iter().filter(|(call, _)| Address::of(call) == server).count();
+        let Some(connection) = self.choose(client, rank, |_| true).filter(|_| self.is_finished) else {
+            return Ok(());
         };
-        match &request.ask {
-            Ask::Commands(commands) => self.forward_commands(commands, client)?,
-            Ask::Close { .. } => client.disconnect(|kind| kind == Kind::Redis),
-            Ask::Message => {}
-        }
-        servers.at(server).settle()
+        let link = &mut connection.link;
+        connection.is_in_batch = link.next_call().is_some_and(|request| link.kind().is_batch(&request.bytes));
+        link.forward_call()
     }
 
     /// Calls are in the order in which their requests were sent, so the one with this rank belongs to the step.
@@ -74,7 +61,7 @@ impl Served {
         rank: usize,
         fits: impl Fn(&[u8]) -> bool,
     ) -> Option<&'a mut Connection> {
-        let candidates = client.connections.iter_mut().filter(|it| it.link.address == address(&self.call));
+        let candidates = client.connections.iter_mut().filter(|it| it.link.address == Address::of(&self.call));
         let mut candidates: Vec<_> = candidates
             .filter_map(|connection| {
                 let order = connection.link.next_call().filter(|request| fits(&request.bytes))?.order;
@@ -95,6 +82,6 @@ impl Served {
 pub fn is_half_applied(client: &Client, simulated: &ClientView<'_>) -> bool {
     let calls = (0..simulated.flights().len()).filter_map(|at| simulated.call(at));
     let late = simulated.late_calls().iter().map(|late| (late.call.clone(), late.progress.clone()));
-    calls.chain(late).any(|(call, progress)| progress.is_some() && address(&call).kind != Kind::Redis)
+    calls.chain(late).any(|(call, progress)| progress.is_some() && !Address::of(&call).kind.takes_calls_in_parts())
         || client.connections.iter().any(|connection| connection.is_in_batch)
 }

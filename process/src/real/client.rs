@@ -2,13 +2,13 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
-use overtake_host::framing::zookeeper::Session;
 use overtake_platform::Refusal;
 use overtake_sim::stores::Call;
 
 use super::data::{list, masked};
+use super::kind::RealKind;
 use super::link::{Link, Reply};
-use super::protocol::{Address, Kind, Likeness};
+use super::protocol::Likeness;
 use super::server::Servers;
 use super::zookeeper::sessions::Sessions;
 use super::{Result, Stop};
@@ -39,7 +39,7 @@ pub enum State {
 pub struct Connection {
     pub link: Link,
     pub state: State,
-    /// The call that Redis has begun, and how many commands each of its further steps takes.
+    /// The call that is forwarded in parts, and how many requests each of its further steps takes.
     pub call: Option<(Call, VecDeque<usize>)>,
     /// A batch was forwarded, and its reply has not been delivered.
     pub is_in_batch: bool,
@@ -79,7 +79,7 @@ impl Client {
     }
 
     /// Lets the servers of this kind see the end of the connections on which nothing more can arrive.
-    pub fn disconnect(&mut self, is_meant: impl Fn(Kind) -> bool) {
+    pub fn disconnect(&mut self, is_meant: impl Fn(&dyn RealKind) -> bool) {
         let is_over = |it: &Connection| !matches!(it.state, State::Open(_)) && it.link.next_call().is_none();
         self.connections.retain(|it| !is_meant(it.link.address.kind) || !is_over(it));
     }
@@ -107,9 +107,8 @@ impl Client {
         if let Rest::Exited(_) = reaction.rest {
             self.end(State::Closed);
         }
-        // Redis hears of a closed connection in a step of its own, if that matters.
         let opens = reaction.events.iter().any(|event| matches!(event, Event::Open(..)));
-        self.disconnect(|kind| kind != Kind::Redis || opens);
+        self.disconnect(|kind| !kind.closes_in_a_step() || opens);
         Ok(())
     }
 
@@ -117,34 +116,30 @@ impl Client {
     fn receive_like(&mut self, id: ConnectionId, mut recorded: &[u8], stage: &mut Stage) -> Result<Vec<u8>> {
         let name = self.name.clone();
         let connection = self.open(id).expect("both processes have opened the same connections");
-        let (protocol, mut bytes) = (connection.link.protocol(), Vec::new());
+        let (kind, mut bytes) = (connection.link.kind(), Vec::new());
         connection.is_in_batch = false;
-        let handshake = connection.link.held.front().filter(|it| it.is_first);
-        let handshake = handshake.filter(|_| connection.link.address == Address::ZOOKEEPER);
-        if let Some(session) = handshake.and_then(|request| Session::wanted(&request.bytes))
-            && stage.sessions.end_if_expired(&session, &mut stage.servers)?
-        {
+        if stage.sessions.end_if_expired(&connection.link, &mut stage.servers)? {
             stage.deviation = Some("a real client cannot be told of an expiry before the session's nodes are gone");
         }
-        while let Some(simulated) = protocol.reply_len(recorded).and_then(|len| recorded.split_off(..len)) {
+        while let Some(simulated) = kind.reply_len(recorded).and_then(|len| recorded.split_off(..len)) {
             let server = stage.servers.at(connection.link.address);
-            if !protocol.is_pushed(simulated) && connection.link.is_blocked()? {
+            if !kind.is_pushed(simulated) && connection.link.is_blocked()? {
                 server.time_out()?;
             }
             let reply = connection.link.take_like(simulated)?;
             let request = reply.as_ref().and_then(|reply| reply.request.as_ref());
             let real = match &reply {
-                Some(reply) => protocol.describe(request, &reply.bytes),
+                Some(reply) => kind.describe(request, &reply.bytes),
                 None if connection.link.is_closed() => "the end of the connection".into(),
                 None => "nothing".into(),
             };
             let what = format!("the reply of {} to {name}", server.title);
-            match request.zip(reply.as_ref()).map(|(request, real)| protocol.compare(request, simulated, &real.bytes)) {
+            match request.zip(reply.as_ref()).map(|(request, real)| kind.compare(request, simulated, &real.bytes)) {
                 Some(Likeness::Same) => {}
                 Some(Likeness::Undecidable(why)) => {
                     return Err(Stop::Unforceable(format!("{why}, and {what} differs")));
                 }
-                _ => Stop::unless_equal(what, protocol.describe(request, simulated), real)?,
+                _ => Stop::unless_equal(what, kind.describe(request, simulated), real)?,
             }
             bytes.extend(reply.into_iter().flat_map(|reply| connection.pass(reply, &mut stage.sessions)));
         }
@@ -238,10 +233,8 @@ impl Connection {
     /// The bytes with which a real reply reaches the client.
     fn pass(&self, Reply { bytes, request }: Reply, sessions: &mut Sessions) -> Vec<u8> {
         let Some(request) = request else { return bytes };
-        if request.is_first && self.link.address == Address::ZOOKEEPER {
-            Session::granted(&bytes).into_iter().for_each(|session| sessions.note(session));
-        }
-        self.link.protocol().disguise(&request, bytes, self.port)
+        sessions.note(&self.link, &request, &bytes);
+        self.link.kind().disguise(&request, bytes, self.port)
     }
 }
 

@@ -69,6 +69,10 @@ pub fn masked(bytes: &[u8]) -> String {
     text
 }
 
+pub fn number(digits: &[u8]) -> Option<i64> {
+    str::from_utf8(digits).ok()?.parse().ok()
+}
+
 pub fn quoted(bytes: &[u8]) -> String {
     format!("\"{}\"", masked(bytes))
 }

@@ -2,16 +2,15 @@
 
 use overtake_platform::Refusal;
 use overtake_sim::names::slot_of;
-use overtake_sim::stores::{Inner, dht, redis};
 use overtake_sim::world::{Action, ClientView, Detail, ServerData, Step, StepKind, View};
 
 use super::calls::{self, Served};
 use super::client::{Client, Stage, State};
-use super::protocol::Address;
+use super::kind::{Address, KINDS};
 use super::server::Servers;
 use super::tape::Recording;
 use super::zookeeper::sessions::Sessions;
-use super::{Place, Result, Run, Stop, zookeeper};
+use super::{Place, REPLICAS, Result, Run, Stop, zookeeper};
 use crate::Role;
 use crate::instance::Launch;
 use crate::turn::{Reaction, Rest};
@@ -35,12 +34,13 @@ struct Gate<'a> {
 pub fn force(recording: &Recording, run: &Run<'_>, titles: &mut Vec<String>) -> std::result::Result<(), (Place, Stop)> {
     let states = std::iter::once(run.world.initial()).chain(run.steps.iter().map(|(.., state)| *state));
     let views: Vec<_> = states.map(|state| run.world.view(state)).collect();
+    let addresses = Address::all(&views[0]).map_err(|stop| (Place::Start, stop))?;
     for (at, (step, detail, _)) in run.steps.iter().enumerate() {
         if let Some(why) = obstacle(*step, detail, &views[at]) {
             return Err((Place::Step(at), Stop::Unforceable(why.into())));
         }
     }
-    let servers = Servers::start(&views[0]).map_err(|stop| (Place::Start, stop))?;
+    let servers = Servers::start(addresses).map_err(|stop| (Place::Start, stop))?;
     *titles = servers.titles();
     let mut gate = Gate {
         recording,
@@ -79,16 +79,16 @@ fn is_opening(step: Step, detail: &Detail) -> bool {
 
 /// Why no real server can be made to take this step.
 fn obstacle(step: Step, detail: &Detail, before: &View<'_>) -> Option<&'static str> {
-    const REPLICAS: &str = "replication, elections and failovers happen inside the servers";
     match &detail.action {
         Action::Store(_) if step.is_of_clock() => None,
-        Action::Store(_) => match before.stores().inner()[usize::from(step.arg)] {
-            Inner::Redis(_, redis::Inner::Expires(..) | redis::Inner::Lapses(..))
-            | Inner::HashTable(dht::Inner::Expires(..) | dht::Inner::IsEvicted(..)) => None,
-            Inner::Redis(_, redis::Inner::Idles(..)) => Some("a real server ages pending entries only with its clock"),
-            Inner::Redis(..) => Some(REPLICAS),
-            _ => Some("losses of nodes, restarts and failovers happen inside the servers"),
-        },
+        Action::Store(_) => {
+            let inner = &before.stores().inner()[usize::from(step.arg)];
+            if KINDS.iter().any(|kind| kind.is_removal(inner)) {
+                return None;
+            }
+            let own = KINDS.iter().find_map(|kind| kind.obstacle(inner));
+            own.or(Some("losses of nodes, restarts and failovers happen inside the servers"))
+        }
         Action::Elect { .. } => Some("elections and restarts happen inside the servers"),
         Action::Request { server: 1.., .. }
         | Action::Accept { follower: 1.., .. }
@@ -160,7 +160,7 @@ impl Gate<'_> {
                     *deviation = Some("a real server cannot be stopped inside a request");
                 }
             }
-            Action::Request { .. } => zookeeper::calls::forward_to_zookeeper(&mut self.clients[slot].0)?,
+            Action::Request { .. } => zookeeper::calls::forward(&mut self.clients[slot].0)?,
             Action::Accept { .. } => {
                 let (session, _) = before.ensemble().adrift[usize::from(step.arg)];
                 zookeeper::calls::forward_adrift(&mut self.clients[slot_of(session)].0)?;
@@ -182,9 +182,8 @@ impl Gate<'_> {
             self.flush_polls(after)?;
         }
         // What is due stays until the step in which it expires.
-        let deadlines = after.stores().redis.iter().flat_map(|it| it.items()).filter_map(|(.., item)| item.deadline);
-        let deadlines = deadlines.map(|deadline| u64::try_from(deadline - ServerData::START).unwrap_or(0));
-        self.stage.servers.set_time(deadlines.fold(millis(after), u64::min))
+        let deadline = self.stage.servers.next_deadline(after);
+        self.stage.servers.set_time(deadline.unwrap_or(u64::MAX).min(millis(after)))
     }
 
     /// Gives the clients the turns that they have between two states, in the order of time.
@@ -224,7 +223,7 @@ impl Gate<'_> {
     fn flush_polls(&mut self, view: &View<'_>) -> Result<()> {
         for ((client, _), simulated) in self.clients.iter_mut().zip(view.clients()) {
             if simulated.flights().is_empty() {
-                let to_stores = client.connections.iter_mut().filter(|it| it.link.address != Address::ZOOKEEPER);
+                let to_stores = client.connections.iter_mut().filter(|it| it.link.address != zookeeper::ADDRESS);
                 let mut open = to_stores.filter(|it| matches!(it.state, State::Open(_)));
                 open.try_for_each(|connection| connection.link.forward(usize::MAX))?;
             }

@@ -5,7 +5,8 @@ use std::io::{ErrorKind, Read, Write};
 use std::net::{Ipv4Addr, TcpStream};
 use std::time::Duration;
 
-use super::protocol::{Address, Expect, Protocol, Request};
+use super::kind::{Address, RealKind};
+use super::protocol::{Expect, Request};
 use super::{Result, Stop};
 
 /// How long a real server may take to send what it owes.
@@ -58,18 +59,18 @@ impl Link {
         }
     }
 
-    pub fn protocol(&self) -> &'static dyn Protocol {
-        self.address.kind.protocol()
+    pub fn kind(&self) -> &'static dyn RealKind {
+        self.address.kind
     }
 
     /// Takes bytes from the client, and returns how many requests they complete. `order` tells when they came.
     pub fn hold(&mut self, bytes: &[u8], order: usize) -> usize {
-        let (protocol, before) = (self.protocol(), self.held.len());
+        let (kind, before) = (self.kind(), self.held.len());
         self.partial_request.extend(bytes);
-        while let Some(len) = protocol.request_len(&self.partial_request) {
+        while let Some(len) = kind.request_len(&self.partial_request) {
             let bytes: Vec<_> = self.partial_request.drain(..len).collect();
             let is_first = !std::mem::replace(&mut self.has_requests, true);
-            let (expect, is_aside) = (protocol.expect(&bytes), protocol.is_aside(&bytes, is_first));
+            let (expect, is_aside) = (kind.expect(&bytes), kind.is_aside(&bytes, is_first));
             self.held.push_back(Request { is_first, is_aside, order, ..Request::new(bytes, expect) });
         }
         self.held.len() - before
@@ -88,7 +89,7 @@ impl Link {
     /// Sends so many held requests, and waits until the server has applied those that cannot block.
     pub fn forward(&mut self, count: usize) -> Result<()> {
         for request in self.held.drain(..count.min(self.held.len())).collect::<Vec<_>>() {
-            let fence = self.protocol().fence().filter(|_| request.expect == Expect::Nothing);
+            let fence = self.kind().fence().filter(|_| request.expect == Expect::Nothing);
             let fence = fence.map(|bytes| Request { bytes, expect: Expect::Reply, ..request.clone() });
             self.send(request, false)?;
             fence.into_iter().try_for_each(|fence| self.send(fence, true))?;
@@ -96,7 +97,7 @@ impl Link {
                 if !self.receive(true)? && !self.is_closed {
                     let real = format!("none within {} s", PATIENCE.as_secs());
                     return Stop::unless_equal(
-                        format!("the reply of {}", self.protocol().name()),
+                        format!("the reply of {}", self.kind().simulated().title),
                         "a reply".into(),
                         real,
                     );
@@ -108,16 +109,16 @@ impl Link {
 
     /// The server's counts of commands, if the request may run a script.
     fn count_calls(&mut self, request: &Request) -> Result<BTreeMap<String, u64>> {
-        let (protocol, address, port) = (self.protocol(), self.address, self.port);
-        if !protocol.may_run_script(&request.bytes) {
+        let (kind, address, port) = (self.kind(), self.address, self.port);
+        if !kind.may_run_script(&request.bytes) {
             return Ok(BTreeMap::new());
         }
-        protocol.count_calls(self.observer.get_or_insert_with(|| Box::new(Self::new(address, port))))
+        kind.count_calls(self.observer.get_or_insert_with(|| Box::new(Self::new(address, port))))
     }
 
     /// Adds to a request what the server has run for it.
     fn complete(&mut self, mut request: Request, reply: &[u8]) -> Result<Request> {
-        self.protocol().enqueue(&mut self.queue, &mut request, reply);
+        self.kind().enqueue(&mut self.queue, &mut request, reply);
         let mut calls = self.count_calls(&request)?;
         for (command, count) in &mut calls {
             *count = count.saturating_sub(request.calls.get(command).copied().unwrap_or(0));
@@ -161,10 +162,10 @@ impl Link {
                 return Ok(false);
             }
         }
-        let protocol = self.protocol();
-        while let Some(len) = protocol.reply_len(&self.partial_reply) {
+        let kind = self.kind();
+        while let Some(len) = kind.reply_len(&self.partial_reply) {
             let bytes: Vec<_> = self.partial_reply.drain(..len).collect();
-            let answered = self.asked.iter().position(|(request, _)| protocol.answers(request, &bytes));
+            let answered = self.asked.iter().position(|(request, _)| kind.answers(request, &bytes));
             match answered.and_then(|at| self.asked.remove(at)) {
                 Some((_, true)) => {}
                 asked => {
@@ -189,13 +190,13 @@ impl Link {
     /// Takes the real counterpart of a simulated reply. Its request is forwarded now if no step has done that, as for a
     /// handshake or a poll while time passes.
     pub fn take_like(&mut self, simulated: &[u8]) -> Result<Option<Reply>> {
-        let protocol = self.protocol();
+        let kind = self.kind();
         loop {
-            let in_lane = |reply: &Reply| protocol.lane(&reply.bytes) == protocol.lane(simulated);
+            let in_lane = |reply: &Reply| kind.lane(&reply.bytes) == kind.lane(simulated);
             if let Some(at) = self.replies.iter().position(in_lane) {
                 return Ok(self.replies.remove(at));
             }
-            if !self.held.is_empty() && self.asked.is_empty() && !protocol.is_pushed(simulated) {
+            if !self.held.is_empty() && self.asked.is_empty() && !kind.is_pushed(simulated) {
                 self.forward(1)?;
             } else if !self.receive(true)? {
                 return Ok(None);
@@ -218,6 +219,6 @@ impl Link {
 
     pub fn ask(&mut self, request: &[u8]) -> Result<Vec<u8>> {
         let reply = self.ask_all(request)?.pop();
-        reply.ok_or_else(|| Stop::server_failed(format!("{} has closed the connection", self.protocol().name())))
+        reply.ok_or_else(|| Stop::server_failed(format!("{} has closed the connection", self.kind().simulated().title)))
     }
 }

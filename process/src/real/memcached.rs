@@ -5,13 +5,15 @@ use std::process::Command;
 
 use overtake_host::framing::memcached::{self as framing, split_line};
 use overtake_sim::stores::dht::metadata::{flags, payload};
-use overtake_sim::stores::server::Endpoint;
+use overtake_sim::stores::server::Kind;
+use overtake_sim::stores::{Call, Inner, dht};
 use overtake_sim::world::{ServerData, View};
 
 use super::Result;
-use super::data::{Entry, masked, quoted};
+use super::data::{Entry, masked, number, quoted};
+use super::kind::{Clock, RealKind, clock_runs};
 use super::link::Link;
-use super::protocol::{Clock, Expect, Protocol, Request, clock_runs, number};
+use super::protocol::{Expect, Protocol, Request};
 
 /// The numbers of the slab classes.
 const CLASSES: std::ops::Range<u8> = 1..64;
@@ -33,14 +35,6 @@ fn read_entry(frame: &[u8]) -> Option<Entry> {
 }
 
 impl Protocol for Memcached {
-    fn name(&self) -> &'static str {
-        "memcached"
-    }
-
-    fn endpoint(&self) -> &'static Endpoint {
-        overtake_sim::stores::memcached::KIND.endpoint()
-    }
-
     fn request_len(&self, bytes: &[u8]) -> Option<usize> {
         framing::request_len(bytes)
     }
@@ -81,6 +75,12 @@ impl Protocol for Memcached {
             _ => words.retain(|word| !b"ctl".contains(&word[0])),
         }
         masked([&words.join(&b' '), data].join(&b' ').trim_ascii_end())
+    }
+}
+
+impl RealKind for Memcached {
+    fn simulated(&self) -> &'static Kind {
+        &overtake_sim::stores::memcached::KIND
     }
 
     fn clock(&self) -> Clock {
@@ -129,5 +129,13 @@ impl Protocol for Memcached {
 
     fn remove(&self, admin: &mut Link, entry: &Entry, _: bool) -> Result<()> {
         admin.ask(&[b"delete ", &entry.handle[0][..], b"\r\n"].concat()).map(drop)
+    }
+
+    fn recipient(&self, call: &Call) -> Option<u8> {
+        if let Call::HashTable(request) = call { Some(request.node().0) } else { None }
+    }
+
+    fn is_removal(&self, step: &Inner) -> bool {
+        matches!(step, Inner::HashTable(dht::Inner::Expires(..) | dht::Inner::IsEvicted(..)))
     }
 }

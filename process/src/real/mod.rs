@@ -4,12 +4,15 @@
 //! same steps again, with new processes whose connections lead to throw-away servers. The recording decides only *when*
 //! a request or a reply passes. Every byte that a client receives comes from a real server, and is compared with the
 //! recorded one. So a confirmed run is a real execution, even where the gate has mistaken one request for another.
+//!
+//! `kind` lists the supported servers. What is specific to one of them is in the module with its name.
 
 mod calls;
 mod client;
 mod data;
 mod gate;
 mod group;
+mod kind;
 mod link;
 mod memcached;
 mod mongodb;
@@ -76,6 +79,9 @@ pub enum Stop {
     /// A server or a client could not be run.
     Failed(Box<Refusal>),
 }
+
+/// Why no step of replication can be forced.
+const REPLICAS: &str = "replication, elections and failovers happen inside the servers";
 
 impl Stop {
     fn unless_equal(what: impl Into<String>, simulated: String, real: String) -> Result<()> {

@@ -8,14 +8,15 @@ use bson::spec::BinarySubtype;
 use bson::{Bson, Document, doc};
 use overtake_host::framing::mongodb::{self as framing, body, request};
 use overtake_recipes::client::stores::Value;
-use overtake_sim::stores::StoredValue;
-use overtake_sim::stores::server::Endpoint;
+use overtake_sim::stores::server::Kind;
+use overtake_sim::stores::{Call, StoredValue};
 use overtake_sim::world::{ServerData, View};
 
 use super::Result;
 use super::data::{ANY_ID, Entry, list, masked, quoted, set};
+use super::kind::{Clock, RealKind, unexpected};
 use super::link::Link;
-use super::protocol::{Clock, Expect, Protocol, Request, unexpected};
+use super::protocol::{Expect, Protocol, Request};
 
 /// The fields of a reply that hold its result. The others describe the server, or explain an error.
 const RESULTS: &[&str] = &[
@@ -110,14 +111,6 @@ fn entry_name(namespace: &str, id: Option<String>) -> String {
 }
 
 impl Protocol for MongoDb {
-    fn name(&self) -> &'static str {
-        "MongoDB"
-    }
-
-    fn endpoint(&self) -> &'static Endpoint {
-        overtake_sim::stores::mongodb::KIND.endpoint()
-    }
-
     fn request_len(&self, bytes: &[u8]) -> Option<usize> {
         framing::request_len(bytes)
     }
@@ -183,6 +176,12 @@ impl Protocol for MongoDb {
         hello.remove("topologyVersion");
         framing::with_body(reply, &hello)
     }
+}
+
+impl RealKind for MongoDb {
+    fn simulated(&self) -> &'static Kind {
+        &overtake_sim::stores::mongodb::KIND
+    }
 
     fn clock(&self) -> Clock {
         Clock::Real
@@ -247,5 +246,9 @@ impl Protocol for MongoDb {
 
     fn remove(&self, admin: &mut Link, entry: &Entry, _: bool) -> Result<()> {
         admin.ask(&entry.handle[0]).map(drop)
+    }
+
+    fn recipient(&self, call: &Call) -> Option<u8> {
+        matches!(call, Call::Documents(_)).then_some(0)
     }
 }

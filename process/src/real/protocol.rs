@@ -1,49 +1,9 @@
-//! What the gate must know about each kind of server: its frames, how to start it, and how to read its data.
+//! What the gate must know about the requests and replies of a server.
 
 use std::collections::BTreeMap;
-use std::path::Path;
-use std::process::Command;
 
-use overtake_sim::stores::server::Endpoint;
-use overtake_sim::world::View;
-
-use super::data::Entry;
+use super::Result;
 use super::link::Link;
-use super::{Result, Stop, memcached, mongodb, redis, zookeeper};
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Kind {
-    Memcached,
-    MongoDb,
-    Redis,
-    ZooKeeper,
-}
-
-impl Kind {
-    pub fn protocol(self) -> &'static dyn Protocol {
-        match self {
-            Self::Memcached => &memcached::Memcached,
-            Self::MongoDb => &mongodb::MongoDb,
-            Self::Redis => &redis::Redis,
-            Self::ZooKeeper => &zookeeper::ZooKeeper,
-        }
-    }
-}
-
-/// One of a world's servers.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Address {
-    pub kind: Kind,
-    pub index: u8,
-}
-
-impl Address {
-    pub const ZOOKEEPER: Self = Self { kind: Kind::ZooKeeper, index: 0 };
-
-    pub fn has_port(self, port: u16) -> bool {
-        self.kind.protocol().endpoint().ports(self.index).any(|own| own == port)
-    }
-}
 
 #[derive(Clone, Debug)]
 pub struct Request {
@@ -86,21 +46,8 @@ pub enum Expect {
     Nothing,
 }
 
-/// The time that a real server sees.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Clock {
-    /// Its configuration keeps anything from expiring.
-    Real,
-    /// Always the start of the trace.
-    Stopped,
-    /// That of the current step.
-    Follows,
-}
-
+/// The wire protocol of a [kind](super::kind::RealKind) of server. `overtake_host::framing` splits and parses its frames.
 pub trait Protocol {
-    fn name(&self) -> &'static str;
-    fn endpoint(&self) -> &'static Endpoint;
-
     /// The length of the first request, once all of it is there.
     fn request_len(&self, bytes: &[u8]) -> Option<usize>;
     /// The same for a frame from the server.
@@ -147,30 +94,4 @@ pub trait Protocol {
     fn disguise(&self, _request: &Request, reply: Vec<u8>, _port: u16) -> Vec<u8> {
         reply
     }
-
-    fn clock(&self) -> Clock;
-    /// The command that runs a server on the loopback interface, in this directory.
-    fn command(&self, directory: &Path, port: u16) -> Result<Command>;
-    /// Returns the version once the server is ready.
-    fn prepare(&self, admin: &mut Link) -> Result<Option<String>>;
-    /// Waits until the server has read what other connections have sent.
-    fn settle(&self, _admin: &mut Link) -> Result<()> {
-        Ok(())
-    }
-    fn simulated_data(&self, view: &View<'_>, index: u8) -> Vec<Entry>;
-    fn real_data(&self, admin: &mut Link) -> Result<Vec<Entry>>;
-    /// Deletes a real entry. `is_due` says that the trace has reached the end of its TTL.
-    fn remove(&self, admin: &mut Link, entry: &Entry, is_due: bool) -> Result<()>;
-}
-
-pub fn number(digits: &[u8]) -> Option<i64> {
-    str::from_utf8(digits).ok()?.parse().ok()
-}
-
-pub fn unexpected(server: &str, reply: impl std::fmt::Display) -> Stop {
-    Stop::server_failed(format!("{server} has answered the checker with {reply}"))
-}
-
-pub fn clock_runs(program: &str) -> Stop {
-    Stop::server_failed(format!("the clock of `{program}` cannot be set; it must link glibc dynamically"))
 }

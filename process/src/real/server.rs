@@ -14,8 +14,8 @@ use rustix::fs::{MemfdFlags, memfd_create};
 
 use super::data::{self, Entry};
 use super::group::Group;
+use super::kind::{Address, Clock};
 use super::link::Link;
-use super::protocol::{Address, Clock, Kind};
 use super::{Result, Stop};
 
 const CLOCK_LIBRARY: &[u8] = include_bytes!(concat!(env!("OUT_DIR"), "/server-clock.so"));
@@ -39,16 +39,16 @@ pub struct Server {
 
 impl Server {
     fn start(address: Address) -> Result<Self> {
-        let (protocol, mut group) = (address.kind.protocol(), Group::new()?);
+        let (kind, mut group) = (address.kind, Group::new()?);
         let port = TcpListener::bind((Ipv4Addr::LOCALHOST, 0))?.local_addr()?.port();
-        let mut command = protocol.command(&group.directory, port)?;
+        let mut command = kind.command(&group.directory, port)?;
         let program = command.get_program().to_string_lossy().into_owned();
 
         let clock = File::create(group.directory.join("clock"))?;
         clock.write_all_at(&ServerData::START.to_le_bytes(), 0)?;
         let mut library =
             File::from(memfd_create("overtake-clock", MemfdFlags::CLOEXEC).map_err(std::io::Error::from)?);
-        if protocol.clock() != Clock::Real {
+        if kind.clock() != Clock::Real {
             library.write_all(CLOCK_LIBRARY)?;
             let own_id = std::fs::read_link("/proc/self")?;
             command.env("LD_PRELOAD", format!("/proc/{}/fd/{}", own_id.display(), library.as_raw_fd()));
@@ -56,7 +56,8 @@ impl Server {
 
         group.spawn(command).map_err(|error| match error.kind() {
             ErrorKind::NotFound => {
-                let evidence = format!("the trace needs {}, and there is no `{program}` on PATH", protocol.name());
+                let evidence =
+                    format!("the trace needs {}, and there is no `{program}` on PATH", kind.simulated().title);
                 let help = "install the server, or add its directory to PATH";
                 Refusal::new(Cause::MissingServer, "real server not found", evidence, help).into()
             }
@@ -65,7 +66,7 @@ impl Server {
         let (begun, mut admin) = (Instant::now(), Link::new(address, port));
         let version = loop {
             if group.listens_on(port)
-                && let Some(version) = protocol.prepare(&mut admin)?
+                && let Some(version) = kind.prepare(&mut admin)?
             {
                 break version;
             }
@@ -79,7 +80,7 @@ impl Server {
             };
             return Err(Stop::server_failed(format!("`{program}` {failure}{}", group.last_words())));
         };
-        let title = format!("{} {version}", protocol.name());
+        let title = format!("{} {version}", kind.simulated().title);
         Ok(Self { address, title, admin, port, now: ServerData::START, clock, _clock_library: library, _group: group })
     }
 
@@ -90,11 +91,11 @@ impl Server {
 
     /// Waits until the server has looked at every request that was sent to it, including those that block.
     pub fn settle(&mut self) -> Result<()> {
-        self.address.kind.protocol().settle(&mut self.admin)
+        self.address.kind.settle(&mut self.admin)
     }
 
     fn set_clock(&mut self, now: i64) -> Result<()> {
-        if self.address.kind.protocol().clock() == Clock::Follows && now != self.now {
+        if self.address.kind.clock() == Clock::Follows && now != self.now {
             self.now = now;
             self.clock.write_all_at(&now.to_le_bytes(), 0)?;
             self.settle()?;
@@ -102,18 +103,18 @@ impl Server {
         Ok(())
     }
 
-    /// Ends the blocking commands whose time is up. Redis does that only in the next millisecond.
+    /// Ends the blocking commands whose time is up. A server may do that only in the next millisecond.
     pub fn time_out(&mut self) -> Result<()> {
         self.set_clock(self.now + 1)?;
         self.set_clock(self.now - 1)
     }
 
     fn real_data(&mut self) -> Result<Vec<Entry>> {
-        self.address.kind.protocol().real_data(&mut self.admin)
+        self.address.kind.real_data(&mut self.admin)
     }
 
     fn simulated_data(&self, view: &View<'_>) -> Vec<Entry> {
-        self.address.kind.protocol().simulated_data(view, self.address.index)
+        self.address.kind.simulated_data(view, self.address.index)
     }
 }
 
@@ -121,17 +122,8 @@ impl Server {
 pub struct Servers(Vec<Server>);
 
 impl Servers {
-    pub fn start(view: &View<'_>) -> Result<Self> {
-        let stores = view.stores();
-        let counts = [
-            (Kind::ZooKeeper, view.has_zookeeper().into()),
-            (Kind::Redis, stores.redis.len()),
-            (Kind::MongoDb, stores.documents.iter().len()),
-            (Kind::Memcached, stores.dht.as_ref().map_or(0, |table| table.nodes().len())),
-        ];
-        let all =
-            counts.into_iter().flat_map(|(kind, count)| (0..count as u8).map(move |index| Address { kind, index }));
-        all.map(Server::start).collect::<Result<_>>().map(Self)
+    pub fn start(addresses: Vec<Address>) -> Result<Self> {
+        addresses.into_iter().map(Server::start).collect::<Result<_>>().map(Self)
     }
 
     pub fn titles(&self) -> Vec<String> {
@@ -154,6 +146,12 @@ impl Servers {
         self.0.iter_mut().try_for_each(|server| server.set_clock(ServerData::START + now as i64))
     }
 
+    /// When a real server would next expire something, in milliseconds after the start of the trace.
+    pub fn next_deadline(&self, view: &View<'_>) -> Option<u64> {
+        let deadlines = self.0.iter().filter_map(|it| it.address.kind.next_deadline(view, it.address.index));
+        deadlines.min().map(|deadline| u64::try_from(deadline - ServerData::START).unwrap_or(0))
+    }
+
     /// Removes what has expired or was evicted between two states.
     pub fn remove_expired(&mut self, before: &View<'_>, after: &View<'_>, is_due: bool) -> Result<()> {
         for server in &mut self.0 {
@@ -163,7 +161,7 @@ impl Servers {
                 let [entry] = &real.iter().filter(|entry| **entry == gone).collect::<Vec<_>>()[..] else {
                     return Err(Stop::Unforceable(format!("only ids tell {} from other data", gone.name)));
                 };
-                server.address.kind.protocol().remove(&mut server.admin, entry, is_due)?;
+                server.address.kind.remove(&mut server.admin, entry, is_due)?;
             }
         }
         Ok(())

@@ -11,14 +11,19 @@ use std::process::Command;
 use overtake_host::framing::redis::{self as framing, Value, words};
 use overtake_host::resp;
 use overtake_sim::names::Data;
-use overtake_sim::stores::server::Endpoint;
-use overtake_sim::stores::{self, redis::Reply};
+use overtake_sim::stores::redis::{self, Ask, Reply};
+use overtake_sim::stores::server::Kind;
+use overtake_sim::stores::{self, Call, Inner};
 use overtake_sim::world::{ServerData, View};
 
-use super::data::{Entry, masked, quoted};
+use super::calls::Served;
+use super::client::Client;
+use super::data::{Entry, masked, number, quoted};
+use super::kind::{Clock, RealKind, clock_runs, unexpected};
 use super::link::Link;
-use super::protocol::{Clock, Expect, Likeness, Protocol, Request, clock_runs, number, unexpected};
-use super::{Result, Stop};
+use super::protocol::{Expect, Likeness, Protocol, Request};
+use super::server::Server;
+use super::{REPLICAS, Result, Stop};
 
 pub struct Redis;
 
@@ -72,14 +77,6 @@ fn read(databases: Vec<usize>, mut ask: impl FnMut(&[&[u8]]) -> Result<Vec<u8>>)
 }
 
 impl Protocol for Redis {
-    fn name(&self) -> &'static str {
-        "Redis"
-    }
-
-    fn endpoint(&self) -> &'static Endpoint {
-        overtake_sim::stores::redis::KIND.endpoint()
-    }
-
     fn request_len(&self, bytes: &[u8]) -> Option<usize> {
         framing::request_len(bytes)
     }
@@ -138,6 +135,12 @@ impl Protocol for Redis {
         };
         Ok(String::from_utf8_lossy(&ask(admin, &[b"INFO", b"commandstats"])?).lines().filter_map(count).collect())
     }
+}
+
+impl RealKind for Redis {
+    fn simulated(&self) -> &'static Kind {
+        &overtake_sim::stores::redis::KIND
+    }
 
     fn clock(&self) -> Clock {
         Clock::Follows
@@ -193,5 +196,43 @@ impl Protocol for Redis {
             Stop::unless_equal(format!("the TTL of {}", entry.name), "0 ms".into(), format!("{left} ms"))?;
         }
         ask(admin, &[b"DEL", key]).map(drop)
+    }
+
+    fn recipient(&self, call: &Call) -> Option<u8> {
+        if let Call::Redis(request) = call { Some(request.server) } else { None }
+    }
+
+    fn forward(&self, served: &Served, client: &mut Client, server: &mut Server) -> Result<()> {
+        let Call::Redis(request) = &served.call else { unreachable!("the call goes to Redis") };
+        match &request.ask {
+            Ask::Commands(commands) => pipeline::forward(served, commands, client)?,
+            Ask::Close { .. } => client.disconnect(|kind| kind.simulated() == self.simulated()),
+            Ask::Message => {}
+        }
+        server.settle()
+    }
+
+    fn takes_calls_in_parts(&self) -> bool {
+        true
+    }
+
+    fn closes_in_a_step(&self) -> bool {
+        true
+    }
+
+    fn is_removal(&self, step: &Inner) -> bool {
+        matches!(step, Inner::Redis(_, redis::Inner::Expires(..) | redis::Inner::Lapses(..)))
+    }
+
+    fn obstacle(&self, step: &Inner) -> Option<&'static str> {
+        match step {
+            Inner::Redis(_, redis::Inner::Idles(..)) => Some("a real server ages pending entries only with its clock"),
+            Inner::Redis(..) => Some(REPLICAS),
+            _ => None,
+        }
+    }
+
+    fn next_deadline(&self, view: &View<'_>, index: u8) -> Option<i64> {
+        view.stores().redis[usize::from(index)].items().filter_map(|(.., item)| item.deadline).min()
     }
 }

@@ -7,30 +7,30 @@ use overtake_sim::stores::Call;
 use overtake_sim::stores::redis::{Ask, Command};
 
 use crate::real::Result;
-use crate::real::calls::{Served, address};
+use crate::real::calls::Served;
 use crate::real::client::{Client, Connection};
 use crate::real::data::masked;
+use crate::real::kind::Address;
 
-impl Served {
-    pub fn forward_commands(&self, commands: &[Command], client: &mut Client) -> Result<()> {
-        let connection = if self.is_begun {
-            let has_call = |it: &&mut Connection| it.call.as_ref().is_some_and(|(call, _)| is_alike(call, &self.call));
-            client.connections.iter_mut().find(has_call)
-        } else {
-            let (first, steps) = (first_command(&self.call), steps_of(commands));
-            let is_rival = |(call, is_begun): &&(Call, bool)| !is_begun && is_alike(call, &self.call);
-            let fits = |request: &[u8]| words(request).iter().map(|word| masked(word)).eq(first.iter().cloned());
-            let mut connection = self.choose(client, self.older.iter().filter(is_rival).count(), fits);
-            connection.iter_mut().for_each(|it| it.call = Some((self.call.clone(), steps.clone())));
-            connection
-        };
-        let Some(Connection { link, call, .. }) = connection else { return Ok(()) };
-        let count = match call.take_if(|_| self.is_finished) {
-            Some((_, steps)) => steps.iter().sum(),
-            None => call.as_mut().and_then(|(_, steps)| steps.pop_front()).unwrap_or(0),
-        };
-        link.forward(count)
-    }
+/// Forwards those of the `commands` that the step applies.
+pub fn forward(served: &Served, commands: &[Command], client: &mut Client) -> Result<()> {
+    let connection = if served.is_begun {
+        let has_call = |it: &&mut Connection| it.call.as_ref().is_some_and(|(call, _)| is_alike(call, &served.call));
+        client.connections.iter_mut().find(has_call)
+    } else {
+        let (first, steps) = (first_command(&served.call), steps_of(commands));
+        let is_rival = |(call, is_begun): &&(Call, bool)| !is_begun && is_alike(call, &served.call);
+        let fits = |request: &[u8]| words(request).iter().map(|word| masked(word)).eq(first.iter().cloned());
+        let mut connection = served.choose(client, served.older.iter().filter(is_rival).count(), fits);
+        connection.iter_mut().for_each(|it| it.call = Some((served.call.clone(), steps.clone())));
+        connection
+    };
+    let Some(Connection { link, call, .. }) = connection else { return Ok(()) };
+    let count = match call.take_if(|_| served.is_finished) {
+        Some((_, steps)) => steps.iter().sum(),
+        None => call.as_mut().and_then(|(_, steps)| steps.pop_front()).unwrap_or(0),
+    };
+    link.forward(count)
 }
 
 fn is(command: &Command, name: &str) -> bool {
@@ -51,7 +51,7 @@ fn first_command(call: &Call) -> Vec<String> {
 }
 
 fn is_alike(one: &Call, other: &Call) -> bool {
-    address(one) == address(other) && first_command(one) == first_command(other)
+    Address::of(one) == Address::of(other) && first_command(one) == first_command(other)
 }
 
 /// How many of a pipeline's requests each of its steps takes: one, or a whole transaction.

@@ -1,16 +1,15 @@
 //! Finds the held requests that a step of ZooKeeper applies, and forwards them.
 
-use super::is_read;
+use super::{ADDRESS, is_read};
 use crate::real::Result;
 use crate::real::client::{Client, Connection};
-use crate::real::protocol::Address;
 
 fn to_zookeeper(client: &mut Client) -> impl DoubleEndedIterator<Item = &mut Connection> {
-    client.connections.iter_mut().filter(|it| it.link.address == Address::ZOOKEEPER && it.link.next_call().is_some())
+    client.connections.iter_mut().filter(|it| it.link.address == ADDRESS && it.link.next_call().is_some())
 }
 
-/// Forwards the oldest request of the client's current connection to ZooKeeper.
-pub fn forward_to_zookeeper(client: &mut Client) -> Result<()> {
+/// Forwards the oldest request of the client's current connection.
+pub fn forward(client: &mut Client) -> Result<()> {
     to_zookeeper(client).next_back().map_or(Ok(()), |connection| connection.link.forward_call())
 }
 

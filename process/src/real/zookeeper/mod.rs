@@ -10,13 +10,14 @@ use std::process::Command;
 use std::time::Duration;
 
 use overtake_host::framing::zookeeper::{self as framing, EVENT_XID, Reader, Session, Stat, framed, op, opcode, xid};
-use overtake_sim::stores::server::Endpoint;
+use overtake_sim::stores::server::Kind;
 use overtake_sim::world::View;
 
 use super::Result;
 use super::data::{Entry, list, masked, quoted, set};
+use super::kind::{Address, Clock, RealKind};
 use super::link::Link;
-use super::protocol::{Clock, Expect, Protocol, Request};
+use super::protocol::{Expect, Protocol, Request};
 
 const SCRIPT: &str = "zkServer.sh";
 /// Debian's package has no script on PATH.
@@ -28,6 +29,9 @@ const SETTINGS: &str = "clientPortAddress=127.0.0.1\nadmin.enableServer=false\nm
                         preAllocSize=64\nminSessionTimeout=86400000\nmaxSessionTimeout=86400000\n";
 
 pub struct ZooKeeper;
+
+/// The one real server, which stands for the whole ensemble.
+pub const ADDRESS: Address = Address { kind: &ZooKeeper, index: 0 };
 
 /// The names of children, without the server's own node.
 fn names<'a>(body: &mut Reader<'a>) -> Vec<&'a [u8]> {
@@ -86,14 +90,6 @@ fn entry(path: &[u8], value: String) -> Entry {
 }
 
 impl Protocol for ZooKeeper {
-    fn name(&self) -> &'static str {
-        "ZooKeeper"
-    }
-
-    fn endpoint(&self) -> &'static Endpoint {
-        overtake_sim::zookeeper::KIND.endpoint()
-    }
-
     fn request_len(&self, bytes: &[u8]) -> Option<usize> {
         framing::request_len(bytes)
     }
@@ -144,6 +140,12 @@ impl Protocol for ZooKeeper {
             framing::renegotiate_timeout(&request.bytes, &mut reply);
         }
         reply
+    }
+}
+
+impl RealKind for ZooKeeper {
+    fn simulated(&self) -> &'static Kind {
+        &overtake_sim::zookeeper::KIND
     }
 
     fn clock(&self) -> Clock {

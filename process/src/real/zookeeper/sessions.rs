@@ -3,10 +3,10 @@
 use overtake_host::framing::zookeeper::Session;
 use overtake_sim::names::OwnerId;
 
-use super::{attach, close};
+use super::{ADDRESS, attach, close};
 use crate::real::Result;
 use crate::real::link::Link;
-use crate::real::protocol::Address;
+use crate::real::protocol::Request;
 use crate::real::server::Servers;
 
 struct Known {
@@ -21,8 +21,13 @@ struct Known {
 pub struct Sessions(Vec<Known>);
 
 impl Sessions {
-    pub fn note(&mut self, real: Session) {
-        if !self.0.iter().any(|known| known.real == real) {
+    /// Notes the session that a reply on this link grants, if any.
+    pub fn note(&mut self, link: &Link, request: &Request, reply: &[u8]) {
+        if request.is_first
+            && link.address == ADDRESS
+            && let Some(real) = Session::granted(reply)
+            && !self.0.iter().any(|known| known.real == real)
+        {
             self.0.push(Known { real, simulated: None, seized: None });
         }
     }
@@ -35,7 +40,7 @@ impl Sessions {
     /// Takes a session from its client, and leaves its nodes.
     pub fn expire(&mut self, session: OwnerId, servers: &mut Servers) -> Result<()> {
         for known in self.0.iter_mut().filter(|known| known.simulated == Some(session)) {
-            attach(&known.real, known.seized.insert(servers.at(Address::ZOOKEEPER).link()))?;
+            attach(&known.real, known.seized.insert(servers.at(ADDRESS).link()))?;
         }
         Ok(())
     }
@@ -44,9 +49,12 @@ impl Sessions {
         self.close(|known| known.simulated == Some(session), servers).map(drop)
     }
 
-    /// Ends the session if it has expired, since a real server would give it back. Returns whether it had.
-    pub fn end_if_expired(&mut self, real: &Session, servers: &mut Servers) -> Result<bool> {
-        self.close(|known| known.real == *real && known.seized.is_some(), servers)
+    /// Ends an expired session that the link is about to resume, since a real server would give it back. Returns
+    /// whether there was one.
+    pub fn end_if_expired(&mut self, link: &Link, servers: &mut Servers) -> Result<bool> {
+        let handshake = link.held.front().filter(|request| request.is_first && link.address == ADDRESS);
+        let Some(real) = handshake.and_then(|request| Session::wanted(&request.bytes)) else { return Ok(false) };
+        self.close(|known| known.real == real && known.seized.is_some(), servers)
     }
 
     pub fn end_all(&mut self, servers: &mut Servers) -> Result<()> {
@@ -55,7 +63,7 @@ impl Sessions {
 
     fn close(&mut self, is_meant: impl Fn(&Known) -> bool, servers: &mut Servers) -> Result<bool> {
         let ended: Vec<_> = self.0.extract_if(.., |known| is_meant(known)).collect();
-        ended.iter().try_for_each(|known| close(&known.real, servers.at(Address::ZOOKEEPER).link()))?;
+        ended.iter().try_for_each(|known| close(&known.real, servers.at(ADDRESS).link()))?;
         Ok(!ended.is_empty())
     }
 }
