@@ -46,7 +46,7 @@ pub enum Expect {
     Nothing,
 }
 
-/// The wire protocol of a [kind](super::kind::RealKind) of server. `overtake_host::framing` splits and parses its frames.
+/// The wire protocol of a [kind](super::kind::RealKind) of server. `overtake_host::framing` has its parsers.
 pub trait Protocol {
     /// The length of the first request, once all of it is there.
     fn request_len(&self, bytes: &[u8]) -> Option<usize>;
