@@ -15,6 +15,8 @@ mod runtime;
 mod serve;
 mod transport;
 
+#[doc(hidden)]
+pub use protocol::framing;
 pub use protocol::memcached;
 #[cfg(feature = "mongodb")]
 pub use protocol::mongodb;
@@ -25,16 +27,3 @@ pub use runtime::{forked, network::Network};
 pub use serve::Ports;
 #[doc(hidden)]
 pub use transport::{peer, sequential};
-
-/// The framing of each protocol, for code that stands between a client and a real server. It has no stable API.
-///
-/// Each module has `request_len` and `reply_len`, which return the length of the first frame once all of it is there.
-/// Where a malformed request hides the start of the next one, all input counts as that request.
-#[doc(hidden)]
-pub mod framing {
-    pub use crate::protocol::memcached::framing as memcached;
-    #[cfg(feature = "mongodb")]
-    pub use crate::protocol::mongodb::framing as mongodb;
-    pub use crate::protocol::redis::framing as redis;
-    pub use crate::protocol::zookeeper::framing as zookeeper;
-}
