@@ -1,7 +1,7 @@
 //! The types that Overtake's servers, clients and searches share.
 //!
-//! Use them through `overtake-sim`, which re-exports the stable ones. The functions that a search calls for each state are
-//! `#[inline]`, so they are compiled with the optimisation level of that crate.
+//! Use them through `overtake-sim`, which re-exports the stable ones. The functions that a search calls for each state
+//! are `#[inline]`, so they are compiled with the optimisation level of that crate.
 
 pub mod access_log;
 pub mod fault;

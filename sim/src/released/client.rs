@@ -14,8 +14,8 @@ use crate::world::{CRASHED, Frame, Link};
 use crate::zookeeper::ensemble::Quirks;
 use crate::zookeeper::{Reply, Request, WatchTable};
 
-/// The state of one client. Its own ids are stored in a relative form, as [`OWN`](crate::program::OWN), so that clients in the same state
-/// are equal whatever their slots.
+/// The state of one client. Its own ids are stored in a relative form, as [`OWN`](crate::program::OWN), so that clients
+/// in the same state are equal whatever their slots.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Client {
     /// The program's node in the automaton.

@@ -1,8 +1,8 @@
 //! The released types, as views of the engine's.
 //!
 //! They are exhaustive, so they cannot describe a new server or a new kind of step. The engine has types of its own,
-//! and these are converted from them on demand. A call to a server that [`Call`](crate::stores::Call) has no variant for
-//! keeps its place in a view, [as a query](crate::stores::Call::lossy).
+//! and these are converted from them on demand. A call to a server that [`Call`](crate::stores::Call) has no variant
+//! for keeps its place in a view, [as a query](crate::stores::Call::lossy).
 
 mod accessors;
 mod cached;

@@ -83,8 +83,8 @@ pub struct Setup {
 }
 
 impl Setup {
-    /// How often a client can see what only faults bring about. An expiry cuts the connection, too; the first attempt to connect again may
-    /// fail like the connection; and a session can also end by the library's own clock.
+    /// How often a client can see what only faults bring about. An expiry cuts the connection, too; the first attempt
+    /// to connect again may fail like the connection; and a session can also end by the library's own clock.
     pub(super) fn observable_faults(&self) -> Faults {
         let Budget { expiries, disconnects, elections, interrupts, timeouts, node_losses, node_restarts, .. } =
             self.budget;

@@ -386,13 +386,15 @@ impl<'a> ClientView<'a> {
         paths
     }
 
-    /// The frames in flight from ZooKeeper to the client. The client's own ids are in the relative form of [`Client`](super::Client).
+    /// The frames in flight from ZooKeeper to the client. The client's own ids are in the relative form of
+    /// [`Client`](super::Client).
     pub fn frames(&self) -> &'a [Frame] {
         looks::details();
         &self.client.incoming
     }
 
-    /// The requests that ZooKeeper has not served yet. The client's own ids are in the relative form of [`Client`](super::Client).
+    /// The requests that ZooKeeper has not served yet. The client's own ids are in the relative form of
+    /// [`Client`](super::Client).
     pub fn requests(&self) -> &'a [Request] {
         looks::details();
         &self.client.out

@@ -1,7 +1,7 @@
 //! The released types, as views of those in [`server`](crate::server).
 //!
-//! They are exhaustive, so they only know the five kinds of server that release 0.1.2 had. The engine does not use them,
-//! except that a [`ServerSet`](crate::server::ServerSet) stores those five in a [`Stores`].
+//! They are exhaustive, so they only know the five kinds of server that release 0.1.2 had. The engine does not use
+//! them, except that a [`ServerSet`](crate::server::ServerSet) stores those five in a [`Stores`].
 
 mod call_log;
 mod calls;

@@ -193,8 +193,8 @@ impl Engine<'_> {
         forced
     }
 
-    /// Whether all clients have ended, and only expiries of their keys remain. A run waits only for the keys of a client
-    /// that has crashed.
+    /// Whether all clients have ended, and only expiries of their keys remain. A run waits only for the keys of a
+    /// client that has crashed.
     #[cold]
     pub(super) fn has_come_to_its_end(&mut self, words: &Words, n: usize) -> bool {
         if !(0..n - 2).all(|slot| self.hot_client(words[2 + slot]).over || self.hot_client(words[2 + slot]).crashed) {
