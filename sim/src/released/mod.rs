@@ -5,17 +5,17 @@
 //! for keeps its place in a view, [as a query](crate::stores::Call::lossy).
 
 mod accessors;
+mod addresses;
 mod cached;
 mod client;
 mod node_key;
 mod observations;
-mod real_servers;
 mod services;
 mod steps;
 
+pub use self::addresses::{Endpoint, RealServers};
 pub(crate) use self::cached::Cached;
 pub use self::client::{Client, Flight, LateCall};
 pub use self::node_key::{NodeKey, local_ops};
 pub use self::observations::{Obs, OpView};
-pub use self::real_servers::RealServers;
 pub use self::services::Services;

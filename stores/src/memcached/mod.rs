@@ -25,6 +25,8 @@ use self::deadlines::Deadlines;
 #[doc(hidden)]
 pub use self::engine::KIND;
 use self::holders::Holders;
+#[doc(hidden)]
+pub use self::metadata as memcached;
 pub use self::node::{Item, NodeState};
 pub use self::ring::{Ring, RingVersion};
 use self::rules::Rules;
