@@ -218,7 +218,7 @@ fn marks(was: &ClientView<'_>, is: &ClientView<'_>) -> Vec<String> {
 pub(super) fn blocked_on(client: &ClientView<'_>) -> Vec<String> {
     let mut paths = Vec::new();
     // `watched_paths` would omit a watch whose event has arrived but is still unread.
-    for op in client.operations() {
+    for op in client.pending_operations() {
         match op {
             Operation::Watch(Some(_), path, _) => paths.push(path.short()),
             Operation::Watch(None, ..) | Operation::Interrupt => {}

@@ -1,7 +1,7 @@
 //! Finds the held requests that a step applies, and forwards them.
 
-use overtake_sim::stores::Call;
-use overtake_sim::world::{ClientView, Flight, Step};
+use overtake_sim::stores::server::AnyRequest;
+use overtake_sim::world::{CallStatus, ClientView, Step};
 
 use super::Result;
 use super::client::{Client, Connection, State};
@@ -13,13 +13,13 @@ const FIRST_LATE: usize = 200;
 
 /// A call that a store takes one step further.
 pub struct Served {
-    pub call: Call,
+    pub call: AnyRequest,
     is_late: bool,
     /// An earlier step has begun it.
     pub is_begun: bool,
     pub is_finished: bool,
     /// The client's older calls that have no answer yet, and whether each has begun.
-    pub older: Vec<(Call, bool)>,
+    pub older: Vec<(AnyRequest, bool)>,
 }
 
 impl Served {
@@ -27,11 +27,14 @@ impl Served {
     pub fn new(client: &ClientView<'_>, step: Step, is_late: bool, is_finished: bool) -> Self {
         let number = usize::from(step.arg as u8);
         let mut older: Vec<_> = if is_late {
-            let calls = client.late_calls()[..=number - FIRST_LATE].iter();
+            let calls = client.abandoned_calls()[..=number - FIRST_LATE].iter();
             calls.map(|late| (late.call.clone(), late.progress.is_some())).collect()
         } else {
-            let unanswered = (0..=number).filter(|at| !matches!(client.flights()[*at], Flight::Answered(_)));
-            unanswered.filter_map(|at| client.call(at)).map(|(call, progress)| (call, progress.is_some())).collect()
+            let unanswered = (0..=number).filter(|at| !matches!(client.statuses()[*at], CallStatus::Answered(_)));
+            unanswered
+                .filter_map(|at| client.pending_call(at))
+                .map(|(call, progress)| (call, progress.is_some()))
+                .collect()
         };
         let (call, is_begun) = older.pop().expect("the step has a call");
         Self { call, is_late, is_begun, is_finished, older }
@@ -80,8 +83,8 @@ impl Served {
 
 /// Whether the simulated server may have applied a part of a request that the real one takes whole.
 pub fn is_half_applied(client: &Client, simulated: &ClientView<'_>) -> bool {
-    let calls = (0..simulated.flights().len()).filter_map(|at| simulated.call(at));
-    let late = simulated.late_calls().iter().map(|late| (late.call.clone(), late.progress.clone()));
+    let calls = (0..simulated.statuses().len()).filter_map(|at| simulated.pending_call(at));
+    let late = simulated.abandoned_calls().iter().map(|late| (late.call.clone(), late.progress.clone()));
     calls.chain(late).any(|(call, progress)| progress.is_some() && !Address::of(&call).kind.takes_calls_in_parts())
         || client.connections.iter().any(|connection| connection.is_in_batch)
 }

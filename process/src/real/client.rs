@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, VecDeque};
 
 use overtake_platform::Refusal;
-use overtake_sim::stores::Call;
+use overtake_sim::stores::server::AnyRequest;
 
 use super::data::{list, masked};
 use super::kind::RealKind;
@@ -40,7 +40,7 @@ pub struct Connection {
     pub link: Link,
     pub state: State,
     /// The call that is forwarded in parts, and how many requests each of its further steps takes.
-    pub call: Option<(Call, VecDeque<usize>)>,
+    pub call: Option<(AnyRequest, VecDeque<usize>)>,
     /// A batch was forwarded, and its reply has not been delivered.
     pub is_in_batch: bool,
     /// The port to which the client has connected.

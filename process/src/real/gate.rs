@@ -82,11 +82,11 @@ fn obstacle(step: Step, detail: &Detail, before: &View<'_>) -> Option<&'static s
     match &detail.action {
         Action::Store(_) if step.is_of_clock() => None,
         Action::Store(_) => {
-            let inner = &before.stores().inner()[usize::from(step.arg)];
-            if KINDS.iter().any(|kind| kind.is_removal(inner)) {
+            let event = &before.servers().events()[usize::from(step.arg)];
+            if KINDS.iter().any(|kind| kind.is_removal(event)) {
                 return None;
             }
-            let own = KINDS.iter().find_map(|kind| kind.obstacle(inner));
+            let own = KINDS.iter().find_map(|kind| kind.obstacle(event));
             own.or(Some("losses of nodes, restarts and failovers happen inside the servers"))
         }
         Action::Elect { .. } => Some("elections and restarts happen inside the servers"),

@@ -5,8 +5,7 @@ use std::process::Command;
 
 use overtake_host::registry;
 use overtake_platform::Refusal;
-use overtake_sim::stores::server::Kind;
-use overtake_sim::stores::{Call, Inner};
+use overtake_sim::stores::server::{AnyEvent, AnyRequest, Kind};
 use overtake_sim::world::View;
 
 use super::calls::Served;
@@ -52,9 +51,9 @@ impl Address {
     }
 
     /// The server that a call goes to.
-    pub fn of(call: &Call) -> Self {
-        let found = KINDS.iter().find_map(|&kind| Some(Self { kind, index: kind.recipient(call)? }));
-        found.expect("a process reaches only the servers that were started")
+    pub fn of(call: &AnyRequest) -> Self {
+        let kind = KINDS.iter().find(|kind| kind.simulated() == call.kind());
+        Self { kind: *kind.expect("a process reaches only the servers that were started"), index: call.instance() }
     }
 
     pub fn has_port(self, port: u16) -> bool {
@@ -93,10 +92,6 @@ pub trait RealKind: Protocol {
     /// Deletes a real entry. `is_due` says that the trace has reached the end of its TTL.
     fn remove(&self, admin: &mut Link, entry: &Entry, is_due: bool) -> Result<()>;
 
-    /// The index of the server that a store's call goes to, if it is of this kind.
-    fn recipient(&self, _call: &Call) -> Option<u8> {
-        None
-    }
     /// Sends the server the held requests that a step applies.
     fn forward(&self, served: &Served, client: &mut Client, _server: &mut Server) -> Result<()> {
         served.forward_whole(client)
@@ -109,12 +104,12 @@ pub trait RealKind: Protocol {
     fn closes_in_a_step(&self) -> bool {
         false
     }
-    /// Whether the step is an expiry or an eviction in this kind of server, which [`remove`](Self::remove) can force.
-    fn is_removal(&self, _step: &Inner) -> bool {
+    /// Whether the event is an expiry or an eviction in this kind of server, which [`remove`](Self::remove) can force.
+    fn is_removal(&self, _event: &AnyEvent) -> bool {
         false
     }
-    /// Why another internal step cannot be forced, if this kind has a reason of its own.
-    fn obstacle(&self, _step: &Inner) -> Option<&'static str> {
+    /// Why another event cannot be forced, if this kind has a reason of its own.
+    fn obstacle(&self, _event: &AnyEvent) -> Option<&'static str> {
         None
     }
     /// The earliest Unix time in milliseconds at which an entry expires, for a clock that follows the trace.

@@ -5,8 +5,9 @@ use std::process::Command;
 
 use overtake_host::framing::memcached::{self as framing, split_line};
 use overtake_sim::stores::dht::metadata::{flags, payload};
+use overtake_sim::stores::server::AnyEvent;
 use overtake_sim::stores::server::Kind;
-use overtake_sim::stores::{Call, Inner, dht};
+use overtake_sim::stores::{HashTable, dht};
 use overtake_sim::world::{ServerData, View};
 
 use super::Result;
@@ -131,11 +132,7 @@ impl RealKind for Memcached {
         admin.ask(&[b"delete ", &entry.handle[0][..], b"\r\n"].concat()).map(drop)
     }
 
-    fn recipient(&self, call: &Call) -> Option<u8> {
-        if let Call::HashTable(request) = call { Some(request.node().0) } else { None }
-    }
-
-    fn is_removal(&self, step: &Inner) -> bool {
-        matches!(step, Inner::HashTable(dht::Inner::Expires(..) | dht::Inner::IsEvicted(..)))
+    fn is_removal(&self, event: &AnyEvent) -> bool {
+        matches!(event.of::<HashTable>(), Some(dht::Inner::Expires(..) | dht::Inner::IsEvicted(..)))
     }
 }

@@ -8,8 +8,8 @@ use bson::spec::BinarySubtype;
 use bson::{Bson, Document, doc};
 use overtake_host::framing::mongodb::{self as framing, body, request};
 use overtake_recipes::client::stores::Value;
+use overtake_sim::stores::StoredValue;
 use overtake_sim::stores::server::Kind;
-use overtake_sim::stores::{Call, StoredValue};
 use overtake_sim::world::{ServerData, View};
 
 use super::Result;
@@ -246,9 +246,5 @@ impl RealKind for MongoDb {
 
     fn remove(&self, admin: &mut Link, entry: &Entry, _: bool) -> Result<()> {
         admin.ask(&entry.handle[0]).map(drop)
-    }
-
-    fn recipient(&self, call: &Call) -> Option<u8> {
-        matches!(call, Call::Documents(_)).then_some(0)
     }
 }

@@ -2,7 +2,7 @@
 
 use overtake_stores::{Answer, Call, Progress, RecordedCall, Stores};
 
-use super::{Flight, LateCall, NodeKey, Obs};
+use super::{Flight, LateCall, NodeKey, Obs, OpView};
 use crate::program::{Automaton, Bind, NodeId, Step};
 use crate::world::call_log::CallLog;
 use crate::world::{ClientView, View, looks};
@@ -50,6 +50,12 @@ impl<'a> ClientView<'a> {
     /// The client's node in the automaton, or `None` if the client has crashed.
     pub fn key(&self) -> Option<&'a NodeKey> {
         Some(self.state()?.released())
+    }
+
+    /// The client's pending operations, in the world's names.
+    #[doc(hidden)]
+    pub fn operations(&self) -> impl Iterator<Item = OpView> {
+        self.pending_operations().map(|op| (&op).into())
     }
 
     /// The client's store calls to which no store has replied yet, with the world's ids, oldest first.

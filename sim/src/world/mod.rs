@@ -30,6 +30,8 @@ use std::sync::{Arc, Mutex};
 
 use overtake_platform::Refusal;
 
+#[doc(hidden)]
+pub use client::{AbandonedCall, CallStatus};
 pub use client::{CRASHED, Frame, Link};
 #[doc(hidden)]
 pub use clock::{Cuts, Selection, TimeBounds, seconds};
@@ -55,7 +57,7 @@ use crate::names::who;
 use crate::program::{Automaton, Effort, End, ProgramError};
 pub use crate::released::{Client, Flight, LateCall, Services};
 use crate::zookeeper::ensemble::Ensemble;
-use client::{CallStatus, ClientState};
+use client::ClientState;
 use overtake_stores::HashTable;
 use overtake_stores::server::AnyEvent;
 use server_state::ServerState;

@@ -6,7 +6,7 @@ use overtake_recipes::Value;
 
 use super::clock::Phase;
 use super::server_state::ServerState;
-use super::{Budget, CRASHED, ClientState, Fault, Frame, Link, World};
+use super::{AbandonedCall, Budget, CRASHED, CallStatus, ClientState, Fault, Frame, Link, World};
 use crate::names::{OwnerId, Text};
 use crate::program::{HOLDER_MARKS, Operation, Outcome, Output, ProgramState};
 use crate::world::looks::{self, Named};
@@ -339,7 +339,7 @@ impl<'a> ClientView<'a> {
 
     /// The client's pending operations, in the world's names.
     #[doc(hidden)]
-    pub fn operations(&self) -> impl Iterator<Item = Operation> {
+    pub fn pending_operations(&self) -> impl Iterator<Item = Operation> {
         self.state().into_iter().flat_map(|key| &key.ops).map(|op| {
             let mut op = op.clone();
             self.client.resolve(&self.world.automaton, &mut op);
@@ -350,7 +350,7 @@ impl<'a> ClientView<'a> {
 
     /// Describes the operations that the client is waiting for.
     pub fn waits_for(&self) -> Vec<String> {
-        let ops = self.operations().filter_map(|op| {
+        let ops = self.pending_operations().filter_map(|op| {
             Some(match op {
                 Operation::Request(request, _) => format!("the reply to {request}"),
                 Operation::Watch(Some(_), path, _) => format!("an event on {}", path.short()),
@@ -384,6 +384,20 @@ impl<'a> ClientView<'a> {
             self.client.watches(&self.world.automaton).into_iter().map(|(_, path)| path).collect();
         paths.iter_mut().for_each(|path| self.world.own_names(path, self.slot, false));
         paths
+    }
+
+    /// The status of each pending store call, oldest first.
+    #[doc(hidden)]
+    pub fn statuses(&self) -> &'a [CallStatus] {
+        looks::details();
+        &self.client.flights
+    }
+
+    /// The store calls that are still in flight although the client no longer waits for them.
+    #[doc(hidden)]
+    pub fn abandoned_calls(&self) -> &'a [AbandonedCall] {
+        looks::details();
+        &self.client.late_calls
     }
 
     /// The frames in flight from ZooKeeper to the client. The client's own ids are in the relative form of

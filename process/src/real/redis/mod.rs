@@ -11,9 +11,9 @@ use std::process::Command;
 use overtake_host::framing::redis::{self as framing, Value, words};
 use overtake_host::resp;
 use overtake_sim::names::Data;
+use overtake_sim::stores;
 use overtake_sim::stores::redis::{self, Ask, Reply};
-use overtake_sim::stores::server::Kind;
-use overtake_sim::stores::{self, Call, Inner};
+use overtake_sim::stores::server::{AnyEvent, Kind};
 use overtake_sim::world::{ServerData, View};
 
 use super::calls::Served;
@@ -26,6 +26,8 @@ use super::server::Server;
 use super::{REPLICAS, Result, Stop};
 
 pub struct Redis;
+
+type Simulated = Vec<stores::Redis>;
 
 fn name(request: &[u8]) -> String {
     word(&words(request), 0)
@@ -198,12 +200,8 @@ impl RealKind for Redis {
         ask(admin, &[b"DEL", key]).map(drop)
     }
 
-    fn recipient(&self, call: &Call) -> Option<u8> {
-        if let Call::Redis(request) = call { Some(request.server) } else { None }
-    }
-
     fn forward(&self, served: &Served, client: &mut Client, server: &mut Server) -> Result<()> {
-        let Call::Redis(request) = &served.call else { unreachable!("the call goes to Redis") };
+        let request = served.call.of::<Simulated>().expect("the call goes to Redis");
         match &request.ask {
             Ask::Commands(commands) => pipeline::forward(served, commands, client)?,
             Ask::Close { .. } => client.disconnect(|kind| kind.simulated() == self.simulated()),
@@ -220,16 +218,15 @@ impl RealKind for Redis {
         true
     }
 
-    fn is_removal(&self, step: &Inner) -> bool {
-        matches!(step, Inner::Redis(_, redis::Inner::Expires(..) | redis::Inner::Lapses(..)))
+    fn is_removal(&self, event: &AnyEvent) -> bool {
+        matches!(event.of::<Simulated>(), Some((_, redis::Inner::Expires(..) | redis::Inner::Lapses(..))))
     }
 
-    fn obstacle(&self, step: &Inner) -> Option<&'static str> {
-        match step {
-            Inner::Redis(_, redis::Inner::Idles(..)) => Some("a real server ages pending entries only with its clock"),
-            Inner::Redis(..) => Some(REPLICAS),
-            _ => None,
-        }
+    fn obstacle(&self, event: &AnyEvent) -> Option<&'static str> {
+        event.of::<Simulated>().map(|(_, event)| match event {
+            redis::Inner::Idles(..) => "a real server ages pending entries only with its clock",
+            _ => REPLICAS,
+        })
     }
 
     fn next_deadline(&self, view: &View<'_>, index: u8) -> Option<i64> {

@@ -3,9 +3,10 @@
 use std::collections::VecDeque;
 
 use overtake_host::framing::redis::words;
-use overtake_sim::stores::Call;
 use overtake_sim::stores::redis::{Ask, Command};
+use overtake_sim::stores::server::AnyRequest;
 
+use super::Simulated;
 use crate::real::Result;
 use crate::real::calls::Served;
 use crate::real::client::{Client, Connection};
@@ -19,7 +20,7 @@ pub fn forward(served: &Served, commands: &[Command], client: &mut Client) -> Re
         client.connections.iter_mut().find(has_call)
     } else {
         let (first, steps) = (first_command(&served.call), steps_of(commands));
-        let is_rival = |(call, is_begun): &&(Call, bool)| !is_begun && is_alike(call, &served.call);
+        let is_rival = |(call, is_begun): &&(AnyRequest, bool)| !is_begun && is_alike(call, &served.call);
         let fits = |request: &[u8]| words(request).iter().map(|word| masked(word)).eq(first.iter().cloned());
         let mut connection = served.choose(client, served.older.iter().filter(is_rival).count(), fits);
         connection.iter_mut().for_each(|it| it.call = Some((served.call.clone(), steps.clone())));
@@ -43,14 +44,14 @@ fn is_repetition(command: &Command) -> bool {
 }
 
 /// The words of the first command that a call takes from its connection.
-fn first_command(call: &Call) -> Vec<String> {
-    let Call::Redis(request) = call else { return Vec::new() };
+fn first_command(call: &AnyRequest) -> Vec<String> {
+    let Some(request) = call.of::<Simulated>() else { return Vec::new() };
     let Ask::Commands(commands) = &request.ask else { return Vec::new() };
     let first = commands.iter().find(|command| !is_repetition(command));
     first.into_iter().flatten().map(|word| masked(&word.to_program())).collect()
 }
 
-fn is_alike(one: &Call, other: &Call) -> bool {
+fn is_alike(one: &AnyRequest, other: &AnyRequest) -> bool {
     Address::of(one) == Address::of(other) && first_command(one) == first_command(other)
 }
 
