@@ -7,6 +7,7 @@ use overtake_platform::statics::ledger;
 use overtake_sim::program::Program;
 use overtake_sim::world::World;
 
+use crate::linearizability;
 use crate::property::final_data::Judges;
 
 /// An assumption of a proof.
@@ -34,6 +35,8 @@ pub enum Assumption {
     Undetectable(Vec<&'static str>),
     /// The comparison with serial orders has left these out.
     NotCompared(Vec<String>),
+    /// Linearizability was checked without these replies.
+    RepliesNotChecked(&'static str),
 }
 
 impl fmt::Display for Assumption {
@@ -54,6 +57,7 @@ impl fmt::Display for Assumption {
             Self::Spared(client) => write!(f, "no fault hits {client}"),
             Self::HitWhile(client, mark) => write!(f, "faults hit {client} only while it has the mark {mark:?}"),
             Self::NotCompared(data) => write!(f, "a serial order may differ in: {}", data.join("; ")),
+            Self::RepliesNotChecked(replies) => write!(f, "linearizability does not cover {replies}"),
             Self::Undetectable(sources) => {
                 write!(f, "clients do not depend on what this platform cannot detect: {}", sources.join(", "))
             }
@@ -81,5 +85,6 @@ pub(super) fn of_proof(searched: &World) -> Vec<Assumption> {
         false => Some(Assumption::Spared(client.name.clone())),
         true => client.hit_while.map(|mark| Assumption::HitWhile(client.name.clone(), mark)),
     });
-    general.into_iter().chain(of_clients).flatten().collect()
+    let replies = linearizability::unchecked_replies(searched).map(Assumption::RepliesNotChecked);
+    general.into_iter().chain(of_clients).flatten().chain(replies).collect()
 }

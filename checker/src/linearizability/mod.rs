@@ -31,7 +31,7 @@ use std::path::Path;
 use overtake_recipes::StoreError;
 use overtake_sim::stores::server::Kind;
 use overtake_sim::stores::{self, RecordedCall};
-use overtake_sim::world::View;
+use overtake_sim::world::{View, World};
 
 pub use argument::Argument;
 use calls::{check_documents, check_keys};
@@ -220,4 +220,15 @@ pub fn check_calls(view: &View<'_>) -> Option<Argument> {
 /// Whether [`check_calls`] judges the calls to this kind of server.
 pub(crate) fn has_spec(kind: &Kind) -> bool {
     [&stores::memcached::KIND, &stores::mongodb::KIND, &stores::redis::KIND].contains(&kind)
+}
+
+/// What [`check_calls`] leaves out in this world, if it records calls.
+pub(crate) fn unchecked_replies(world: &World) -> impl Iterator<Item = &'static str> {
+    let records_calls = world.setup().stores.recorded_calls().is_some();
+    let by_kind = [
+        (&stores::mongodb::KIND, "reads of documents that name no `_id`"),
+        (&stores::redis::KIND, "published messages, and replies that depend on the clock, a replica or a connection"),
+    ];
+    let is_recorded = move |kind| records_calls && world.config().stores.get(kind).is_some();
+    by_kind.into_iter().filter(move |(kind, _)| is_recorded(kind)).map(|(_, replies)| replies)
 }

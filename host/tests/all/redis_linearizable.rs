@@ -2,7 +2,7 @@
 
 use std::io::Result;
 
-use overtake_checker::{Scenario, scenario};
+use overtake_checker::{Scenario, Verdict, scenario};
 use overtake_models::properties::linearizable;
 use overtake_sim::program::Context;
 
@@ -41,7 +41,9 @@ fn transactions_and_blocking_commands_are_linearizable() {
 #[test]
 fn a_lost_reply_or_the_clock_is_no_violation() {
     sending(1, &["INCR count", "GET count"]).connection_losses(1).prove();
-    sending(2, &["SET key 1 EX 1000", "PTTL key", "TIME"]).prove();
+    let checked = sending(2, &["SET key 1 EX 1000", "PTTL key", "TIME"]).check();
+    assert!(matches!(checked.verdict, Verdict::Proved), "{:?}", checked.verdict);
+    assert!(checked.assumptions().iter().any(|it| it.to_string().contains("replies that depend on the clock")));
 }
 
 #[test]
