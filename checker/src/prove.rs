@@ -176,8 +176,9 @@ fn slow_build(opt_level: &str, took: Duration) -> Option<String> {
     let slow = opt_level == "0" && took > Duration::from_secs(2);
     slow.then(|| {
         format!(
-            "overtake: searched for {:.0} s without optimisation. In the Cargo.toml of the workspace, \
-             [profile.dev.package.overtake-sim] and [profile.dev.package.overtake-checker] with opt-level = 2 make it many times faster.\n",
+            "overtake: searched for {:.0} s without optimisation. It is many times faster with `opt-level = 2` for \
+             overtake-platform, overtake-base, overtake-sim and overtake-checker, under [profile.dev.package] in the \
+             workspace's Cargo.toml.\n",
             took.as_secs_f64()
         )
     })
@@ -385,56 +386,6 @@ pub fn folder() -> PathBuf {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::property::{Property, no_program_fails};
-    use crate::scenario::scenario;
-    use overtake_sim::program::Context;
-
-    fn at_most_one_holder() -> Property {
-        Property::always("at most one holder", "", |view| {
-            let holders = view.clients().filter(|client| client.is_marked("holds")).count();
-            if holders < 2 { Ok(()) } else { Err(format!("{holders} hold")) }
-        })
-    }
-
-    fn somebody_holds() -> Property {
-        Property::sometimes("somebody holds", |view| view.clients().any(|client| client.is_marked("holds")))
-    }
-
-    async fn takes_it(ctx: Context) {
-        ctx.work("arrival").await;
-        ctx.mark("holds");
-        ctx.work("work").await;
-        ctx.unmark("holds");
-    }
-
-    fn no_lock() -> Scenario {
-        scenario("no lock").clients(2, takes_it).properties([
-            at_most_one_holder(),
-            no_program_fails(),
-            somebody_holds(),
-        ])
-    }
-
-    #[test]
-    fn a_failure_says_what_how_and_how_to_go_on() {
-        let (scenario, folder) = (no_lock(), std::env::temp_dir());
-        let message = disproof(&scenario, &scenario.check(), &folder).expect("the race is found");
-        for part in [
-            "fails for 2 clients",
-            "violates: at most one holder",
-            "client 1",
-            "┃ holds the lock",
-            "1. Client 1 finishes “arrival”. Client 1 now holds the lock.",
-            "no-lock--at-most-one-holder--",
-            "in a browser: ",
-        ] {
-            assert!(message.contains(part), "{part:?} is missing in\n{message}");
-        }
-        assert!(message.lines().last().is_some_and(|line| line.starts_with("reproduce: cargo test")), "{message}");
-        let page = message.lines().find_map(|line| line.split_once("in a browser: ")).expect("its place is said").1;
-        let page = std::fs::read_to_string(page).expect("the page is saved");
-        assert!(page.contains("<svg") && page.contains("now holds the lock"));
-    }
 
     #[test]
     fn each_test_has_files_of_its_own() {
@@ -449,50 +400,10 @@ mod tests {
     }
 
     #[test]
-    fn a_pull_request_shows_the_line_of_the_test() {
-        let (at, scenario) = (Location::caller(), no_lock().clients(1, takes_it));
-        let line = annotation(at, &scenario, &scenario.check());
-        let start = format!(
-            "::error file={},line={},title=no lock::“at most one holder” does not hold: ",
-            at.file(),
-            at.line()
-        );
-        assert!(line.starts_with(&start) && line.lines().count() == 1, "{line}");
-    }
-
-    #[test]
     fn a_long_search_without_optimisation_says_how_to_have_it() {
         let long = Duration::from_secs(3);
         assert!(slow_build("0", long).is_some_and(|hint| hint.contains("opt-level = 2") && hint.lines().count() == 1));
         assert_eq!(slow_build("2", long), None);
         assert_eq!(slow_build("0", Duration::from_secs(1)), None);
-    }
-
-    #[test]
-    fn a_trace_that_cannot_be_saved_is_printed() {
-        let scenario = no_lock();
-        let nowhere = Path::new("/dev/null/nowhere");
-        let message = disproof(&scenario, &scenario.check(), nowhere).expect("the race is found");
-        assert!(message.contains("could not be saved") && message.contains("overtake trace 1"), "{message}");
-    }
-
-    #[test]
-    fn what_never_happened_is_no_proof() {
-        let idle =
-            scenario("idle").clients(1, |_: Context| async {}).properties([no_program_fails(), somebody_holds()]);
-        let message = disproof(&idle, &idle.check(), Path::new("never")).expect("nobody ever holds");
-        assert!(message.contains("not proved: "), "{message}");
-    }
-
-    #[test]
-    #[should_panic = "it has \"no program panics\", \"no program fails\", \"at most one holder\""]
-    fn only_properties_that_there_are_can_be_falsified() {
-        no_lock().falsify("at most one");
-    }
-
-    #[test]
-    #[should_panic = "\"no program fails\" was expected to be violated"]
-    fn what_holds_is_not_falsified() {
-        no_lock().falsify("no program fails");
     }
 }

@@ -18,6 +18,7 @@ mod frozen_traces;
 mod guard;
 mod linearizable;
 mod malformed_traces;
+mod proving;
 mod run;
 mod stopping;
 mod stored_files;

@@ -2,7 +2,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::{Duration, SystemTime};
 
 use overtake_checker::hunt::{Hunt, Sampling, Strategy, hunt_with};
-use overtake_checker::{Scenario, scenario};
+use overtake_checker::{Options, Scenario, check, scenario};
 use overtake_sim::program::Context;
 use overtake_sim::stores::Redis;
 use redis::aio::MultiplexedConnection;

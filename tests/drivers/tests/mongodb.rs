@@ -1,11 +1,17 @@
+//! `setup`, `final_check` and `serializable` with MongoDB's driver.
+#![cfg(all(target_os = "linux", target_env = "gnu"))]
+
+#[path = "../../../host/tests/all/final_data/verdicts.rs"]
+#[expect(dead_code, reason = "other servers need more of it")]
+mod verdicts;
+
 use mongodb::bson::{Document, doc};
 use mongodb::error::Result;
 use mongodb::options::IndexOptions;
 use mongodb::{Client, Collection, IndexModel};
 use overtake_checker::{Scenario, scenario};
 use overtake_sim::program::Context;
-
-use super::*;
+use verdicts::*;
 
 async fn items(host: &Context) -> Result<Collection<Document>> {
     Ok(Client::with_uri_str(host.mongodb_url()).await?.database("shop").collection("items"))

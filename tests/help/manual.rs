@@ -9,7 +9,7 @@ use std::path::Path;
 /// The same goes for the help about exhausted memory, threads and file descriptors, and for that of the watchdog,
 /// which ends the process. Help that names a built-in property is followed by the tests of `overtake-models`.
 const NOT_PROVOKED: [&str; 7] = [
-    // `tests/runners` provokes these two in other processes.
+    // `checker/tests/runners` provokes these two in other processes.
     "not enough address space",
     "unsupported platform",
     // These need a broken build or a crash.
@@ -22,7 +22,7 @@ const NOT_PROVOKED: [&str; 7] = [
 ];
 
 fn root() -> &'static Path {
-    Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap()
+    Path::new(env!("CARGO_MANIFEST_DIR"))
 }
 
 fn rust_source(path: &Path) -> String {
@@ -67,7 +67,7 @@ fn the_manual_has_exactly_the_headlines_of_the_source() {
 
 #[test]
 fn every_headline_has_a_test() {
-    let tests = ["checker/tests/help", "tests/cli/run"].map(|folder| rust_source(&root().join(folder))).concat();
+    let tests = ["tests/help", "tests/cli/run"].map(|folder| rust_source(&root().join(folder))).concat();
     let mut untested = headlines();
     for headline in NOT_PROVOKED {
         assert!(untested.remove(headline), "{headline:?} no longer exists");
