@@ -224,7 +224,7 @@ pub(crate) fn has_spec(kind: &Kind) -> bool {
 
 /// What [`check_calls`] leaves out in this world, if it records calls.
 pub(crate) fn unchecked_replies(world: &World) -> impl Iterator<Item = &'static str> {
-    let records_calls = world.setup().stores.recorded_calls().is_some();
+    let records_calls = world.config().records_calls();
     let by_kind = [
         (&stores::mongodb::KIND, "reads of documents that name no `_id`"),
         (&stores::redis::KIND, "published messages, and replies that depend on the clock, a replica or a connection"),

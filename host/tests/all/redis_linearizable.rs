@@ -1,6 +1,7 @@
 //! Linearizability of the calls to Redis.
 
 use std::io::Result;
+use std::time::Duration;
 
 use overtake_checker::{Scenario, Verdict, scenario};
 use overtake_models::properties::linearizable;
@@ -15,6 +16,10 @@ fn sending(clients: usize, commands: &'static [&'static str]) -> Scenario {
     let client = move |host: Context| async move {
         let mut redis = Redis::connect(&host).await?;
         for command in commands {
+            if let Some(seconds) = command.strip_prefix("sleep ") {
+                tokio::time::sleep(Duration::from_secs(seconds.parse().unwrap())).await;
+                continue;
+            }
             if redis.call(command).await.is_err() {
                 redis = Redis::connect(&host).await?;
             }
@@ -44,6 +49,14 @@ fn a_lost_reply_or_the_clock_is_no_violation() {
     let checked = sending(2, &["SET key 1 EX 1000", "PTTL key", "TIME"]).check();
     assert!(matches!(checked.verdict, Verdict::Proved), "{:?}", checked.verdict);
     assert!(checked.assumptions().iter().any(|it| it.to_string().contains("replies that depend on the clock")));
+}
+
+/// The clock skips a poll that changes nothing, unless calls are recorded.
+#[test]
+fn every_poll_is_in_the_history() {
+    let misses = &["SET key 1 EX 1", "sleep 2", "GET other", "sleep 1", "GET key", "sleep 1"];
+    sending(1, misses).pauses(0).falsify(LINEARIZABLE);
+    sending(1, &["BLPOP jobs 1", "BLPOP jobs 1", "sleep 1", "SET key 1"]).pauses(0).prove();
 }
 
 #[test]

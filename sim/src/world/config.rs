@@ -141,6 +141,11 @@ impl Config {
         Self { records_calls: setup.stores.recorded_calls().is_some(), setup, stores }
     }
 
+    /// Whether the history of calls is part of the state.
+    pub fn records_calls(&self) -> bool {
+        self.records_calls
+    }
+
     /// Makes the history of calls part of the state.
     pub fn record_calls(&mut self) {
         self.records_calls = true;

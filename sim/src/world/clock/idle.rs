@@ -101,6 +101,10 @@ impl World {
         if key.ops.iter().any(is_choice) || client.link == Link::Down || self.error().is_some() {
             return None;
         }
+        // A recorded call changes the history, which properties see.
+        if self.setup.records_calls && !client.flights.is_empty() {
+            return None;
+        }
         let observer = |timer| ClientState { node: scene.node_for_observation(slot, timer), ..client.clone() };
         let answered = (client.flights.iter().enumerate()).find_map(|(at, flight)| match flight {
             CallStatus::Answered(result) => Some((at, result.clone())),
