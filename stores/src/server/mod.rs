@@ -141,10 +141,9 @@ pub trait Server: Value + VisitIds {
     }
 
     /// Passes the request's strings to `sink`, one `write` each, and returns what is left of it. Any structure that is
-    /// not left must be written as numbers.
+    /// not left must be written as numbers. A client may use other strings in a replay, so the default takes none.
     fn take_strings(request: &Self::Request, sink: &mut dyn Hasher) -> Option<Self::Request> {
-        sink.write(Self::describe_request(request).as_bytes());
-        None
+        Some(request.clone())
     }
 
     // Serving.

@@ -30,6 +30,12 @@ fn its_lock_ends_with_a_crashed_holder() {
 }
 
 #[test]
+fn its_own_fault_is_injected() {
+    let finding = increments(true).node_restarts(1).falsify(SERIAL);
+    assert!(finding.trace.to_string().contains("the tally restarts"), "{}", finding.trace);
+}
+
+#[test]
 fn a_fault_that_it_does_not_have_is_refused() {
     assert_eq!(increments(true).cannot_strike(Fault::Timeout), None);
     assert!(increments(true).cannot_strike(Fault::Eviction).is_some());
@@ -45,6 +51,8 @@ fn it_has_a_flag_a_variable_and_a_key() {
 
     assert_eq!(overtake(&["run", "--tally", "--out", &out, "--", client, "locked"]), Exit::AsExpected);
     assert_eq!(overtake(&["run", "--tally", "--out", &out, "--save", &saved, "--", client]), Exit::Falsified);
+    let restarts = ["run", "--tally", "--node-restarts", "1", "--out", &path("restarts"), "--", client, "locked"];
+    assert_eq!(overtake(&restarts), Exit::Falsified);
     assert!(std::fs::read_to_string(&saved).unwrap().contains("tally = true"));
     let trace = std::fs::read_dir(&out).unwrap().map(|entry| entry.unwrap().path());
     let trace = trace.filter(|path| path.extension().is_some_and(|it| it == "trace")).last().unwrap();

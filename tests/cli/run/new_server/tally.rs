@@ -10,14 +10,14 @@ use overtake_host::sequential::{self, Exchange};
 use overtake_sim::names::{Id, OwnerId, Text, VisitIds};
 use overtake_sim::program::Context;
 use overtake_sim::stores::server::{Endpoint, Kind, Profile, RecordNames, Served, Server, Writes};
-use overtake_sim::world::{Life, Record, Shape};
+use overtake_sim::world::{Fault, Life, Record, Shape};
 
 pub static KIND: Kind = Kind {
     name: "tally",
     title: "Tally",
     noun: "a tally",
     builder: "the tally",
-    faults: &[],
+    faults: &[Fault::NodeRestart],
     profile: Profile { renames_ids: false, step_cost: 1, ..Profile::SIMULATED },
     endpoint: Some(Endpoint {
         advertised: 836..=836,
@@ -63,7 +63,8 @@ impl Server for Tally {
     type Request = Text;
     type Reply = i64;
     type Progress = Infallible;
-    type Event = Infallible;
+    /// A restart, which frees the lock.
+    type Event = ();
     type Expiring = Infallible;
 
     const KIND: &'static Kind = &KIND;
@@ -107,6 +108,22 @@ impl Server for Tally {
 
     fn forget_clients(&mut self) {
         *self = Self::intern(Backend { holder: None, ..self.state() });
+    }
+
+    fn events(&self) -> Vec<()> {
+        Vec::from_iter(self.state().holder.map(drop))
+    }
+
+    fn fault((): &()) -> Option<Fault> {
+        Some(Fault::NodeRestart)
+    }
+
+    fn take(&mut self, (): &()) {
+        self.forget_clients();
+    }
+
+    fn describe_event(&self, (): &()) -> String {
+        "the tally restarts".into()
     }
 
     fn records(&self, _: RecordNames<'_>, _: i64) -> Vec<Record> {
