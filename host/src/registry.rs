@@ -30,23 +30,23 @@ pub struct Entry {
 static BUILT_IN: &[Entry] = &[
     Entry {
         kind: &stores::redis::KIND,
-        acceptor: protocol::redis::search::acceptor,
+        acceptor: protocol::redis::in_check::acceptor,
         serve: Some(|listeners, seed| listeners.run(protocol::redis::port::Server::new(seed))),
     },
     Entry {
         kind: &zookeeper::KIND,
-        acceptor: protocol::zookeeper::search::acceptor,
+        acceptor: protocol::zookeeper::in_check::acceptor,
         serve: Some(|listeners, seed| listeners.run(protocol::zookeeper::port::Server::new(seed))),
     },
     #[cfg(feature = "mongodb")]
     Entry {
         kind: &stores::mongodb::KIND,
-        acceptor: protocol::mongodb::search::acceptor,
+        acceptor: protocol::mongodb::in_check::acceptor,
         serve: Some(|listeners, _| listeners.run(protocol::mongodb::port::Server::default())),
     },
     Entry {
         kind: &stores::memcached::KIND,
-        acceptor: protocol::memcached::search::acceptor,
+        acceptor: protocol::memcached::in_check::acceptor,
         serve: Some(|listeners, _| listeners.run(protocol::memcached::port::Server::default())),
     },
 ];

@@ -21,7 +21,7 @@ pub use crate::client::output::Output;
 pub use crate::client::stores::{SimDocuments, SimHashTable, SimQueues, SimSearch};
 pub use crate::client::zookeeper::{SimWatch, SimZooKeeper};
 pub use crate::released::{NodeKey, Obs, OpView, local_ops};
-pub use crate::runner::error::ProgramError;
+pub use crate::runner::error_messages::ProgramError;
 pub use crate::runner::history::Naming;
 pub use crate::runner::program::{Program, ProgramResult};
 #[doc(hidden)]

@@ -6,7 +6,7 @@ use overtake_checker::{Diagnostic, Scenario};
 use overtake_sim::world::{Budget, Fault};
 
 use super::exit::{Exit, Failure, Outcome};
-use super::wording::SOURCE;
+use super::scenario_source::SOURCE;
 use crate::traces::with_clients;
 
 /// The heading of these flags in `--help`.

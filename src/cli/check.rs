@@ -4,21 +4,18 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 use overtake_checker::expected::check_for_expected;
-use overtake_checker::finding::replay::Taken;
-use overtake_checker::output::escape;
 use overtake_checker::property::no_program_panics;
-use overtake_checker::story::{Timeline, headline, opening, sentences, standing};
-use overtake_checker::{Checked, Expected, Finding, Options, Property, Scenario, Verdict, check as check_now};
-use overtake_sim::world::World;
+use overtake_checker::{Checked, Expected, Options, Property, Scenario, Verdict, check as check_now};
 use serde_json::{Value, json};
 
 use super::args::{Output, Search, size_text, time_text};
 use super::bounds::Bounds;
+use super::counterexample::finding;
 use super::exit::{Exit, Failure, Outcome};
 use super::progress::Watcher;
 use super::result::ScenarioResult;
-use super::screen::{self, BUG, counted, field, grouped, numbered, odds, paragraph, quoted, say, styled};
-use super::wording::has_commands;
+use super::scenario_source::has_commands;
+use super::screen::{self, counted, field, grouped, odds, paragraph, quoted, say};
 use super::{CommandLine, interrupts, junit, verdict, warnings};
 use overtake_checker::check::guarded;
 
@@ -255,50 +252,6 @@ fn hint(line: &CommandLine, scenario: &Scenario, bounds: &Bounds, checked: &Chec
     field("hunt", line.command_for("hunt", scenario, bounds))
 }
 
-/// Prints a counterexample: the violation, the timeline and, if `verbose`, every step in sentences.
-pub(super) fn finding(checked: &Checked, finding: &Finding, verbose: bool, is_told: bool) -> Outcome<()> {
-    say("")?;
-    paragraph(2, &styled(BUG, headline(&finding.because)))?;
-    field("violates", finding.property)?;
-    if is_told {
-        return paragraph(2, "by the same steps");
-    }
-    say("")?;
-    let timeline = Timeline::new(&checked.world, &finding.taken, finding.cycle, &finding.because);
-    screen::drawing(&timeline.text(screen::width() - 2))?;
-    say("")?;
-    if verbose {
-        explain(&checked.world, &finding.taken, finding.cycle)?;
-        return say("");
-    }
-    printed(&checked.world, &finding.taken)
-}
-
-/// Prints each process's output. A stack trace has its message at the start or at the end, so the middle is left out.
-fn printed(world: &World, taken: &[Taken]) -> Outcome<()> {
-    const MAX_LINES: usize = 16;
-    let states = std::iter::once(world.initial()).chain(taken.iter().map(|taken| &taken.state[..]));
-    let views: Vec<_> = states.map(|state| world.view(state)).collect();
-    for (slot, client) in world.setup().clients.iter().enumerate() {
-        if !world.setup().programs[usize::from(client.program)].profile().is_process {
-            continue;
-        }
-        let later = views.windows(2).flat_map(|pair| pair[1].client(slot).logged_since(Some(&pair[0].client(slot))));
-        let mut lines: Vec<_> = views[0].client(slot).logged_since(None).into_iter().chain(later).collect();
-        if lines.len() > MAX_LINES {
-            lines.splice(MAX_LINES / 2..lines.len() - MAX_LINES / 2, ["… (-v shows all)".into()]);
-        }
-        if !lines.is_empty() {
-            paragraph(2, &format!("{} printed:", client.name))?;
-            for line in &lines {
-                say(format!("  > {}", escape::terminal(line)))?;
-            }
-            say("")?;
-        }
-    }
-    Ok(())
-}
-
 /// Prints the commands that check the fix, and that replay and explore the trace.
 fn kept(line: &CommandLine, scenario: &Scenario, file: &str) -> Outcome<()> {
     let file = quoted(file);
@@ -309,17 +262,4 @@ fn kept(line: &CommandLine, scenario: &Scenario, file: &str) -> Outcome<()> {
     }
     field("replay", format!("{} replay {file}", line.program))?;
     field("explore", format!("{} explore {file}", line.program))
-}
-
-/// Prints a run in sentences: the initial state, the numbered steps and the final state.
-pub(super) fn explain(world: &World, taken: &[Taken], cycle: usize) -> Outcome<()> {
-    paragraph(6, &opening(world))?;
-    for (at, sentence) in sentences(world, taken, cycle).iter().enumerate() {
-        numbered(at + 1, sentence)?;
-    }
-    let facts = standing(world, taken);
-    if !facts.is_empty() {
-        paragraph(6, "In the end:")?;
-    }
-    facts.iter().try_for_each(|fact| paragraph(6, fact))
 }

@@ -7,8 +7,8 @@ use overtake_threads::checker::Program;
 use serde_json::{Value, json};
 
 use super::exit::{Exit, Failure, Outcome};
+use super::scenario_source::{SOURCE, Source};
 use super::screen::{BUG, FAINT, GOOD, STRONG, paragraph, say, styled};
-use super::wording::{SOURCE, Source};
 use super::{CommandLine, threads};
 
 pub(super) fn list(line: &CommandLine, part: Option<&str>, json: bool) -> Outcome {

@@ -14,7 +14,7 @@ use super::exit::{Exit, Failure, Outcome};
 use super::progress::Watcher;
 use super::result::{ScenarioResult, coverage_json};
 use super::screen::{BAD, BUG, GOOD, STRONG, field, paragraph, quoted, say, styled};
-use super::{CommandLine, check, interrupts};
+use super::{CommandLine, counterexample, interrupts};
 
 const TIME_HELP: &str = "Time limit for all searches together; prints the lengths decided by then [default: none]";
 
@@ -105,7 +105,7 @@ fn details(line: &CommandLine, margin: &Margin, file: Option<String>) -> Outcome
     let Some((probe, finding)) = margin.broken.as_ref().zip(margin.counterexample()) else { return Ok(()) };
     // A bug that needs no time at all is the same in every dimension.
     if margin.dimension == Dimension::Pause || !probe.length.is_zero() {
-        check::finding(&probe.checked, finding, false, false)?;
+        counterexample::finding(&probe.checked, finding, false, false)?;
     }
     file.map_or(Ok(()), |file| field("replay", format!("{} replay {}", line.program, quoted(&file))))
 }

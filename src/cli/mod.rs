@@ -3,7 +3,9 @@
 mod args;
 mod bounds;
 mod check;
+mod completions_and_man;
 mod config_flag;
+mod counterexample;
 mod exit;
 mod explore;
 mod files;
@@ -24,9 +26,9 @@ mod run;
 #[path = "run/absent.rs"]
 mod run;
 mod run_all;
+mod scenario_source;
 mod screen;
 mod serve;
-mod shell;
 mod show;
 mod shrink;
 mod snapshots;
@@ -35,7 +37,6 @@ mod threads;
 mod units;
 mod verdict;
 mod warnings;
-mod wording;
 
 use std::collections::HashMap;
 use std::ffi::OsString;
@@ -53,9 +54,9 @@ use args::{Cli, Command};
 use bounds::Bounds;
 pub use exit::Exit;
 use exit::{Failure, Outcome};
+use scenario_source::{SOURCE, Source};
 use screen::{BAD, quoted, styled};
 use snapshots::Part;
-use wording::{SOURCE, Source};
 
 /// Runs the `overtake` command line on your own scenarios:
 /// `fn main() -> std::process::ExitCode { overtake::command_line(my_scenarios()) }`.
@@ -219,8 +220,8 @@ impl CommandLine {
             }
             Some(Command::Explore { what, bounds, port }) => explore::explore(self, what, bounds, *port),
             Some(Command::Serve { server, port, control, seed }) => serve::serve(server, (*port, *control), *seed),
-            Some(Command::Completions { shell }) => shell::completions(self.command(), *shell),
-            Some(Command::Man { folder }) => shell::man(self.command(), folder),
+            Some(Command::Completions { shell }) => completions_and_man::completions(self.command(), *shell),
+            Some(Command::Man { folder }) => completions_and_man::man(self.command(), folder),
         }
     }
 

@@ -15,9 +15,9 @@ use super::args::Cli;
 use super::exit::{Exit, Failure, Outcome};
 use super::progress::Watcher;
 use super::result::ScenarioResult;
+use super::scenario_source::{SOURCE, Source};
 use super::screen::{BAD, BUG, FAINT, GOOD, STRONG, Table, counted, grouped, paragraph, quoted, say, seconds, styled};
 use super::snapshots::PICTURES;
-use super::wording::{SOURCE, Source};
 use super::{CommandLine, interrupts, junit, threads, warnings};
 use overtake_checker::check::check_all;
 

@@ -7,7 +7,8 @@ use serde_json::json;
 
 use super::args::{Output, Search};
 use super::bounds::Bounds;
-use super::check::{explain, watched};
+use super::check::watched;
+use super::counterexample::explain;
 use super::exit::{Exit, Failure, Outcome};
 use super::screen::{self, STRONG, paragraph, quoted, say, styled};
 use super::{CommandLine, interrupts, junit};

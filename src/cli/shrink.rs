@@ -13,7 +13,7 @@ use overtake_sim::world::Fault;
 use overtake_threads::checker::{self as schedules, Program, Replayed};
 use serde_json::json;
 
-use super::check::explain;
+use super::counterexample::explain;
 use super::exit::{Exit, Failure, Outcome};
 use super::screen::{BAD, GOOD, STRONG, counted, field, quoted, say, styled};
 use super::{CommandLine, files, interrupts, stored, threads};

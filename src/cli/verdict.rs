@@ -4,8 +4,8 @@ use overtake_checker::{Coverage, Expected};
 
 use super::exit::{Exit, Outcome};
 use super::result::ScenarioResult;
+use super::scenario_source::{SOURCE, Source};
 use super::screen::{BAD, BUG, GOOD, STRONG, counted, field, paragraph, say, styled};
-use super::wording::{SOURCE, Source};
 
 /// Prints the verdict, the scenario and its bounds. It omits the number of states, which depends on the compiler.
 pub(super) fn lead(result: &ScenarioResult, about: &str) -> Outcome<()> {

@@ -5,7 +5,7 @@ use std::sync::atomic::Ordering;
 use overtake_sim::program::ProgramError;
 
 use super::counterexample::{self, Finding, NoCounterexample};
-use super::reason::Reason;
+use super::inconclusive::Reason;
 use super::rounds::Round;
 use super::{Options, Scope, growth, vacuity};
 use crate::scenario::Scenario;

@@ -7,7 +7,7 @@ use overtake_sim::world::{Reductions, World};
 use super::assumptions::Assumption;
 use super::counterexample::Finding;
 use super::coverage::Coverage;
-use super::reason::Reason;
+use super::inconclusive::Reason;
 use super::warnings::Warning;
 use crate::search::{Limits, Seen};
 

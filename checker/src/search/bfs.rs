@@ -5,7 +5,7 @@ use std::sync::{Barrier, Mutex, RwLock};
 
 use overtake_platform::panics::{self, Unwind};
 
-use super::piece::Piece;
+use super::packed_states::Piece;
 use super::table::{Table, fingerprint};
 use super::{Limits, Seen, Stopped, Watch, start_thread};
 use crate::search::space::{Space, Worker};

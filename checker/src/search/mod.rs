@@ -4,7 +4,7 @@ mod behaviours;
 mod bfs;
 mod limits;
 mod liveness;
-mod piece;
+mod packed_states;
 mod shortest;
 pub mod space;
 pub mod table;

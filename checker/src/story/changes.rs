@@ -7,7 +7,7 @@ use overtake_sim::program::{HOLDER_MARKS, Operation, Outcome};
 use overtake_sim::world::{ClientView, Frame, StepKind, View};
 
 use super::moment::{Moment, named};
-use super::steps::{answer, event, learns};
+use super::sentence::{answer, event, learns};
 
 /// Describes each client's initial marks and requests.
 pub(super) fn start(view: &View<'_>) -> String {

@@ -1,10 +1,10 @@
 //! Explains a run in sentences, timelines and pages.
 
 mod changes;
+mod final_state;
 mod moment;
 mod page;
-mod standing;
-mod steps;
+mod sentence;
 mod timeline;
 mod wording;
 
@@ -17,7 +17,7 @@ use overtake_sim::world::World;
 use crate::finding::replay::Taken;
 
 use moment::moments;
-use steps::sentence;
+use sentence::sentence;
 
 /// The text before the first step of a cycle.
 const REPEATS: &str = "From here on the steps repeat forever.";
@@ -40,7 +40,7 @@ pub fn opening(world: &World) -> String {
 /// Describes each step and its relevant effects in sentences. The last `cycle` steps repeat forever.
 pub fn sentences(world: &World, taken: &[Taken], cycle: usize) -> Vec<String> {
     let told = |moment: &moment::Moment<'_>| {
-        let mut told = vec![sentence(&steps::step(moment))];
+        let mut told = vec![sentence(&sentence::step(moment))];
         told.extend(changes::changes(moment).iter().map(|change| sentence(change)));
         told.extend(moment.logged());
         if moment.repeats(taken, cycle) {
@@ -54,5 +54,5 @@ pub fn sentences(world: &World, taken: &[Taken], cycle: usize) -> Vec<String> {
 /// Describes the final state: each client's belief, the step since which it has held it, and the fact that supports or
 /// contradicts it.
 pub fn standing(world: &World, taken: &[Taken]) -> Vec<String> {
-    standing::standing(world, &moments(world, taken)).iter().map(|fact| sentence(fact)).collect()
+    final_state::standing(world, &moments(world, taken)).iter().map(|fact| sentence(fact)).collect()
 }

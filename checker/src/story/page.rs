@@ -4,7 +4,7 @@ use std::fmt::Write;
 
 use overtake_sim::world::{Action, Engine, Fault, Reductions, World};
 
-use super::{REPEATS, Timeline, changes, moment::moments, opening, standing, steps};
+use super::{REPEATS, Timeline, changes, moment::moments, opening, sentence, standing};
 use crate::finding::replay::{Taken, enabled};
 use crate::finding::trace::Trace;
 use crate::output::escape::{markup as escaped, shell};
@@ -95,11 +95,11 @@ fn write(
     let mut run = String::new();
     let mut before = world.initial();
     for moment in moments(world, taken) {
-        let said = escaped(&steps::sentence(&steps::step(&moment)));
+        let said = escaped(&sentence::sentence(&sentence::step(&moment)));
         let repeats = if moment.repeats(taken, trace.cycle.len()) { REPEATS } else { "" };
         let _ = write!(list, "<li data-at=\"{}\">{repeats} {said}</li>", moment.number);
         let changed = changes::changes(&moment);
-        let changed = changed.iter().map(|change| steps::sentence(change)).chain(moment.logged());
+        let changed = changed.iter().map(|change| sentence::sentence(change)).chain(moment.logged());
         let changed = changed.map(|change| format!("<li>{}</li>", escaped(&change)));
         let others = possible(before, Some(&moment.taken.text), &mut run);
         parts.push(format!(

@@ -14,7 +14,7 @@
 pub(crate) mod allowance;
 mod clockless;
 mod closure;
-pub(crate) mod error;
+pub(crate) mod error_messages;
 mod executor;
 pub(crate) mod history;
 pub(crate) mod hosted;
@@ -32,7 +32,7 @@ pub(crate) mod state;
 mod wakers;
 
 pub use allowance::Allowance;
-pub(crate) use error::ProgramError;
+pub(crate) use error_messages::ProgramError;
 pub use live_client::{Input, LiveClient, LiveClient as Process, Reordering};
 pub use process::{ProcessSetup, Purpose};
 pub use profile::{Cost, Identity, Profile};

@@ -5,25 +5,25 @@
 
 pub(crate) mod arrival;
 pub(crate) mod call_log;
-mod calls;
 pub(crate) mod client;
 pub(crate) mod clock;
 mod config;
-mod detail;
 mod engine;
 mod fairness;
-mod imagined;
 mod intern;
+mod random_states;
 pub mod resource;
-mod serve;
 mod server_data;
 pub(crate) mod server_state;
 mod solo;
 mod stable_hash;
 mod started_waits;
 mod step;
+mod store_effects;
 mod symmetry_and_renumbering;
+mod trace_line;
 mod view;
+mod zookeeper_effects;
 
 use std::any::Any;
 use std::sync::{Arc, Mutex};
@@ -38,19 +38,19 @@ pub use clock::{Cuts, Selection, TimeBounds, seconds};
 #[doc(hidden)]
 pub use config::Config;
 pub use config::{ClientSetup, Setup};
-pub use detail::{Action, Detail, NODE_FIRST, UNPOLLED, Unanswered, server_name};
 pub use engine::{Engine, EngineStats, StepFacts};
-pub use imagined::Imagined;
 pub use intern::{Interner, Memo, prefetch};
 pub use overtake_base::access_log as looks;
 pub use overtake_base::fault::{Budget, Fault};
 #[doc(hidden)]
 pub use overtake_base::record::{Ignored, Life, Record, Shape};
+pub use random_states::Imagined;
 #[doc(hidden)]
 pub use server_data::ServerData;
 #[doc(hidden)]
 pub use solo::{Ending, Interleavings, Measures, Solo, SoloRun};
 pub use step::{Step, StepKind};
+pub use trace_line::{Action, Detail, NODE_FIRST, UNPOLLED, Unanswered, server_name};
 pub use view::{ClientView, View};
 
 use crate::names::who;

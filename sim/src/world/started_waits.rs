@@ -2,7 +2,7 @@
 
 use overtake_recipes::StoreError;
 
-use super::serve::LATE;
+use super::zookeeper_effects::LATE;
 use super::{CallStatus, Step, StepKind, World};
 use crate::program::{Observation, Operation};
 

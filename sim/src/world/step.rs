@@ -1,7 +1,7 @@
 //! Steps, the transitions of a world.
 
 use super::arrival::Arrival;
-use super::serve::LATE;
+use super::zookeeper_effects::LATE;
 use crate::names::PER_CLIENT;
 use crate::zookeeper::ensemble::LEADER;
 

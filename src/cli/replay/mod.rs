@@ -23,7 +23,7 @@ use overtake_checker::{Options, Trace};
 use overtake_threads::checker::{Limits, Program, judge_program};
 use serde_json::json;
 
-use super::check::explain;
+use super::counterexample::explain;
 use super::exit::{Exit, Failure, Outcome};
 use super::files::{self, read_trace};
 use super::screen::{BAD, BUG, FAINT, STRONG, quoted, say, styled};

@@ -9,7 +9,7 @@ use super::definition::Definition;
 use super::servers::Servers;
 use crate::cli::exit::{Failure, Outcome};
 use crate::cli::files;
-use crate::cli::wording::{SOURCE, Source};
+use crate::cli::scenario_source::{SOURCE, Source};
 
 #[derive(Deserialize, Serialize)]
 #[serde(deny_unknown_fields)]

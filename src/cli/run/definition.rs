@@ -13,7 +13,7 @@ use super::locks::nobody_takes_anothers_lock;
 use super::servers::Servers;
 use crate::cli::bounds::Bounds;
 use crate::cli::exit::{Failure, Outcome};
-use crate::cli::wording::COMMANDS;
+use crate::cli::scenario_source::COMMANDS;
 
 /// The number of clients if none is given.
 const DEFAULT_CLIENTS: usize = 2;

@@ -11,8 +11,8 @@ use crate::cli::args::{Output, Search};
 use crate::cli::bounds::{self, Bounds};
 use crate::cli::check::{DefinitionFile, Demands};
 use crate::cli::exit::{Exit, Failure, Outcome};
+use crate::cli::scenario_source::{SOURCE, Source};
 use crate::cli::screen::quoted;
-use crate::cli::wording::{SOURCE, Source};
 use crate::cli::{CommandLine, check, files};
 use crate::traces::slug;
 

@@ -8,7 +8,7 @@ use overtake_checker::{Property, Setting};
 use overtake_models::properties::nobody_takes_anothers_key;
 use overtake_sim::world::View;
 
-use crate::cli::wording::SOURCE;
+use crate::cli::scenario_source::SOURCE;
 
 /// `nobody_takes_anothers_key` for the keys that the run has used as locks. The scenario must track those.
 pub fn nobody_takes_anothers_lock() -> Property {

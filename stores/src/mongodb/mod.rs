@@ -9,9 +9,9 @@
 
 mod catalog;
 mod describe;
+mod document_stages;
 mod engine;
 mod expressions;
-mod extra_operators_and_stages;
 mod filter;
 mod handover;
 mod index;
@@ -32,6 +32,7 @@ mod stamps;
 mod transactions;
 mod ttl;
 mod unique;
+mod update_modifiers;
 mod update_operators;
 mod upsert;
 mod write_many;

@@ -5,8 +5,8 @@ use overtake_recipes::client::stores::documents::Sort;
 use overtake_recipes::client::stores::{Doc, Field, Value as Of};
 
 use super::super::Value;
+use super::document_stages;
 use super::expressions::{self, Number};
-use super::extra_operators_and_stages;
 use super::filter::{matches_at, number, order, same};
 use super::index::sort;
 use super::language::{self, Refused};
@@ -110,8 +110,7 @@ pub fn run(mut documents: Vec<Value>, stages: &[Value], now: i64) -> Result<Vec<
             "$unwind" => documents = unwind(documents, value)?,
             "$group" => documents = group(&documents, value.as_doc().ok_or(BAD)?, now)?,
             name => {
-                let made =
-                    documents.iter().map(|document| extra_operators_and_stages::stage(document, name, value, now));
+                let made = documents.iter().map(|document| document_stages::stage(document, name, value, now));
                 documents = made.collect::<Result<_>>()?;
             }
         }

@@ -1,6 +1,6 @@
 //! Validates and applies updates and replacements. Implements the basic forms of `$set`, `$unset`, `$push`,
 //! `$addToSet`, `$pull`, `$setOnInsert`, `$currentDate`, `$min` and `$max`. Arithmetic, modifiers such as `$each` and
-//! the remaining operators are in `extra_operators_and_stages`.
+//! the remaining operators are in `update_modifiers`.
 
 use std::cmp::Ordering;
 
@@ -11,7 +11,7 @@ use overtake_recipes::client::stores::{Doc, Field, list_index};
 use super::super::Value;
 use super::expressions::Number;
 use super::filter::{order, same};
-use super::{What, extra_operators_and_stages};
+use super::{What, update_modifiers};
 use overtake_base::names::Text;
 
 /// An update whose strings track embedded IDs separately.
@@ -140,7 +140,7 @@ fn one(document: &mut Value, change: &Change, inserting: bool, now: i64) -> Resu
     match change {
         Change::Set(field, value) => *place(document, field)? = value.clone(),
         Change::Inc(field, by) => {
-            extra_operators_and_stages::calculate(document, "$inc", field, Number::Int(*by))?;
+            update_modifiers::calculate(document, "$inc", field, Number::Int(*by))?;
         }
         Change::Unset(field) => drop(document.remove(field)),
         Change::Push(field, value) => list(document, field)?.push(value.clone()),
@@ -151,7 +151,7 @@ fn one(document: &mut Value, change: &Change, inserting: bool, now: i64) -> Resu
         Change::Pull(..) => {}
         Change::SetOnInsert(field, value) if inserting => *place(document, field)? = value.clone(),
         Change::SetOnInsert(..) => {}
-        Change::Operator(name, field, value) => extra_operators_and_stages::apply(document, name, field, value, now)?,
+        Change::Operator(name, field, value) => update_modifiers::apply(document, name, field, value, now)?,
         Change::CurrentDate(field) => *place(document, field)? = Value::Date(now),
         Change::Min(field, value) | Change::Max(field, value) => {
             let wanted = if matches!(change, Change::Min(..)) { Ordering::Less } else { Ordering::Greater };
@@ -209,7 +209,7 @@ pub fn is_modified(old: &Value, new: &Value, what: &What<'_>, now: i64) -> bool 
         Change::Unset(field) => field.rsplit_once('.').is_some_and(|(list, _)| {
             old.at(list).is_some_and(|list| list.as_list().is_some()) && old.at(field) == Some(&Value::Null)
         }),
-        Change::Operator(name, _, value) if name == "$push" => !extra_operators_and_stages::each(value).is_empty(),
+        Change::Operator(name, _, value) if name == "$push" => !update_modifiers::each(value).is_empty(),
         _ => false,
     };
     let is_anew = |by: &Value| by.at("_id").is_none() && by.as_doc().is_some_and(|doc| doc.iter().next().is_some());

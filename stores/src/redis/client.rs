@@ -95,7 +95,7 @@ fn hello(turn: &mut Turn<'_>) -> Done {
     connection.protocol = version.unwrap_or(connection.protocol);
     Ok(Reply::map([
         ("server", Reply::text("redis")),
-        ("version", Reply::text(super::server::VERSION)),
+        ("version", Reply::text(super::admin::VERSION)),
         ("proto", Reply::Int(connection.protocol.into())),
         ("id", about(connection).id.into()),
         ("mode", Reply::text("standalone")),

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::turn::{ASIDE, Done, NO_MULTI, NO_SCRIPT, Spec, Stop, Turn, WAITS, Wait, Within, error, fails, is, spec};
-use super::{Command, ConnectionId, Redis, Reply, table};
+use super::{Command, ConnectionId, Redis, Reply, command_table};
 use overtake_base::names::{Data, Id, OwnerId, VisitIds};
 
 /// A connection.
@@ -177,7 +177,7 @@ impl Turn<'_> {
 
     /// Carries out a command inside this one.
     pub fn call(&mut self, command: &[Data], within: Within) -> Reply {
-        let spec = table::find(command).expect("it was looked up before");
+        let spec = command_table::find(command).expect("it was looked up before");
         match self.redis.carry_out(self.me, spec, command, within) {
             Ok(reply) => reply,
             Err(Stop::Error(why)) => {
@@ -251,7 +251,7 @@ impl Redis {
             connection.unwatch();
             fails(&format!("EXECABORT Transaction discarded because of: {why}"))
         };
-        let spec = match table::look_up(command) {
+        let spec = match command_table::look_up(command) {
             Ok(spec) => spec,
             Err(why) => return refuse(connection, why),
         };
@@ -284,25 +284,25 @@ impl Redis {
     /// Whether the command affects neither data nor other connections.
     pub fn is_aside(&mut self, of: ConnectionId, command: &[Data]) -> bool {
         let is_free = self.connection(of).is_none_or(|connection| connection.is_free());
-        is_free && table::find(command).is_none_or(|spec| spec.is & ASIDE != 0)
+        is_free && command_table::find(command).is_none_or(|spec| spec.is & ASIDE != 0)
     }
 
     /// Whether the server has such a command; the first of two words is enough.
     pub fn knows(command: &[Data]) -> bool {
-        table::find(command).is_some() || command.len() == 1 && table::is_container(&command[0])
+        command_table::find(command).is_some() || command.len() == 1 && command_table::is_container(&command[0])
     }
 
     /// Whether the command can block.
     pub fn may_wait(command: &[Data]) -> bool {
         let blocks = || !is(&command[0][..1], "X") || command.iter().any(|word| is(word, "BLOCK"));
-        table::find(command).is_some_and(|spec| spec.is & WAITS != 0) && blocks()
+        command_table::find(command).is_some_and(|spec| spec.is & WAITS != 0) && blocks()
     }
 
     /// Whether the command leaves connection state on the server after its reply.
     pub fn leaves_a_trace(command: &[Data]) -> bool {
         let trace =
             |name: &str| ["multi", "watch", "select", "hello", "reset"].contains(&name) || name.ends_with("subscribe");
-        table::find(command).is_some_and(|spec| trace(spec.name))
+        command_table::find(command).is_some_and(|spec| trace(spec.name))
     }
 
     /// Those who wait get what is there now, in the order in which they have begun to.
@@ -315,7 +315,7 @@ impl Redis {
                 let wait = connection.waits.as_ref().filter(|wait| wait.keys.contains(&key));
                 let Some(wait) = wait.filter(|_| usize::from(connection.db) == db) else { continue };
                 let command = wait.command.clone();
-                let spec = table::find(&command).expect("it has begun to wait");
+                let spec = command_table::find(&command).expect("it has begun to wait");
                 let within = Within::Nothing;
                 match (spec.run)(&mut Turn { redis: self, me, words: &command, within, ready: Some(&key) }) {
                     Ok(reply) => self.waited(of, reply),

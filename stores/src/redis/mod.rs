@@ -5,8 +5,10 @@
 //! and the timeout of a blocking command can occur at any moment.
 
 mod acquisition;
+mod admin;
 mod bits;
 mod client;
+mod command_table;
 mod connection;
 mod engine;
 mod expiry;
@@ -22,14 +24,12 @@ mod reply;
 #[cfg(feature = "lua")]
 mod script;
 mod sequential;
-mod server;
 mod service;
 mod sets;
 mod sort;
 mod sorted;
 mod stream;
 mod strings;
-mod table;
 mod transient;
 mod turn;
 mod unsupported;
@@ -175,7 +175,7 @@ impl Redis {
     /// ```
     pub fn ask(&self, command: &[&str]) -> Reply {
         let is_of = |spec: &&turn::Spec| command[0].eq_ignore_ascii_case(spec.name);
-        if let Some(key) = command.get(1).filter(|_| !server::COMMANDS.iter().any(|spec| is_of(&spec))) {
+        if let Some(key) = command.get(1).filter(|_| !admin::COMMANDS.iter().any(|spec| is_of(&spec))) {
             looks::key(Text::new(key));
         }
         self.clone().execute(command)

@@ -86,7 +86,7 @@ fn channels(turn: &mut Turn<'_>, kind: usize) -> Done {
     let pattern = match &turn.words[2..] {
         [] => None,
         [pattern] => Some(pattern),
-        _ => return super::table::wrong_subcommand(turn.words),
+        _ => return super::command_table::wrong_subcommand(turn.words),
     };
     let known = subscribers(turn, kind).into_keys();
     Ok(Reply::list(known.filter(|name| pattern.is_none_or(|pattern| matches(pattern, name)))))

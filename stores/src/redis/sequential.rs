@@ -2,7 +2,7 @@
 
 use overtake_platform::Refusal;
 
-use super::table::find;
+use super::command_table::find;
 use super::turn::{READS, Spec, WRITES};
 use super::{Ask, Command, ConnectionId, Redis, Reply, Request};
 

@@ -2,8 +2,8 @@
 
 use overtake_recipes::StoreError;
 
+use super::command_table::find;
 use super::replica::Replica;
-use super::table::find;
 use super::turn::{READS, WRITES};
 use super::{Command, ConnectionId, Redis, Reply, Seized, Value, reply};
 use crate::Served;

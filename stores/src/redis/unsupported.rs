@@ -1,7 +1,7 @@
 //! Records commands and options that are not simulated, so that a check ends even if the client ignores the error.
 
 use super::turn::{Stop, Turn, error, is};
-use super::{Redis, table};
+use super::{Redis, command_table};
 use crate::unsupported::Unsupported;
 use overtake_base::names::Data;
 
@@ -23,12 +23,12 @@ const NEWER_OPTIONS: [(&str, &[&str]); 8] = [
 /// Names the part of a failed command that a real server might have accepted.
 fn unknown_part(command: &[Data]) -> Option<String> {
     let (name, arguments) = command.split_first()?;
-    if table::find(command).is_some() {
+    if command_table::find(command).is_some() {
         let (name, options) = NEWER_OPTIONS.iter().find(|(known, _)| is(name, known))?;
         let option = options.iter().find(|option| arguments.iter().any(|word| is(word, option)))?;
         return Some(format!("the option {option} of {name}"));
     }
-    match arguments.first().filter(|_| table::is_container(name)) {
+    match arguments.first().filter(|_| command_table::is_container(name)) {
         Some(second) if is(name, "CLIENT") && PROBES.iter().any(|probe| is(second, probe)) => None,
         Some(second) => Some(format!("{} {}", name.text(), second.text()).to_uppercase()),
         None => Some(name.text().to_uppercase()),

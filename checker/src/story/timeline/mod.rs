@@ -12,7 +12,7 @@ use overtake_sim::world::{Action, View, World};
 
 use super::changes::changes;
 use super::moment::{Moment, moments, named};
-use super::steps::{answer, step};
+use super::sentence::{answer, step};
 use super::wording::without_info;
 use crate::finding::replay::Taken;
 use lanes::{client_lane, content_lanes, lock_owner, lock_parents, spans, stores_lanes, trees, zookeeper_lane};

@@ -8,14 +8,14 @@ mod classic;
 mod connection;
 #[doc(hidden)]
 pub mod framing;
+pub(crate) mod in_check;
 mod meta;
 pub(crate) mod port;
 mod request;
-pub(crate) mod search;
 
 pub use self::backend::Ask;
+pub use self::in_check::answer;
 pub use self::request::{Command, next};
-pub use self::search::answer;
 
 /// Memcached's default port. In a check it reaches the first node, and the others follow.
 pub const PORT: u16 = overtake_sim::stores::memcached::KIND.endpoint().default_port;

@@ -12,11 +12,11 @@ mod error;
 mod fields;
 #[doc(hidden)]
 pub mod framing;
+pub(crate) mod in_check;
 mod operation;
 pub(crate) mod port;
 mod query;
 mod reads;
-pub(crate) mod search;
 mod sessions;
 mod store;
 mod updates;

@@ -2,7 +2,7 @@
 
 #[doc(hidden)]
 pub mod framing;
+pub mod in_check;
 pub mod port;
 mod request;
 pub mod resp;
-pub mod search;

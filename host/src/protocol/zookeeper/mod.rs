@@ -5,8 +5,8 @@
 mod access;
 #[doc(hidden)]
 pub mod framing;
+pub mod in_check;
 pub mod port;
 mod reply;
-pub mod search;
 mod watches;
 mod wire;

@@ -6,7 +6,7 @@ use super::{Clock, Phase, START, Selection};
 use crate::names::OwnerId;
 use crate::program::{NodeId, Operation, ProgramState};
 use crate::runner::live_client::LocalTime;
-use crate::world::calls::caller;
+use crate::world::store_effects::caller;
 use crate::world::{ClientState, ServerState, World};
 
 /// Without a stated start window, a late client does not wait beyond this time while another is in a `work()` of

@@ -10,7 +10,7 @@ use super::idle::Instant;
 use super::{Scene, Snapshot};
 use crate::program::Observation;
 use crate::world::ClientState;
-use crate::world::calls::caller;
+use crate::world::store_effects::caller;
 
 const HOUR: u64 = 3_600_000;
 /// The range of the jump into the future.

@@ -3,14 +3,14 @@
 //! Each thread has its own engine, which caches lookups in private tables. A search therefore takes a lock only to
 //! intern a value that is new to the world.
 
-mod calls;
-mod info;
-mod outcomes;
+mod cached_effects;
+mod call_recording;
 mod overtaking;
 mod partial_order;
-mod record;
 mod service_memo;
-mod steps;
+mod steps_and_faults;
+mod store_steps_and_faults;
+mod summaries;
 mod timed_effects;
 mod timed_steps;
 mod unpolled;
@@ -21,11 +21,11 @@ use overtake_platform::Refusal;
 use rustc_hash::FxHashMap;
 use smallvec::SmallVec;
 
-use self::calls::Called;
-use self::info::{ClientInfo, HotClient, HotService, ServiceInfo};
-pub(in crate::world) use self::outcomes::Outcomes;
-use self::outcomes::{Involves, Outcome};
+pub(in crate::world) use self::cached_effects::Outcomes;
+use self::cached_effects::{Involves, Outcome};
 use self::service_memo::ServiceMemo;
+use self::store_steps_and_faults::Called;
+use self::summaries::{ClientInfo, HotClient, HotService, ServiceInfo};
 use super::clock::{Advance, Selection};
 use super::intern::Memo;
 use super::step::Step;

@@ -7,7 +7,7 @@
 
 use super::{Engine, Words};
 use crate::world::clock::Scene;
-use crate::world::serve::LATE;
+use crate::world::zookeeper_effects::LATE;
 use crate::world::{CallStatus, Step, StepKind};
 
 impl Engine<'_> {

@@ -7,7 +7,7 @@ use super::{Engine, Words};
 use crate::automaton::table::Launch;
 use crate::names::who;
 use crate::world::clock::{ClientClock, Clock, ClockEvent, Phase, START, Scene, TimedStep};
-use crate::world::serve::LATE;
+use crate::world::zookeeper_effects::LATE;
 use crate::world::{ClientState, Fault, ServerState, Step, StepKind};
 
 impl Engine<'_> {

@@ -7,7 +7,7 @@ use crate::names::{PER_CLIENT, who};
 use crate::program::{NodeId, Operation};
 use crate::runner::Reordering;
 use crate::world::clock::{ClockEvent, Phase, START, Scene, TimedStep, Urgency};
-use crate::world::serve::LATE;
+use crate::world::zookeeper_effects::LATE;
 use crate::world::{CallStatus, Fault, Step, StepKind};
 
 /// The steps of a state.

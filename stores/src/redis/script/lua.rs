@@ -6,9 +6,9 @@ use mlua::{ChunkMode, Function, IntoLua, Lua, LuaOptions, MultiValue, StdLib, Ta
 use sha1_smol::Sha1;
 
 use super::{json, limits, msgpack, structs};
+use crate::redis::admin::VERSION;
+use crate::redis::command_table;
 use crate::redis::numbers::general;
-use crate::redis::server::VERSION;
-use crate::redis::table;
 use crate::redis::turn::{Done, NO_SCRIPT, Turn, WRITES, Within, fails};
 use crate::redis::{Reply, Score};
 use overtake_base::names::Data;
@@ -217,11 +217,11 @@ fn command(turn: &mut Turn<'_>, words: MultiValue, only_reads: bool) -> Reply {
     let Some(words) = words.collect::<Option<Vec<Data>>>() else {
         return failed("Lua redis lib command arguments must be strings or integers");
     };
-    let found = table::look_up(&words);
+    let found = command_table::look_up(&words);
     if found.is_err() {
         turn.redis.record_failure(&words);
     }
-    let Some(spec) = table::find(&words) else { return failed("Unknown Redis command called from script") };
+    let Some(spec) = command_table::find(&words) else { return failed("Unknown Redis command called from script") };
     match found {
         Err(_) => return failed("Wrong number of args calling Redis command from script"),
         Ok(_) if spec.is & NO_SCRIPT != 0 => return failed("This Redis command is not allowed from script"),

@@ -2,7 +2,7 @@
 
 use super::{EntryId, Group, Pending, Stream, entry, ids, of};
 use crate::redis::Reply;
-use crate::redis::table::wrong_subcommand;
+use crate::redis::command_table::wrong_subcommand;
 use crate::redis::turn::{Done, Options, Stop, Turn, error, fails, is, number, syntax};
 use overtake_base::names::Data;
 

@@ -2,7 +2,7 @@
 
 use super::{EntryId, Group, Pending, Stream, node_size};
 use crate::redis::Reply;
-use crate::redis::table::wrong_subcommand;
+use crate::redis::command_table::wrong_subcommand;
 use crate::redis::turn::{Done, Stop, Turn, error, fails, is, number};
 use overtake_base::names::Data;
 

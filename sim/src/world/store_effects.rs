@@ -4,7 +4,7 @@ use overtake_platform::panics::{self, Unwind};
 use overtake_recipes::StoreError;
 
 use super::client::{AbandonedCall, CallStatus, ClientState, Moved};
-use super::serve::LATE;
+use super::zookeeper_effects::LATE;
 use super::{ServerState, Step, StepKind, World};
 use crate::names::{OwnerId, who};
 use crate::program::{Automaton, Observation, ProgramError};

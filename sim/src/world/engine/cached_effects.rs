@@ -7,13 +7,13 @@ use super::super::Fault::{Crash, Disconnect, Election, Expiry, Interrupt, Resync
 use super::super::ServerState;
 use super::super::client::{ClientState, Frame, Link};
 use super::super::intern::{Interner, Shared};
-use super::super::serve::Served;
 use super::super::symmetry_and_renumbering::{Masks, highest_is_dense, is_dense};
+use super::super::zookeeper_effects::Served;
 use super::{Engine, UNKNOWN, Words, client_key};
 use crate::names::{GONE, Id, OwnerId, VisitIds, slot_of, who};
 use crate::program::{Observation, Operation};
-use crate::world::serve::LATE;
 use crate::world::step::{Step, StepKind};
+use crate::world::zookeeper_effects::LATE;
 use crate::zookeeper::Reply;
 use crate::zookeeper::ensemble::{LEADER, Sent};
 

@@ -1,13 +1,13 @@
 //! Steps of calls to stores, and of the stores themselves: which are enabled, and what each does.
 
-use super::info::{HotClient, HotService};
+use super::summaries::{HotClient, HotService};
 use super::{Engine, UNKNOWN, Words, client_key};
 use crate::names::{OwnerId, slot_of};
 use crate::world::Fault::{self, Crash, Disconnect, Election, Expiry, Resync, Timeout};
-use crate::world::calls::caller;
 use crate::world::client::{CRASHED, CallStatus, ClientState};
-use crate::world::serve::LATE;
 use crate::world::step::{Step, StepKind};
+use crate::world::store_effects::caller;
+use crate::world::zookeeper_effects::LATE;
 
 /// What a call leads to; the service is `UNKNOWN` when it has to wait.
 #[derive(Clone, Copy, Debug, Default)]

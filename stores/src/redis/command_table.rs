@@ -4,13 +4,13 @@ use std::collections::HashMap;
 use std::sync::LazyLock;
 
 use super::turn::{Done, Spec, error};
-use super::{bits, client, connection, expiry, hashes, keys, lists, pubsub, server, sets, sorted, stream, strings};
+use super::{admin, bits, client, connection, expiry, hashes, keys, lists, pubsub, sets, sorted, stream, strings};
 use overtake_base::names::Data;
 
 static ALL: LazyLock<HashMap<&str, &Spec>> = LazyLock::new(|| {
     let of_keys = [keys::COMMANDS, expiry::COMMANDS, strings::COMMANDS, bits::COMMANDS, hashes::COMMANDS];
     let others =
-        [client::COMMANDS, lists::COMMANDS, sets::COMMANDS, connection::COMMANDS, pubsub::COMMANDS, server::COMMANDS];
+        [client::COMMANDS, lists::COMMANDS, sets::COMMANDS, connection::COMMANDS, pubsub::COMMANDS, admin::COMMANDS];
     let ordered = [sorted::COMMANDS, stream::COMMANDS].into_iter();
     #[cfg(feature = "lua")]
     let ordered = ordered.chain([super::script::COMMANDS]);

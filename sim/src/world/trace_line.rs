@@ -7,7 +7,7 @@ use overtake_recipes::{EventKind, SessionState, StoreError};
 
 use super::client::CallStatus;
 use super::clock::TimedStep;
-use super::serve::LATE;
+use super::zookeeper_effects::LATE;
 use super::{Frame, ServerState, Step, StepKind, World};
 use crate::names::{OwnerId, PER_CLIENT, slot_of};
 use crate::program::Operation;

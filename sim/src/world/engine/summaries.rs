@@ -4,13 +4,13 @@ use smallvec::SmallVec;
 
 use super::super::arrival::Arrival;
 use super::super::client::{CRASHED, CallStatus, ClientState, Frame, Link};
-use super::calls::FlightKind;
-use super::outcomes::Involves;
+use super::cached_effects::Involves;
+use super::store_steps_and_faults::FlightKind;
 use super::{Engine, UNKNOWN, client_key};
 use crate::names::{OwnerId, slot_of, who};
 use crate::program::{Operation, Outcome, ProgramState, local_operations};
 use crate::world::intern::prefetch;
-use crate::world::serve::LATE;
+use crate::world::zookeeper_effects::LATE;
 use crate::world::{FAILED, Fault, PANICKED, Step, StepKind};
 use crate::zookeeper::{Request, Response};
 use overtake_stores::server::AnyEvent;

@@ -1,7 +1,7 @@
 //! Which steps are enabled in a state, and what each does to it.
 
-use super::info::{End, WORK};
-use super::outcomes::Simple;
+use super::cached_effects::Simple;
+use super::summaries::{End, WORK};
 use super::{Engine, HotClient, HotService, Words};
 use crate::names::{OwnerId, slot_of, who};
 use crate::program::{Operation, local_operations};

@@ -22,7 +22,7 @@ pub(super) const COMMANDS: &[Spec] = &[
     spec("config|get", -3, READS | NO_SCRIPT, get),
     spec("config|set", -4, NO_SCRIPT, set),
     spec("config|resetstat", 2, ASIDE | NO_SCRIPT, |_| Ok(Reply::ok())),
-    spec("command|count", 2, ASIDE, |_| Ok(super::table::count().into())),
+    spec("command|count", 2, ASIDE, |_| Ok(super::command_table::count().into())),
     spec("command|docs", -2, ASIDE, |_| Ok(Reply::Map(Vec::new()))),
     spec("memory|usage", -3, READS, memory),
     spec("wait", 3, READS | NO_SCRIPT, super::replica::wait),
