@@ -244,6 +244,8 @@ impl Table {
             learnt.learn_draws();
             return Err(ProgramError::LearntMore { program: name });
         }
+        // An id in a static stays that of the first run.
+        self.verify_statics(vec![path.to_vec()])?;
         Err(match with_other_ids {
             Some(other) => ProgramError::LooksIntoNames { program: name, observation, first, second: other.behaviour },
             None => {
