@@ -14,6 +14,7 @@ pub mod search;
 mod seized;
 #[doc(hidden)]
 pub mod server;
+mod shared_map;
 #[doc(hidden)]
 pub mod unsupported;
 mod value;

@@ -12,17 +12,24 @@ use overtake_platform::Refusal;
 pub struct Unsupported {
     server: &'static str,
     what: String,
+    help: &'static str,
 }
 
 impl Unsupported {
     /// `what` completes the sentence "the simulated server does not know ...".
     pub fn new(server: &'static str, what: impl Into<String>) -> Self {
-        Self { server, what: what.into() }
+        Self { server, what: what.into(), help: "express it in another way, or keep it out of the checked code" }
+    }
+
+    /// Redis Sentinel or Redis Cluster.
+    pub fn redis_topology(what: impl Into<String>) -> Self {
+        let help = "for the check, connect with the library's client for a single server, to `redis://localhost:6379`";
+        Self { help, ..Self::new("Redis", what) }
     }
 
     /// Ends the running check as not checkable, whatever errors the scenario tolerates.
     pub fn end_check(&self) -> ! {
-        Refusal::unsupported(self.to_string(), "express it in another way, or keep it out of the checked code").raise()
+        Refusal::unsupported(self.to_string(), self.help).raise()
     }
 }
 

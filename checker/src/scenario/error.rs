@@ -52,6 +52,8 @@ pub(super) enum Mistake {
     NeedsProductionCode(&'static str),
     /// What the setup program has done, as the predicate of a sentence.
     SetupFailed(String),
+    /// Why the setup program cannot be checked, as a whole message with its own help.
+    SetupRefused(String),
     NoProperty,
     InapplicableProperty {
         property: &'static str,
@@ -129,6 +131,7 @@ impl fmt::Display for ScenarioError {
                 format!("the setup of {name:?} {evidence}"),
                 "make the setup succeed on its own: it runs before any client, on the data that the scenario declares",
             ),
+            Mistake::SetupRefused(message) => return write!(f, "{message}\n  note: in the setup of {name:?}"),
             Mistake::NoProperty => {
                 invalid("has no property to check", "add one with `.property(…)`, `.always(…)` or `.at_rest(…)`")
             }

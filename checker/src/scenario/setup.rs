@@ -16,7 +16,7 @@ use crate::property::final_data::with_log;
 const SETUP_STREAM: u64 = 202;
 
 /// What the program has left, or why it has not ended well.
-type SetupResult = Result<(ZooKeeper, ServerSet), String>;
+type SetupResult = Result<(ZooKeeper, ServerSet), Mistake>;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct SetupSettings {
@@ -79,29 +79,25 @@ impl Scenario {
         let mut results = self.setup.results.lock().unwrap_or_else(PoisonError::into_inner);
         let at = results.iter().position(|(known, _)| *known == data).unwrap_or(results.len());
         if at == results.len() {
-            match Solo::new(self.alone(program, naming, true).into()).until(end.cloned()).run(0, &data) {
+            match Solo::new(self.alone(program, naming, true).into()).until(end.cloned()).seed(0, &data) {
                 Err(ProgramError::Stopped) => return Ok((tree, stores)),
                 run => results.push((data, result_of(run.map_err(|error| error.message(self.wording))))),
             }
         }
-        let failure = |evidence| ScenarioError {
-            scenario: self.name.clone(),
-            source: self.wording,
-            mistake: Mistake::SetupFailed(evidence),
-        };
+        let failure = |mistake| ScenarioError { scenario: self.name.clone(), source: self.wording, mistake };
         let (tree, stores) = results[at].1.clone().map_err(failure)?;
         Ok((tree.into_seed(config), stores))
     }
 }
 
 fn result_of(run: Result<SoloRun, String>) -> SetupResult {
-    let run = run.map_err(|error| format!("cannot be run: {error}"))?;
+    let run = run.map_err(Mistake::SetupRefused)?;
     let evidence = match run.ending {
         Ending::Ended(Outcome::Finished) => return Ok(run.data.into_initial()),
         Ending::Ended(Outcome::Failed(error)) => format!("ended with the error “{error}”"),
         Ending::Ended(Outcome::Panicked(message)) => format!("panicked: {message}"),
         Ending::Hangs(why) => format!("never ends: {why}"),
-        Ending::Cut => format!("has not ended within {} steps", Solo::MAX_STEPS),
+        Ending::Cut => format!("has not ended within {} steps that add hardly any data", Solo::MAX_STEPS),
     };
-    Err(with_log(evidence, &run.logged))
+    Err(Mistake::SetupFailed(with_log(evidence, &run.logged)))
 }

@@ -90,7 +90,7 @@ fn mentioned_path(moment: &Moment<'_>) -> Option<String> {
 
 /// The records that the step has changed or removed.
 fn stored(moment: &Moment<'_>) -> Vec<String> {
-    let [was, is] = [&moment.before, &moment.after].map(|view| view.servers().contents());
+    let [was, is] = moment.before.servers().differences(moment.after.servers()).0.map(|it| it.contents());
     let changed = is.iter().filter(|item| !was.contains(item)).map(|(name, what)| format!("`{name}` is now {what}"));
     let gone = was.iter().filter(|(name, _)| is.iter().all(|(other, _)| other != name));
     changed.chain(gone.map(|(name, _)| format!("`{name}` is gone"))).collect()

@@ -41,7 +41,9 @@ pub(super) fn standing(world: &World, moments: &[Moment<'_>]) -> Vec<String> {
     }
     facts.extend(remaining_nodes(&end, &history, &told));
     facts.extend(kept_watches(&end));
-    facts.extend(end.servers().contents().into_iter().map(|(name, what)| format!("`{name}` is {what}")));
+    let ([data, _], is_partial) = end.servers().differences(world.view(world.initial()).servers());
+    facts.extend(data.contents().into_iter().map(|(name, what)| format!("`{name}` is {what}")));
+    facts.extend(is_partial.then(|| "the rest of the data is as it was at the start, or gone".into()));
     facts
 }
 

@@ -70,6 +70,17 @@ impl Context {
         self.inner.borrow().process
     }
 
+    /// Whether the program is a setup that generates more ids than a world can name. They need no names, because no
+    /// search renames them.
+    pub fn is_setup_with_many_ids(&self) -> bool {
+        self.inner.borrow().learnt.as_ref().is_some_and(|learnt| learnt.is_setup_with_many_ids())
+    }
+
+    /// Records that the client has asked a server for its connections, and was shown only its own.
+    pub fn note_listing(&self) {
+        self.inner.borrow().learnt.iter().for_each(|learnt| learnt.note_listing());
+    }
+
     /// The order in which the client is to handle the current input.
     pub fn reordering(&self) -> Option<Reordering> {
         self.inner.borrow().clock.as_ref()?.reordering

@@ -15,6 +15,9 @@ pub(crate) struct Learnt {
     has_drawn: AtomicBool,
     /// Whether the client draws more UUIDs than a world can name.
     has_many_ids: AtomicBool,
+    is_setup: AtomicBool,
+    /// Whether the client has asked a server for its connections.
+    lists_connections: AtomicBool,
     reads_wall_clock: AtomicBool,
     /// Whether a client behaves differently while another one is parked.
     shares_statics: AtomicBool,
@@ -62,6 +65,22 @@ impl Learnt {
     pub fn learn_many_ids(&self) {
         self.has_many_ids.fetch_or(!self.draws(), Ordering::Relaxed);
         self.learn_draws();
+    }
+
+    pub fn note_setup(&self) {
+        self.is_setup.store(true, Ordering::Relaxed);
+    }
+
+    pub fn is_setup_with_many_ids(&self) -> bool {
+        self.is_setup.load(Ordering::Relaxed) && self.has_many_ids.load(Ordering::Relaxed)
+    }
+
+    pub fn lists_connections(&self) -> bool {
+        self.lists_connections.load(Ordering::Relaxed)
+    }
+
+    pub fn note_listing(&self) {
+        self.lists_connections.store(true, Ordering::Relaxed);
     }
 
     /// Whether the client's behaviour may depend on when it starts.

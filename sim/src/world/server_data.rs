@@ -72,6 +72,13 @@ impl ServerData {
         records
     }
 
+    /// The records of this data and of another version of it, without the large data that they share.
+    pub fn records_beside(&self, other: &Self, ignored: &Ignored) -> [Vec<Record>; 2] {
+        let ([own, others], _) = self.stores.differences(&other.stores);
+        [(self, own), (other, others)]
+            .map(|(data, stores)| Self { zookeeper: data.zookeeper.clone(), stores, now: data.now }.records(ignored))
+    }
+
     /// Renames the ids of the first client, so that another program can run in its slot.
     pub(super) fn vacate_first_slot(&mut self) {
         let mut last = INITIAL_SLOT;

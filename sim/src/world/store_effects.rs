@@ -77,7 +77,25 @@ impl World {
         self.call_in_way(services, client, slot, at, 0)
     }
 
-    /// The same, in one of the [ways](overtake_stores::server::Server::select_way) that a real server could choose.
+    /// Serves the whole call at this index in place, and returns the answer as its client sees it. `None` if the call
+    /// may have to wait.
+    pub(super) fn call_at_once(
+        &self,
+        services: &mut ServerState,
+        client: &ClientState,
+        slot: usize,
+        at: u8,
+    ) -> Option<Result<AnyReply, StoreError>> {
+        let (call, _) = self.call_at(client, slot, at);
+        let server = services.stores.at_mut(call.kind());
+        let serve = || server.serve_at_once(caller(slot, client.lives), &call).map_or(Served::Waits, Served::Done);
+        let Served::Done(mut result) = self.within_limits(slot, serve) else { return None };
+        result.iter_mut().for_each(|answer| self.own_names(answer, slot, true));
+        Some(result)
+    }
+
+    /// Like [`call`](Self::call), in one of the [ways](overtake_stores::server::Server::select_way) that a real
+    /// server could choose.
     pub(super) fn call_in_way(
         &self,
         before: &ServerState,

@@ -52,15 +52,16 @@ impl Deadlines {
             | GetAndTouch(node, key, until) => self.set(*node, *key, *until, Some(by)),
             _ => {}
         }
-        self.forget_missing(nodes);
+        if !matches!(request, Get(..) | GetMany(..) | Set(..)) {
+            self.forget_missing(nodes);
+        }
     }
 
     fn set(&mut self, node: Node, key: Text, until: Expiration, holder: Option<OwnerId>) {
-        self.items.retain(|item| (item.node, item.key) != (node, key));
-        if let Expiration::After(life) = until {
-            self.items.push(ItemDeadline { node, key, at: self.now + life.as_millis() as i64, holder });
-            self.normalise();
-        }
+        let found = self.items.binary_search_by(|item| item.node.0.cmp(&node.0).then_with(|| order(item.key, key)));
+        let place = found.map_or_else(|at| at..at, |at| at..at + 1);
+        let life = if let Expiration::After(life) = until { Some(life.as_millis() as i64) } else { None };
+        self.items.splice(place, life.map(|life| ItemDeadline { node, key, at: self.now + life, holder }));
     }
 
     /// Forgets the items that are gone or have become permanent.

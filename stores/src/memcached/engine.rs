@@ -6,7 +6,9 @@ use overtake_base::access_log::Named;
 use overtake_base::fault::Fault;
 use overtake_base::names::{Data, OwnerId, Text};
 use overtake_base::record::{Life, Record};
+use overtake_recipes::StoreError;
 use overtake_recipes::client::stores::dht::Node;
+use rustc_hash::FxHashMap;
 
 use super::metadata::payload;
 use super::ring::MOST_NODES;
@@ -114,6 +116,17 @@ impl Server for HashTable {
         Self::serve(self, caller, request, progress)
     }
 
+    fn serve_at_once(&mut self, caller: OwnerId, request: &Request) -> Option<Result<Response, StoreError>> {
+        let mut progress = None;
+        loop {
+            match Self::serve(self, caller, request, progress.as_ref()) {
+                Served::Done(result) => return Some(result),
+                Served::Going(going) => progress = Some(going),
+                Served::Waits => unreachable!("no request waits"),
+            }
+        }
+    }
+
     fn forget_clients(&mut self) {
         Self::forget_clients(self);
     }
@@ -169,18 +182,18 @@ impl Server for HashTable {
         key.short() + &self.place(*node)
     }
 
-    fn numbers(&self) -> Vec<i64> {
+    fn numbers(&self, _: i64) -> Vec<i64> {
         let mut numbers = Vec::new();
         self.items().for_each(|(_, item)| numbers_in_value(&item.data, &mut numbers));
         numbers
     }
 
     fn records(&self, names: RecordNames<'_>, now: i64) -> Vec<Record> {
-        let (ignored, deadlines) = (names.ignored, Server::deadlines(self));
+        let deadlines: FxHashMap<_, _> = Server::deadlines(self).into_iter().map(|it| (it.what, it.earliest)).collect();
+        let ignored = names.ignored;
         let kept = self.items().filter(|(_, item)| !ignored.covers(&ignored.text(item.key)));
         let records = kept.map(|(node, item)| {
-            let deadline = deadlines.iter().find(|deadline| deadline.what == (node, item.key));
-            let life = deadline.map_or(Life::Lasting, |deadline| Life::Expiring(deadline.earliest - now));
+            let life = deadlines.get(&(node, item.key)).map_or(Life::Lasting, |due| Life::Expiring(due - now));
             let (name, value) = (self.record_name(node, item.key, names), shape(payload(&item.data), &[], ignored));
             Record { group: name.clone(), name, value, life, is_cached: true }
         });
@@ -194,6 +207,15 @@ impl Server for HashTable {
         contents.collect()
     }
 
+    fn differences(&self, other: &Self) -> Option<[Self; 2]> {
+        self.nodes.iter().chain(&other.nodes).find(|node| node.is_large())?;
+        let [mut first, mut second] = [self.clone(), other.clone()];
+        for (own, other) in first.nodes.iter_mut().zip(&mut second.nodes) {
+            [*own, *other] = own.differences(other);
+        }
+        Some([first, second])
+    }
+
     fn hash_data(&self, mut hasher: &mut dyn Hasher) {
         self.items().for_each(|(node, item)| (node.0, item.key, &item.data).hash(&mut hasher));
         Self::deadlines(self).for_each(|deadline| (deadline.key, deadline.holder).hash(&mut hasher));
@@ -201,7 +223,9 @@ impl Server for HashTable {
 
     fn writes(&mut self, before: &Self, request: &Request, _: Option<&Response>, names: RecordNames<'_>) -> Writes {
         let version = |node: Node, key| before.nodes()[usize::from(node.0)].item(key).map(|item| item.version);
-        let stored = self.items().filter(|(node, item)| version(*node, item.key) != Some(item.version));
+        let differences = Server::differences(self, before);
+        let changed = differences.as_ref().map_or(&*self, |[own, _]| own).items();
+        let stored = changed.filter(|(node, item)| version(*node, item.key) != Some(item.version));
         let accepted = stored.map(|(node, item)| self.record_name(node, item.key, names)).collect();
         // A `set` always changes the item, so only a `replace` or a `delete` can seek it in vain.
         let blind = Vec::from_iter(overwritten(request).map(|(node, key)| self.record_name(node, key, names)));

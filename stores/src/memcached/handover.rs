@@ -17,8 +17,8 @@ impl HashTable {
         let Some(deadlines) = self.deadlines.take() else { return };
         for deadline in &deadlines.items {
             let left = Duration::from_millis((deadline.at - deadlines.now).max(1) as u64);
-            let items = self.nodes[usize::from(deadline.node.0)].items_mut().iter_mut();
-            items.filter(|item| item.key == deadline.key).for_each(|item| item.until = Expiration::After(left));
+            let item = self.nodes[usize::from(deadline.node.0)].item_mut(deadline.key);
+            item.into_iter().for_each(|item| item.until = Expiration::After(left));
         }
     }
 }

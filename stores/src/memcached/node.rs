@@ -15,6 +15,11 @@ use crate::Value;
 use crate::unsupported::Unsupported;
 use overtake_base::names::{Id, Text, VisitIds};
 
+/// Comparing keys by their order costs more than testing a few for equality.
+const MAX_SCANNED: usize = 64;
+/// A node with more items than this is large.
+const MAX_SMALL: usize = 256;
+
 /// An item.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Item {
@@ -56,13 +61,41 @@ impl NodeState {
         self.items.retain_mut(|item| keep(&mut item.data));
     }
 
-    pub(super) fn items_mut(&mut self) -> &mut [Item] {
-        &mut self.items
+    pub(super) fn item_mut(&mut self, key: Text) -> Option<&mut Item> {
+        self.position(key).map(|at| &mut self.items[at])
     }
 
     /// The item of a key.
     pub fn item(&self, key: Text) -> Option<&Item> {
-        self.items.iter().find(|item| item.key == key)
+        Some(&self.items[self.position(key)?])
+    }
+
+    fn position(&self, key: Text) -> Option<usize> {
+        match self.items.len() {
+            ..=MAX_SCANNED => self.items.iter().position(|item| item.key == key),
+            _ => self.items.binary_search_by(|item| order(item.key, key)).ok(),
+        }
+    }
+
+    pub(super) fn is_large(&self) -> bool {
+        self.items.len() > MAX_SMALL
+    }
+
+    /// Both nodes with only the items that the other does not have. A renewal changes nothing in an
+    /// item, so those that expire all stay.
+    pub(super) fn differences(&self, other: &Self) -> [Self; 2] {
+        let mut found = [Self::default(), Self::default()];
+        let (mut own, mut theirs) = (self.items.iter().peekable(), other.items.iter().peekable());
+        loop {
+            let (next, is_shared) = match (own.peek(), theirs.peek()) {
+                (None, None) => return found,
+                (Some(_), None) => (Ordering::Less, false),
+                (None, Some(_)) => (Ordering::Greater, false),
+                (Some(a), Some(b)) => (order(a.key, b.key), a == b && a.until == Expiration::Never),
+            };
+            found[0].items.extend(own.next_if(|_| next.is_le()).filter(|_| !is_shared).cloned());
+            found[1].items.extend(theirs.next_if(|_| next.is_ge()).filter(|_| !is_shared).cloned());
+        }
     }
 
     /// Whether calls do not reach it.
@@ -173,7 +206,7 @@ impl NodeState {
     }
 
     fn touch(&mut self, key: Text, until: Expiration) -> bool {
-        let Some(item) = self.items.iter_mut().find(|item| item.key == key) else { return false };
+        let Some(item) = self.item_mut(key) else { return false };
         item.until = until;
         if until == Expiration::AtOnce {
             self.remove(key);
@@ -198,7 +231,7 @@ impl NodeState {
 
     /// New data and a new version, all else as it was.
     fn change(&mut self, rules: &Rules, key: Text, data: Value) {
-        let at = self.items.iter().position(|item| item.key == key).expect("it was looked up");
+        let at = self.position(key).expect("it was looked up");
         let version = self.next_version(rules);
         let item = &mut self.items[at];
         (item.data, item.version) = (with_flags(data, flags(&item.data)), version);

@@ -7,7 +7,7 @@ use super::options::{Catalog, Command, Hint};
 use super::pipeline::sorting;
 use super::replica::Entry;
 use super::reply::Code;
-use super::{Documents, Filter, Halt, Response, Value, Write};
+use super::{Documents, Filter, Halt, Response, Value, Write, unique};
 use overtake_base::names::Text;
 
 impl Documents {
@@ -76,7 +76,8 @@ impl Documents {
 
     fn drop_collection(&mut self, collection: &'static str) -> Result<(), Halt> {
         self.lock_collection(collection)?;
-        let ids = self.data.documents(collection).iter().filter_map(|document| document.at("_id").cloned());
+        let documents = self.data.documents(collection);
+        let ids = documents.iter().filter_map(|document| document.at("_id").cloned());
         let writes: Vec<_> = ids.map(|id| Write { collection, id, new: None }).collect();
         if !writes.is_empty() {
             self.commit(Entry { writes, answered: None, committed: None });
@@ -116,13 +117,14 @@ impl Documents {
             }
         }
         self.lock_collection(index.collection)?;
-        let keys = self.data.documents(index.collection).iter().map(|document| index.keys(document));
-        let mut before = Vec::new();
-        for own in keys.collect::<Result<Vec<_>, _>>()?.into_iter().filter(|_| index.unique) {
+        let documents = self.data.documents(index.collection);
+        let keys = documents.map().iter().map(|(at, document)| index.keys(document).map(|keys| (*at, keys)));
+        for (at, own) in keys.collect::<Result<Vec<_>, _>>()?.into_iter().filter(|_| index.unique) {
+            let others = unique::candidates(&documents, &own);
+            let before: Vec<_> = others.range(..at).flat_map(|(_, it)| index.keys(it).unwrap_or_default()).collect();
             if let Some(key) = index::common_key(&own, &before) {
                 return Err(index.clash(key));
             }
-            before.extend(own);
         }
         self.settings.indexes.push(index);
         Ok(())

@@ -2,17 +2,18 @@
 
 use std::hash::{Hash, Hasher};
 
-use overtake_base::access_log::Named;
+use overtake_base::access_log::{self, Named};
 use overtake_base::fault::Fault;
 use overtake_base::names::OwnerId;
 use overtake_base::record::{ANY_ID, Life, Record};
 use overtake_recipes::client::stores::Texts;
+use rustc_hash::FxHashMap;
 
 use super::options::Command;
 use super::ttl::TTL_MONITOR_PERIOD;
 use super::{Documents, Inner, Progress, Request, Response, describe, writes};
 use crate::Value;
-use crate::server::{Deadline, Endpoint, Kind, Profile, RecordNames, Served, Server, Writes, numbers_in_value};
+use crate::server::{Deadline, Endpoint, Kind, Profile, RecordNames, Served, Server, Writes};
 use crate::value::{shape, short};
 
 #[doc(hidden)]
@@ -146,16 +147,19 @@ impl Server for Documents {
         format!("{collection} {}", short(id))
     }
 
-    fn numbers(&self) -> Vec<i64> {
+    fn numbers(&self, until: i64) -> Vec<i64> {
         let mut numbers = Vec::new();
-        self.collections().flat_map(|(_, all)| all).for_each(|document| numbers_in_value(document, &mut numbers));
+        self.rows().for_each(|(_, rows)| rows.map().numbers(until, &mut numbers));
         numbers.extend(self.expiring().into_iter().map(|(.., due)| due));
         numbers
     }
 
     fn records(&self, RecordNames { ignored, .. }: RecordNames<'_>, now: i64) -> Vec<Record> {
-        let (mut records, expiring) = (Vec::new(), self.expiring());
-        for (collection, documents) in self.collections() {
+        let mut records = Vec::new();
+        // Of several indexes, the first counts.
+        let expiring: FxHashMap<_, _> =
+            self.expiring().into_iter().rev().map(|(of, id, due)| ((of, id), due)).collect();
+        for (collection, documents) in self.rows() {
             // A pattern need not name the database.
             let paths = [collection, collection.split_once('.').map_or(collection, |(_, name)| name)].map(String::from);
             for document in documents.iter().filter(|_| !paths.iter().any(|path| ignored.covers(path))) {
@@ -164,8 +168,7 @@ impl Server for Documents {
                     true => format!("{collection} {ANY_ID}"),
                     false => format!("{collection} {}", shape(&id, &[], ignored)),
                 };
-                let deadline = expiring.iter().find(|(other, other_id, _)| (*other, other_id) == (collection, &id));
-                let life = deadline.map_or(Life::Lasting, |(.., due)| Life::Expiring(due - now));
+                let life = expiring.get(&(collection, id)).map_or(Life::Lasting, |due| Life::Expiring(due - now));
                 let value = shape(document, &paths, ignored);
                 records.push(Record { name, group: collection.into(), value, life, is_cached: false });
             }
@@ -174,7 +177,7 @@ impl Server for Documents {
     }
 
     fn contents(&self) -> Vec<(String, String)> {
-        let documents = self.collections().flat_map(|(name, all)| all.iter().map(move |document| (name, document)));
+        let documents = self.rows().flat_map(|(name, all)| all.iter().map(move |document| (name, document)));
         let contents = documents.map(|(collection, document)| {
             let id = document.at("_id").map_or_else(|| "?".into(), short);
             (format!("{collection} {id}"), short(document))
@@ -182,8 +185,27 @@ impl Server for Documents {
         contents.collect()
     }
 
+    /// Under a TTL index, the life of a document can change although the document does not.
+    fn differences(&self, other: &Self) -> Option<[Self; 2]> {
+        self.rows().chain(other.rows()).find(|(_, rows)| rows.map().is_large())?;
+        let indexes = || self.settings.indexes.iter().chain(&other.settings.indexes);
+        let expires = |name: &str| indexes().any(|index| index.collection == name && index.ttl.is_some());
+        let [mut first, mut second] = [self.clone(), other.clone()];
+        for (name, own) in first.data.collections.iter_mut().filter(|(name, _)| !expires(name)) {
+            let Some(other) = second.data.collections.get_mut(name) else { continue };
+            if own.documents.map().is_large() || other.documents.map().is_large() {
+                [own.documents, other.documents] = own.documents.differences(&other.documents);
+            }
+        }
+        Some([first, second])
+    }
+
+    fn summarised_bytes(&self) -> usize {
+        self.rows().map(|(_, rows)| rows.map().summarised_bytes()).sum()
+    }
+
     fn hash_data(&self, mut hasher: &mut dyn Hasher) {
-        self.collections().for_each(|collection| collection.hash(&mut hasher));
+        self.rows().for_each(|(name, rows)| (name, rows.map().summary().data_print).hash(&mut hasher));
     }
 
     fn writes(&mut self, _: &Self, request: &Request, reply: Option<&Response>, _: RecordNames<'_>) -> Writes {
@@ -191,11 +213,13 @@ impl Server for Documents {
     }
 
     fn has(&self, item: &Named) -> bool {
-        matches!(item, Named::Collection(name) if self.collections().any(|(other, _)| other == name))
+        matches!(item, Named::Collection(name) if self.rows().any(|(other, _)| other == name))
     }
 
     fn values(&self, item: &Named) -> Option<Vec<&Value>> {
-        Some(if let Named::Collection(name) = item { self.all(name).iter().collect() } else { Vec::new() })
+        let Named::Collection(name) = item else { return Some(Vec::new()) };
+        access_log::collection(name);
+        Some(self.rows().filter(|(other, _)| other == name).flat_map(|(_, rows)| rows.iter()).collect())
     }
 
     fn retain(&mut self, keep: &mut dyn FnMut(&mut Value) -> bool) {

@@ -27,6 +27,7 @@ mod replica;
 #[doc(hidden)]
 pub mod reply;
 mod retries;
+mod rows;
 mod service;
 mod stamps;
 mod transactions;
@@ -51,6 +52,7 @@ use self::index::Index;
 use self::options::{Command, Turn};
 use self::replica::Replica;
 use self::reply::{Code, Detail};
+use self::rows::Rows;
 use self::transactions::Transaction;
 use super::Value;
 use super::value::inside;
@@ -82,7 +84,7 @@ struct Settings {
 /// Documents in the order of their making, and the number that is drawn next.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 struct Collection {
-    documents: Vec<Value>,
+    documents: Rows,
     next: i64,
     /// A dropped collection keeps its counter, so that no id is generated twice.
     dropped: bool,
@@ -116,21 +118,23 @@ struct Data {
 }
 
 impl Data {
-    fn documents(&self, collection: &str) -> &[Value] {
-        self.collections.get(collection).map_or(&[], |collection| &collection.documents)
+    fn documents(&self, collection: &str) -> Rows {
+        self.collections.get(collection).map_or_else(Rows::default, |collection| collection.documents.clone())
+    }
+
+    fn slice(&self, collection: &str) -> &[Value] {
+        self.collections.get(collection).map_or(&[], |collection| collection.documents.as_slice())
     }
 
     fn get(&self, collection: &str, id: &Value) -> Option<&Value> {
-        self.documents(collection).iter().find(|document| document.at("_id") == Some(id))
+        Some(self.collections.get(collection)?.documents.find(id)?.1)
     }
 
     fn apply(&mut self, write: &Write) {
         let Collection { documents, dropped, .. } = self.collections.entry(write.collection).or_default();
         *dropped = false;
-        let at = documents.iter().position(|document| document.at("_id") == Some(&write.id));
-        match (at, &write.new) {
-            (Some(at), Some(new)) => documents[at] = new.clone(),
-            (Some(at), None) => drop(documents.remove(at)),
+        match (documents.find(&write.id).map(|(at, _)| at), &write.new) {
+            (Some(at), new) => documents.set(at, new.clone()),
             (None, Some(new)) => documents.push(new.clone()),
             (None, None) => {}
         }
@@ -317,11 +321,13 @@ impl Documents {
     #[must_use]
     pub fn for_machines(mut self) -> Self {
         self.settings.for_machines = true;
-        for collection in self.data.collections.values_mut() {
-            for document in &mut collection.documents {
+        for collection in self.data.collections.values_mut().filter(|collection| collection.next > 0) {
+            for (at, document) in collection.documents.clone().map().iter() {
+                let mut document = document.clone();
                 let drawn = document.at("_id").and_then(Value::as_int).filter(|id| (1..=collection.next).contains(id));
                 if let (Some(drawn), Some(id)) = (drawn, document.place("_id")) {
                     *id = object_id(drawn);
+                    collection.documents.set(*at, Some(document));
                 }
             }
         }
@@ -332,7 +338,7 @@ impl Documents {
     /// The documents of a collection that are committed, in the order of their making.
     pub fn all(&self, collection: &str) -> &[Value] {
         looks::collection(collection);
-        self.data.documents(collection)
+        self.data.slice(collection)
     }
 
     /// The collections, with the documents that are committed.
@@ -340,12 +346,17 @@ impl Documents {
         self.data.collections.iter().map(|(name, collection)| (*name, collection.documents.as_slice()))
     }
 
+    fn rows(&self) -> impl Iterator<Item = (&'static str, &Rows)> {
+        self.data.collections.iter().map(|(name, collection)| (*name, &collection.documents))
+    }
+
     pub(super) fn retain(&mut self, keep: &mut dyn FnMut(&mut Value) -> bool) {
         for collection in self.data.collections.values_mut() {
-            let mut second = collection.documents.clone();
+            let mut first: Vec<_> = collection.documents.iter().cloned().collect();
+            let mut second = first.clone();
             second.retain_mut(&mut *keep);
-            collection.documents.retain_mut(&mut *keep);
-            collection.documents.append(&mut second);
+            first.retain_mut(&mut *keep);
+            collection.documents = first.into_iter().chain(second).collect();
         }
     }
 
@@ -363,7 +374,7 @@ impl Documents {
     /// The documents as the replica has them.
     pub fn at_replica(&self, collection: &str) -> &[Value] {
         looks::collection(collection);
-        self.replica.as_ref().map_or(&[], |replica| replica.data.documents(collection))
+        self.replica.as_ref().map_or(&[], |replica| replica.data.slice(collection))
     }
 
     /// The transactions that are open, by client and number.

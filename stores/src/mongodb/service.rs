@@ -116,13 +116,11 @@ impl Documents {
     /// The documents that match, where the request reads.
     fn read(&mut self, by: Option<usize>, request: &Command<'_>, filter: &Filter) -> Vec<Value> {
         self.looks(by, request.collection, filter);
-        let mut found = match self.read_replica(request) {
-            Some((data, _)) => data.documents(request.collection).to_vec(),
+        let documents = match self.read_replica(request) {
+            Some((data, _)) => data.documents(request.collection),
             None => self.visible(by, request.collection),
         };
-        found.retain(|document| self.matches(filter, document));
-        self.as_met(request, filter, &mut found);
-        found
+        self.matching(&documents, request, filter)
     }
 }
 

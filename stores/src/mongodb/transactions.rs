@@ -5,6 +5,7 @@ use overtake_recipes::client::stores::Isolation;
 
 use super::filter::matches;
 use super::replica::Entry;
+use super::rows::Rows;
 use super::unique::Claim;
 use super::{Command, Data, Documents, Filter, Halt, Response, Step, Value, Write};
 use overtake_base::names::OwnerId;
@@ -122,18 +123,25 @@ impl Documents {
     }
 
     /// The documents of a collection that the transaction, or an operation outside of any, sees.
-    pub(super) fn visible(&self, by: Option<usize>, collection: &str) -> Vec<Value> {
-        let Some(open) = by.map(|at| &self.open[at]) else { return self.data.documents(collection).to_vec() };
+    pub(super) fn visible(&self, by: Option<usize>, collection: &str) -> Rows {
+        let Some(open) = by.map(|at| &self.open[at]) else { return self.data.documents(collection) };
         let mut seen = open.snapshot.as_ref().unwrap_or(&self.data).clone();
         open.writes.iter().for_each(|write| seen.apply(write));
-        seen.documents(collection).to_vec()
+        seen.documents(collection)
     }
 
     /// What the transaction sees, in the order in which a search with the filter meets it.
     pub(super) fn scan(&self, by: Option<usize>, command: &Command<'_>, filter: &Filter) -> Vec<Value> {
-        let mut seen = self.visible(by, command.collection);
+        let mut seen = self.visible(by, command.collection).iter().cloned().collect();
         self.as_met(command, filter, &mut seen);
         seen
+    }
+
+    /// Those of the documents that match, in the same order.
+    pub(super) fn matching(&self, documents: &Rows, command: &Command<'_>, filter: &Filter) -> Vec<Value> {
+        let mut found = documents.candidates(filter).filter(|it| self.matches(filter, it)).cloned().collect();
+        self.as_met(command, filter, &mut found);
+        found
     }
 
     /// Notes what a transaction looks for, and what it sees from now on.

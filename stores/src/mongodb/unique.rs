@@ -4,10 +4,13 @@
 //! been removed again. Otherwise the writer's snapshot decides: a key in it is a duplicate, even if somebody else is
 //! removing it. For `_id` the snapshot is consulted first.
 
+use std::collections::BTreeMap;
+
 use overtake_recipes::StoreError;
 
 use super::filter::same;
 use super::index::{Index, Key, common_key};
+use super::rows::{Position, Rows};
 use super::{Documents, Halt, Value};
 
 /// A collection, and a key as a document of the indexed fields.
@@ -19,6 +22,11 @@ fn added_keys<'a>(index: &'a Index, old: Option<&Value>, new: &'a Value) -> Resu
     let mut keys = index.keys(new)?;
     keys.retain(|key| common_key(std::slice::from_ref(key), &before).is_none());
     Ok(keys)
+}
+
+/// The documents that have one of the keys, and maybe others.
+pub(super) fn candidates<'a>(documents: &'a Rows, keys: &[Key<'_>]) -> BTreeMap<Position, &'a Value> {
+    keys.iter().flat_map(|key| documents.containing(key.iter().flatten().copied())).collect()
 }
 
 impl Documents {
@@ -74,7 +82,7 @@ impl Documents {
         let collection = index.collection;
         let shared =
             |document: &Value| Some((common_key(keys, &index.keys(document).ok()?)?, document.at("_id")?.clone()));
-        if let Some((key, id)) = self.visible(by, collection).iter().find_map(shared) {
+        if let Some((key, id)) = candidates(&self.visible(by, collection), keys).into_values().find_map(shared) {
             // With row locks, which MongoDB does not have, the writer waits to see whether the row goes away.
             return Err(match self.others(by).find(|other| other.locks_by_writing(collection, &id)) {
                 Some(other) => self.held(by, (other.caller, other.number)),
@@ -88,8 +96,10 @@ impl Documents {
                 return Err(self.held(by, (other.caller, other.number)));
             }
         }
-        let mut committed = self.data.documents(collection).iter().filter_map(shared);
-        let is_hidden = by.is_some_and(|at| committed.any(|(_, id)| self.open[at].written(collection, &id).is_none()));
+        let Some(open) = by.map(|at| &self.open[at]) else { return Ok(()) };
+        let documents = self.data.documents(collection);
+        let mut committed = candidates(&documents, keys).into_values().filter_map(shared);
+        let is_hidden = committed.any(|(_, id)| open.written(collection, &id).is_none());
         if is_hidden { Err(StoreError::WriteConflict.into()) } else { Ok(()) }
     }
 }

@@ -2,6 +2,7 @@
 
 use overtake_recipes::StoreError;
 use overtake_recipes::client::stores::documents::{Op, UpdateResult};
+use rustc_hash::FxHashSet;
 
 use super::update_operators;
 use super::{At, Change, Command, Documents, Filter, Halt, Request, Response, Step, Value};
@@ -28,9 +29,10 @@ impl Documents {
         self.looks(by, collection, filter);
         let mut next = None;
         let mut ahead = Vec::new();
+        let is_passed: FxHashSet<_> = passed.iter().collect();
         for document in self.scan(by, request, filter) {
             let id = document.at("_id").expect("documents have an _id").clone();
-            if passed.contains(&id) {
+            if is_passed.contains(&id) {
                 continue;
             }
             ahead.push(id);

@@ -73,16 +73,14 @@ impl Documents {
         filter: &Filter,
         order: Option<&Sort>,
     ) -> Result<Option<Value>, StoreError> {
-        let mut found = self.visible(by, request.collection);
-        found.retain(|document| self.matches(filter, document));
-        self.as_met(request, filter, &mut found);
+        let mut found = self.matching(&self.visible(by, request.collection), request, filter);
         order.map_or(Ok(()), |order| sort(&mut found, order))?;
         Ok(found.into_iter().next())
     }
 
     /// Looks up a document by `_id`.
     fn by_id(&self, by: Option<usize>, collection: &'static str, id: &Value) -> Option<Value> {
-        self.visible(by, collection).into_iter().find(|document| document.at("_id") == Some(id))
+        self.visible(by, collection).find(id).map(|(_, document)| document.clone())
     }
 
     /// One step of a write to one document.

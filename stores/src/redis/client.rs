@@ -53,18 +53,20 @@ fn select(turn: &mut Turn<'_>) -> Done {
 
 fn authenticate(turn: &mut Turn<'_>) -> Done {
     match turn.words.len() {
+        2 if !turn.is_on_port() => Ok(Reply::ok()),
         2 => error(
             "AUTH <password> called without any password configured for the default user. Are you sure your configuration is \
              correct?",
         ),
-        3 => check_user(&turn.words[1]).map(|()| Reply::ok()),
+        3 => check_user(turn, &turn.words[1]).map(|()| Reply::ok()),
         _ => syntax(),
     }
 }
 
-/// There is one user, who needs no password.
-fn check_user(name: &Data) -> Result<(), Stop> {
+/// A check accepts every login. A port has one user, who needs no password, like a real server without a configuration.
+fn check_user(turn: &Turn<'_>, name: &Data) -> Result<(), Stop> {
     match &**name {
+        _ if !turn.is_on_port() => Ok(()),
         b"default" => Ok(()),
         _ => fails("WRONGPASS invalid username-password pair or user is disabled."),
     }
@@ -81,7 +83,7 @@ fn hello(turn: &mut Turn<'_>) -> Done {
     while let Some(word) = words.next() {
         match words.as_slice() {
             [user, _, ..] if is(word, "AUTH") => {
-                check_user(user)?;
+                check_user(turn, user)?;
                 words.nth(1);
             }
             [name, ..] if is(word, "SETNAME") => {
@@ -134,7 +136,7 @@ fn no_evict(turn: &mut Turn<'_>) -> Done {
     if is(&turn.words[2], "ON") || is(&turn.words[2], "OFF") { Ok(Reply::ok()) } else { syntax() }
 }
 
-/// A check does not track idle connections, so it cannot list or address them.
+/// The server of a check does not track idle connections, so it cannot list or address them.
 fn require_port(turn: &mut Turn<'_>) -> Result<(), Stop> {
     if turn.is_on_port() {
         return Ok(());

@@ -292,6 +292,12 @@ impl Redis {
         command_table::find(command).is_some() || command.len() == 1 && command_table::is_container(&command[0])
     }
 
+    /// The name under which `CLIENT LIST` shows a command, as in `get` or `client|setname`.
+    #[doc(hidden)]
+    pub fn name_of(command: &[Data]) -> Option<&'static str> {
+        table::find(command).map(|spec| spec.name)
+    }
+
     /// Whether the command can block.
     pub fn may_wait(command: &[Data]) -> bool {
         let blocks = || !is(&command[0][..1], "X") || command.iter().any(|word| is(word, "BLOCK"));
@@ -307,6 +313,9 @@ impl Redis {
 
     /// Those who wait get what is there now, in the order in which they have begun to.
     pub(super) fn serve_waiting(&mut self) {
+        if self.waiting.is_empty() {
+            self.ready.clear();
+        }
         while !self.ready.is_empty() {
             let (db, key) = self.ready.remove(0);
             for of in self.waiting.clone() {

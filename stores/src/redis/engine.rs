@@ -7,13 +7,13 @@ use overtake_base::fault::Fault;
 use overtake_base::names::{Data, OwnerId};
 use overtake_base::record::Record;
 use overtake_base::time::Rng;
+use overtake_recipes::StoreError;
 
 use super::records::{contents, place, record_name, records};
-use super::{Ask, Inner, Progress, Redis, Request, Response, Seized, Value, list};
+use super::{Ask, Inner, Item, Progress, Redis, Request, Response, Seized, list};
 use crate::StoredValue;
-use crate::server::{
-    Deadline, Endpoint, Features, Kind, Profile, RecordNames, Served, Server, Writes, absent, numbers_in_text,
-};
+use crate::server::{Deadline, Endpoint, Features, Kind, Profile, RecordNames, Served, Server, Writes, absent};
+use crate::shared_map::SharedMap;
 
 #[doc(hidden)]
 pub static KIND: Kind = Kind {
@@ -36,6 +36,10 @@ pub static KIND: Kind = Kind {
 
 /// The index of a server, a database, and a key in it.
 type Key = (u8, u8, Data);
+
+fn databases(servers: &[Redis]) -> impl Iterator<Item = &SharedMap<Data, Item>> {
+    servers.iter().flat_map(|redis| &redis.databases)
+}
 
 impl Server for Vec<Redis> {
     type Request = Request;
@@ -127,6 +131,16 @@ impl Server for Vec<Redis> {
         self.get_mut(usize::from(request.server)).unwrap_or_else(|| absent(&KIND)).serve(caller, request, progress)
     }
 
+    fn serve_at_once(&mut self, caller: OwnerId, request: &Request) -> Option<Result<Response, StoreError>> {
+        if !matches!(&request.ask, Ask::Commands(all) if !all.iter().any(|command| Redis::may_wait(command))) {
+            return None;
+        }
+        match self.get_mut(usize::from(request.server))?.serve_commands(caller, request, None, false) {
+            Served::Done(result) => Some(result),
+            Served::Going(_) | Served::Waits => unreachable!("none of the commands waits"),
+        }
+    }
+
     fn expect_late_calls(&mut self, caller: OwnerId, request: &Request, late: &[&Request]) {
         if let Some(redis) = self.get_mut(usize::from(request.server)) {
             redis.expect_late_calls(caller, request, late);
@@ -195,7 +209,7 @@ impl Server for Vec<Redis> {
 
     fn deadlines(&self) -> Vec<Deadline<Key>> {
         let deadlines = self.iter().zip(0..).flat_map(|(redis, server)| {
-            redis.items().filter_map(move |(database, key, item)| {
+            redis.active_items().filter_map(move |(database, key, item)| {
                 // A key lives through the last millisecond of its TTL.
                 let deadline = Deadline::at(item.deadline?.saturating_add(1), (server, database as u8, key.clone()));
                 Some(Deadline { holder: item.holder.filter(|it| *it != OwnerId::MAX), is_lease: true, ..deadline })
@@ -216,9 +230,9 @@ impl Server for Vec<Redis> {
         self.iter().filter_map(Redis::next_timeout).min()
     }
 
-    fn numbers(&self) -> Vec<i64> {
+    fn numbers(&self, until: i64) -> Vec<i64> {
         let mut numbers = Vec::new();
-        self.iter().flat_map(Redis::items).for_each(|(.., item)| numbers_in_text(&item.to_string(), &mut numbers));
+        databases(self).for_each(|items| items.numbers(until, &mut numbers));
         numbers
     }
 
@@ -230,16 +244,23 @@ impl Server for Vec<Redis> {
         contents(self)
     }
 
+    fn differences(&self, other: &Self) -> Option<[Self; 2]> {
+        databases(self).chain(databases(other)).find(|items| items.is_large())?;
+        let [mut own, mut other] = [self.clone(), other.clone()];
+        let pairs = own.iter_mut().zip(&mut other).flat_map(|(a, b)| a.databases.iter_mut().zip(&mut b.databases));
+        for (own, other) in pairs.filter(|(own, other)| own.is_large() || other.is_large()) {
+            [*own, *other] = own.differences(other);
+        }
+        Some([own, other])
+    }
+
+    fn summarised_bytes(&self) -> usize {
+        databases(self).map(SharedMap::summarised_bytes).sum()
+    }
+
     fn hash_data(&self, mut hasher: &mut dyn Hasher) {
-        for (server, redis) in self.iter().enumerate() {
-            for (database, key, item) in redis.items() {
-                (server, database, key, item.holder, item.deadline.is_some()).hash(&mut hasher);
-                match &item.value {
-                    // A stream also records when each consumer last asked.
-                    Value::Stream(stream) => stream.to_string().hash(&mut hasher),
-                    value => value.hash(&mut hasher),
-                }
-            }
+        for (at, items) in databases(self).enumerate().filter(|(_, items)| !items.is_empty()) {
+            (at, items.summary().data_print).hash(&mut hasher);
         }
     }
 
@@ -258,7 +279,7 @@ impl Server for Vec<Redis> {
 
     fn has(&self, item: &Named) -> bool {
         let Named::Key(key) = item else { return false };
-        self.iter().flat_map(Redis::items).any(|(_, name, _)| **name == *key.to_bytes())
+        databases(self).any(|items| items.get(&key.to_bytes()[..]).is_some())
     }
 
     fn retain(&mut self, keep: &mut dyn FnMut(&mut StoredValue) -> bool) {
@@ -270,7 +291,7 @@ impl Server for Vec<Redis> {
     }
 
     fn has_held_key(&self) -> bool {
-        self.iter().flat_map(Redis::items).any(|(.., item)| item.holder.is_some())
+        self.iter().flat_map(Redis::active_items).any(|(.., item)| item.holder.is_some())
     }
 
     fn seized(&self) -> Option<&Seized> {

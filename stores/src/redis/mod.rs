@@ -187,6 +187,12 @@ impl Redis {
         databases.flat_map(|(db, items)| items.iter().map(move |(key, item)| (db, key, item)))
     }
 
+    /// Those of the [items](Self::items) that have a deadline or unacknowledged entries.
+    fn active_items(&self) -> impl Iterator<Item = (usize, &Data, &Item)> {
+        let databases = self.databases.iter().enumerate();
+        databases.flat_map(|(db, items)| items.active().into_iter().map(move |(key, item)| (db, key, item)))
+    }
+
     /// The time on its clock, in milliseconds since 1970.
     pub fn now(&self) -> i64 {
         self.now
@@ -243,9 +249,9 @@ impl Redis {
 
     /// Removes a key; answers whether it was there.
     fn remove(&mut self, db: usize, key: &Data) -> bool {
-        let Some(item) = self.databases[db].remove(key) else { return false };
+        let Some(entry) = self.databases[db].remove(key) else { return false };
         self.touched(db, key);
-        self.is_over(db, key, &item);
+        self.is_over(db, key, &entry.value);
         true
     }
 
@@ -253,10 +259,10 @@ impl Redis {
     pub(super) fn retain(&mut self, keep: &mut dyn FnMut(&mut Stored) -> bool) {
         // There are other keys of the same kind, too.
         let other = |(key, item): (&Data, &Item)| (format!("{}-2", key.text()).into_bytes().into(), item.clone());
-        let others: Vec<(Data, Item)> = self.databases[0].iter().map(other).collect();
-        self.databases[0].extend(others);
+        let own = self.databases[0].iter().map(|(key, item)| (key.clone(), item.clone()));
+        let mut items: BTreeMap<Data, Item> = own.chain(self.databases[0].iter().map(other)).collect();
         self.transient.deadlines = None;
-        self.databases[0].retain(|_, item| {
+        items.retain(|_, item| {
             let Value::String(data) = &mut item.value else { return keep(&mut Stored::Null) };
             let mut value = Stored::Text(Text::from_bytes(data));
             let is_kept = keep(&mut value);
@@ -267,12 +273,14 @@ impl Redis {
             }
             is_kept
         });
+        self.databases[0] = items.into_iter().collect();
     }
 
     /// Changes what [`retain`](Self::retain) leaves alone: whether keys expire, and how many elements they have.
     pub(super) fn shuffle(&mut self, rng: &mut Rng) {
         self.transient.deadlines = None;
-        for item in self.databases.iter_mut().flat_map(BTreeMap::values_mut) {
+        for (db, key) in self.items().map(|(db, key, _)| (db, key.clone())).collect::<Vec<_>>() {
+            let item = self.databases[db].get_mut(&key).expect("it was listed");
             if rng.chance(0.25) {
                 item.deadline = if item.deadline.is_some() { None } else { Some(self.now + 60_000) };
             }
@@ -303,7 +311,7 @@ impl Redis {
                 self.transient.created.extend(self.locks.is_tracked().then(|| (db, key.clone())));
                 self.notify(b'n', "new", db, key);
             }
-            Some(before) => self.is_over(db, key, &before),
+            Some(before) => self.is_over(db, key, &before.value),
         }
     }
 

@@ -3,14 +3,13 @@
 //! Replication lag matters only in a failover. The fault is therefore a step in which the replica falls behind, and its
 //! data is kept from that step on.
 
-use std::collections::BTreeMap;
-
 use super::turn::{Done, Turn, Within, positive};
 use super::{DATABASES, Item, Redis};
+use crate::shared_map::SharedMap;
 use overtake_base::names::{Data, Id, VisitIds};
 
 /// What each database holds.
-pub(super) type Databases = [BTreeMap<Data, Item>; DATABASES];
+pub(super) type Databases = [SharedMap<Data, Item>; DATABASES];
 
 /// The replica of a server.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]

@@ -101,6 +101,17 @@ impl Redis {
         request: &Request,
         progress: Option<&Progress>,
     ) -> Served<Response, Progress> {
+        self.serve_commands(caller, request, progress, true)
+    }
+
+    /// If `interleaves`, other connections get a turn between the commands of a pipeline.
+    pub(super) fn serve_commands(
+        &mut self,
+        caller: OwnerId,
+        request: &Request,
+        progress: Option<&Progress>,
+        interleaves: bool,
+    ) -> Served<Response, Progress> {
         let of = (caller, request.connection);
         self.seized = None;
         if !matches!(request.ask, Ask::Close { .. }) && self.connection(of).is_some_and(|connection| connection.is_cut)
@@ -148,7 +159,7 @@ impl Redis {
             }
             replies.push(reply);
             let is_free = self.connection(of).is_none_or(|connection| connection.is_free());
-            if replies.len() < commands.len() && is_free && !is_aside {
+            if interleaves && replies.len() < commands.len() && is_free && !is_aside {
                 return Served::Going(Progress { replies, waits: false });
             }
         }
@@ -162,7 +173,7 @@ impl Redis {
     }
 
     pub(crate) fn inner(&self) -> Vec<Inner> {
-        let inner = self.items().flat_map(|(db, key, item)| {
+        let inner = self.active_items().flat_map(|(db, key, item)| {
             let is_left = item.holder.is_some_and(|holder| self.dead.contains(&holder));
             let kind = if is_left && !self.transient.follows_clock { Inner::Lapses } else { Inner::Expires };
             let expires = item.deadline.map(|_| kind(db as u8, key.clone()));

@@ -46,10 +46,9 @@ impl Redis {
 
     /// Expires the keys whose deadline has passed, without visiting the others.
     pub(super) fn expire_due_keys(&mut self) {
-        let mut deadlines =
-            self.transient.deadlines.take().unwrap_or_else(|| {
-                self.items().filter_map(|(_, key, item)| Some((item.deadline?, key.clone()))).collect()
-            });
+        let mut deadlines = self.transient.deadlines.take().unwrap_or_else(|| {
+            self.active_items().filter_map(|(_, key, item)| Some((item.deadline?, key.clone()))).collect()
+        });
         while deadlines.first().is_some_and(|(deadline, _)| *deadline <= self.now) {
             let (deadline, key) = deadlines.pop_first().expect("the index is not empty");
             // The index omits the database, which SWAPDB can change.

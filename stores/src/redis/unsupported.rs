@@ -35,6 +35,17 @@ fn unknown_part(command: &[Data]) -> Option<String> {
     }
 }
 
+/// The way to deploy Redis that only a client of such a deployment asks for with this command.
+fn topology(command: &[Data]) -> Option<Unsupported> {
+    let name = command.first()?.text().to_uppercase();
+    let topology = match &*name {
+        "SENTINEL" => "Sentinel",
+        "CLUSTER" | "READONLY" | "READWRITE" | "ASKING" => "Cluster",
+        _ => return None,
+    };
+    Some(Unsupported::redis_topology(format!("Redis {topology}, whose command {name} the client has sent")))
+}
+
 impl Redis {
     /// The unsupported feature that the last command needed, including inside a transaction or a script.
     #[doc(hidden)]
@@ -48,7 +59,9 @@ impl Redis {
 
     /// Records a command that failed, if it might work on a real server.
     pub(super) fn record_failure(&mut self, command: &[Data]) {
-        if let Some(what) = unknown_part(command) {
+        if let Some(topology) = topology(command) {
+            self.transient.unsupported.get_or_insert(topology);
+        } else if let Some(what) = unknown_part(command) {
             self.record_unsupported(what);
         }
     }

@@ -1,9 +1,12 @@
 //! The values of keys.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::hash::{Hash, Hasher};
 
 use super::sorted::SortedSet;
 use super::stream::Stream;
+use crate::server::numbers_in_text;
+use crate::shared_map::Stored;
 use overtake_base::names::{Data, Id, OwnerId, VisitIds};
 
 /// The value of a key.
@@ -116,6 +119,27 @@ impl VisitIds for Item {
     fn names(&mut self, visit: &mut dyn FnMut(Id<'_>)) {
         self.value.names(visit);
         self.holder.iter_mut().for_each(|holder| visit(Id::Owner(holder)));
+    }
+}
+
+impl Stored<Data> for Item {
+    const HAS_KEY: bool = true;
+
+    fn hash_data(&self, hasher: &mut impl Hasher) {
+        (self.holder, self.deadline.is_some()).hash(hasher);
+        match &self.value {
+            // A stream also records when each consumer last asked.
+            Value::Stream(stream) => stream.to_string().hash(hasher),
+            value => value.hash(hasher),
+        }
+    }
+
+    fn is_active(&self) -> bool {
+        self.deadline.is_some() || self.holder.is_some() || self.value.is_pending()
+    }
+
+    fn numbers(&self, numbers: &mut Vec<i64>) {
+        numbers_in_text(&self.to_string(), numbers);
     }
 }
 

@@ -8,6 +8,7 @@ use overtake_base::access_log::Named;
 use overtake_base::names::{Data, OwnerId, VisitIds};
 use overtake_base::record::Record;
 use overtake_base::time::Rng;
+use overtake_recipes::StoreError;
 
 use super::{
     AnyEvent, AnyExpiring, AnyProgress, AnyReply, AnyRequest, Deadline, Features, Kind, RecordNames, Served, Server,
@@ -58,7 +59,8 @@ any_server! {
         fn set_time(self: &mut Self, now: i64);
         fn advance_own_clock(self: &mut Self, millis: i64);
         fn next_timeout(self: &Self) -> Option<i64>;
-        fn numbers(self: &Self) -> Vec<i64>;
+        fn numbers(self: &Self, until: i64) -> Vec<i64>;
+        fn summarised_bytes(self: &Self) -> usize;
         fn records(self: &Self, names: RecordNames<'_>, now: i64) -> Vec<Record>;
         fn contents(self: &Self) -> Vec<(String, String)>;
         fn hash_data(self: &Self, hasher: &mut dyn Hasher);
@@ -99,6 +101,15 @@ any_server! {
                 Served::Going(progress) => Served::Going(AnyProgress::new::<S>(progress)),
                 Served::Waits => Served::Waits,
             }
+        }
+
+        fn serve_at_once(&mut self, caller: OwnerId, request: &AnyRequest) -> Option<Result<AnyReply, StoreError>> {
+            Some(Server::serve_at_once(self, caller, request.of::<S>().expect(OWN))?.map(AnyReply::new::<S>))
+        }
+
+        fn keep_differences(&mut self, other: &mut dyn Any) -> bool {
+            let other = other.downcast_mut().expect(OWN);
+            Server::differences(self, other).map(|differences| [*self, *other] = differences).is_some()
         }
 
         fn expect_late_calls(&mut self, caller: OwnerId, request: &AnyRequest, late: &[&AnyRequest]) {

@@ -48,6 +48,11 @@ pub struct RecordNames<'a> {
     pub has_shared_keys: bool,
 }
 
+/// The instants that a number may stand for: it may count seconds, milliseconds, microseconds or nanoseconds.
+pub(crate) fn in_millis(number: i64) -> [i64; 4] {
+    [number.saturating_mul(1000), number, number / 1000, number / 1_000_000]
+}
+
 pub(crate) fn numbers_in_text(text: &str, numbers: &mut Vec<i64>) {
     numbers.extend(text.split(|c: char| !c.is_ascii_digit()).filter_map(|run| run.parse::<i64>().ok()));
 }

@@ -29,7 +29,7 @@ use overtake_recipes::StoreError;
 
 pub use self::any::AnyServer;
 pub use self::data::{Deadline, Features, RecordNames};
-pub(crate) use self::data::{numbers_in_text, numbers_in_value};
+pub(crate) use self::data::{in_millis, numbers_in_text, numbers_in_value};
 pub use self::kind::{Endpoint, Kind, Profile};
 pub use self::messages::{AnyEvent, AnyExpiring, AnyProgress, AnyReply, AnyRequest};
 pub use self::set::ServerSet;
@@ -156,6 +156,22 @@ pub trait Server: Value + VisitIds {
         progress: Option<&Self::Progress>,
     ) -> Served<Self::Reply, Self::Progress>;
 
+    /// Takes all steps of a call at once, and without copying data. Returns `None`, and changes nothing, if the call
+    /// may have to wait.
+    fn serve_at_once(&mut self, caller: OwnerId, request: &Self::Request) -> Option<Result<Self::Reply, StoreError>> {
+        let (mut next, mut progress) = (self.clone(), None);
+        loop {
+            match next.serve(caller, request, progress.as_ref()) {
+                Served::Done(result) => {
+                    *self = next;
+                    return Some(result);
+                }
+                Served::Going(going) => progress = Some(going),
+                Served::Waits => return None,
+            }
+        }
+    }
+
     /// Whether other steps may interleave at this point even if calls are otherwise atomic.
     fn yields(progress: &Self::Progress) -> bool {
         false
@@ -250,8 +266,9 @@ pub trait Server: Value + VisitIds {
         None
     }
 
-    /// The numbers in the data that may be instants, such as the deadline in the value of a lock.
-    fn numbers(&self) -> Vec<i64> {
+    /// The numbers in the data that may be instants, such as the deadline in the value of a lock. Those that cannot
+    /// lie between the start of the run and `until` may be left out.
+    fn numbers(&self, until: i64) -> Vec<i64> {
         Vec::new()
     }
 
@@ -262,6 +279,18 @@ pub trait Server: Value + VisitIds {
 
     /// The stored items for a reader, each with a stable name. Equal values list them in the same order.
     fn contents(&self) -> Vec<(String, String)>;
+
+    /// Both versions without the large data that they share, for their [records](Self::records) and
+    /// [contents](Self::contents). What a request has written must stay, even if it has the value that it had. `None`
+    /// stands for both as they are.
+    fn differences(&self, other: &Self) -> Option<[Self; 2]> {
+        None
+    }
+
+    /// The size of the data that the server's hash has as one cached number.
+    fn summarised_bytes(&self) -> usize {
+        0
+    }
 
     /// Hashes the data without its deadlines, so that renewing a lease changes nothing.
     fn hash_data(&self, hasher: &mut dyn Hasher);

@@ -9,7 +9,7 @@ use overtake_base::names::{Id, OwnerId, VisitIds};
 use overtake_base::record::{Ignored, Record};
 use rustc_hash::FxHasher;
 
-use super::{AnyEvent, AnyExpiring, AnyReply, AnyRequest, AnyServer, Deadline, Kind, RecordNames, Server};
+use super::{AnyEvent, AnyExpiring, AnyReply, AnyRequest, AnyServer, Deadline, Kind, RecordNames, Server, in_millis};
 use crate::{StoredValue, Stores};
 
 /// A number is taken for a timestamp if it lies this far in the future, in milliseconds.
@@ -168,9 +168,7 @@ impl ServerSet {
 
     /// The instants in the near future that the data names, such as the deadline in the value of a lock.
     pub fn timestamps(&self, now: i64) -> Vec<i64> {
-        // A number may count seconds, milliseconds, microseconds or nanoseconds.
-        let in_millis = |number: i64| [number.saturating_mul(1000), number, number / 1000, number / 1_000_000];
-        let instants = self.iter().flat_map(|server| server.numbers()).flat_map(in_millis);
+        let instants = self.iter().flat_map(|server| server.numbers(now + TIMESTAMPS.end())).flat_map(in_millis);
         instants.filter(|at| TIMESTAMPS.contains(&at.saturating_sub(now))).collect()
     }
 
@@ -179,6 +177,17 @@ impl ServerSet {
         let mut hasher = FxHasher::default();
         self.iter().for_each(|server| server.hash_data(&mut hasher));
         hasher.finish()
+    }
+
+    /// Two versions of the same servers [without the large data that they share](Server::differences), and whether
+    /// there is such data.
+    pub fn differences(&self, other: &Self) -> ([Self; 2], bool) {
+        let [mut own, mut other] = [self.clone(), other.clone()];
+        let mut is_partial = false;
+        for (own, other) in own.iter_mut().zip(other.iter_mut()) {
+            is_partial |= own.keep_differences(other);
+        }
+        ([own, other], is_partial)
     }
 
     /// The stored items for a reader, each with a stable name.
@@ -211,10 +220,11 @@ impl ServerSet {
         let Some(ignored) = footprints.ignored().cloned() else { return };
         let (kind, names) = (request.kind(), self.record_names(&ignored));
         let writes = self.at_mut(kind).writes(before.at(kind), request, reply, names);
-        match !writes.accepted.is_empty() || self.data_print() != before.data_print() {
-            true => footprints.record(slot, &before.records(&ignored, 0), &self.records(&ignored, 0), &writes),
-            false => footprints.record(slot, &[], &[], &writes),
-        }
+        let [before, after] = match !writes.accepted.is_empty() || self.data_print() != before.data_print() {
+            true => before.differences(self).0.map(|servers| servers.records(&ignored, 0)),
+            false => Default::default(),
+        };
+        footprints.record(slot, &before, &after, &writes);
     }
 }
 

@@ -2,7 +2,7 @@
 
 use overtake_platform::Refusal;
 use overtake_sim::program::{End, Outcome, ProgramError};
-use overtake_sim::world::{Ending, Ignored, ServerData, Setup, Solo, View};
+use overtake_sim::world::{Ending, Ignored, Record, ServerData, Setup, Solo, View};
 use rustc_hash::FxHashMap;
 
 use super::{Judgement, timestamps};
@@ -14,26 +14,33 @@ pub(crate) struct FinalCheck {
     name: String,
     solo: Solo,
     known: FxHashMap<ServerData, Option<String>>,
+    /// The first data that was searched for timestamps, and how many of its records have one.
+    first: Option<(ServerData, usize)>,
 }
 
 impl FinalCheck {
     /// The setup's only client is the check.
     pub fn new(setup: Setup, end: Option<End>) -> Self {
         let name = setup.programs[0].name().into();
-        Self { name, solo: Solo::new(setup.into()).verifying().until(end), known: FxHashMap::default() }
+        Self { name, solo: Solo::new(setup.into()).verifying().until(end), known: FxHashMap::default(), first: None }
     }
 
     pub(super) fn judge(&mut self, view: &View<'_>) -> Judgement {
         let data = ServerData::of(view);
         // A program that reads the clock is executed anew for each start time, so timeless data is tried at time 0.
-        let has_timestamps = || {
-            let records = data.records(&Ignored::default());
-            records.iter().any(|record| timestamps::occur_in(&format!("{} {}", record.name, record.value)))
-        };
-        if data.now() > 0 && !has_timestamps() && self.run(data.clone().rewound())?.is_none() {
+        if data.now() > 0 && !self.has_timestamps(&data) && self.run(data.clone().rewound())?.is_none() {
             return Ok(None);
         }
         self.run(data)
+    }
+
+    /// Only reads in which the data differs from the first.
+    fn has_timestamps(&mut self, data: &ServerData) -> bool {
+        let is_timed = |record: &&Record| timestamps::occur_in(&format!("{} {}", record.name, record.value));
+        let (count, all) = (|records: Vec<Record>| records.iter().filter(is_timed).count(), Ignored::default());
+        let (first, in_first) = self.first.get_or_insert_with(|| (data.clone(), count(data.records(&all))));
+        let [added, removed] = data.records_beside(first, &all).map(count);
+        *in_first + added > removed
     }
 
     fn run(&mut self, data: ServerData) -> Judgement {

@@ -1,8 +1,10 @@
 //! Compares the final data of a run with that of a serial order.
 
+use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 
 use overtake_sim::world::{Ignored, Life, Record, ServerData};
+use rustc_hash::FxHashMap;
 
 use super::pattern::{Pattern, blur_all, unpaired};
 use super::results::{self, Returned};
@@ -29,11 +31,16 @@ pub(super) struct Losses {
 }
 
 /// Data and results that are ready for comparisons.
+///
+/// Large initial data is left out as far as it is untouched. Two contents are [widened](Self::widen) to the same part
+/// of it before they are compared, so the rest is the same in both.
 #[derive(Clone, Debug)]
 pub(super) struct Contents {
     records: Vec<Record>,
     /// The name and the value of each record.
     patterns: Vec<Pattern>,
+    /// The initial records in whose place `records` stand.
+    replaced: Vec<Record>,
     pub now: u64,
     pub results: Vec<Returned>,
 }
@@ -67,14 +74,58 @@ impl Comparison {
 }
 
 impl Contents {
-    pub fn new(data: &ServerData, ignored: &Ignored) -> Self {
-        let records = data.records(ignored);
-        let pattern = |record: &Record| Pattern::List(vec![Pattern::text(&record.name), Pattern::of(&record.value)]);
-        Self { patterns: records.iter().map(pattern).collect(), records, now: data.now(), results: Vec::new() }
+    pub fn new(data: &ServerData, initial: &ServerData, ignored: &Ignored) -> Self {
+        let [records, replaced] = data.records_beside(initial, ignored);
+        Self {
+            patterns: records.iter().map(pattern).collect(),
+            records,
+            replaced,
+            now: data.now(),
+            results: Vec::new(),
+        }
+    }
+
+    /// Adds the initial records that are untouched here, and that the other has replaced.
+    pub fn widen(&mut self, other: &Self) {
+        for initial in self.left_out_of(other) {
+            // The initial data is that of time 0.
+            let life = match initial.life {
+                Life::Expiring(left) => Life::Expiring(left - self.now as i64),
+                life => life,
+            };
+            self.patterns.push(pattern(initial));
+            self.records.push(Record { life, ..initial.clone() });
+            self.replaced.push(initial.clone());
+        }
+    }
+
+    pub fn widened(&self, other: &Self) -> Cow<'_, Self> {
+        let mut widened = Cow::Borrowed(self);
+        if !self.left_out_of(other).is_empty() {
+            widened.to_mut().widen(other);
+        }
+        widened
+    }
+
+    fn left_out_of<'a>(&self, other: &'a Self) -> Vec<&'a Record> {
+        if self.replaced == other.replaced {
+            return Vec::new();
+        }
+        let mut own = FxHashMap::<_, isize>::default();
+        self.replaced.iter().for_each(|record| *own.entry(record).or_default() += 1);
+        let mut left_out = Vec::new();
+        for record in &other.replaced {
+            let count = own.entry(record).or_default();
+            *count -= 1;
+            left_out.extend((*count < 0).then_some(record));
+        }
+        left_out
     }
 
     /// Stops comparing the words of at least `min_len` bytes in which the twin differs.
     pub fn blur(&mut self, twin: &Self, min_len: usize) {
+        self.widen(twin);
+        let twin = twin.widened(self);
         blur_all(&mut self.patterns, &twin.patterns, min_len);
         self.results.iter_mut().zip(&twin.results).for_each(|(own, twin)| _ = own.pattern.blur(&twin.pattern, min_len));
     }
@@ -82,6 +133,7 @@ impl Contents {
     /// Stops comparing the words in which a twin differs that has started later. Returns the records in which that
     /// hides a whole string, which unlike random bytes is not just a time.
     pub fn blur_times(&mut self, twin: &Self) -> Vec<String> {
+        self.widen(twin);
         let before: Vec<_> = self.named().map(|(_, pattern)| pattern.blanks()).collect();
         self.blur(twin, 1);
         let hidden = self.named().zip(before).filter(|((_, pattern), before)| pattern.blanks() > *before);
@@ -126,7 +178,8 @@ impl Contents {
 
     /// Takes a number for a timestamp if it has moved in the twin, which has started `delay` milliseconds later.
     pub fn find_moving_times(&mut self, twin: &Self, delay: u64) {
-        let (mut gone, mut new) = (self.times(), twin.times());
+        self.widen(twin);
+        let (mut gone, mut new) = (self.times(), twin.widened(self).times());
         gone.retain(|time| new.binary_search(time).map(|at| new.remove(at)).is_err());
         // One timestamp may have moved to where another was, which has then moved on.
         let mut moved = gone.clone();
@@ -161,6 +214,10 @@ impl Contents {
 
     /// Compares this, the data of a run, with that of a serial order.
     pub fn compare(&self, serial: &Self, losses: Losses, slack: u64) -> Comparison {
+        self.widened(serial).compare_aligned(&serial.widened(self), losses, slack)
+    }
+
+    fn compare_aligned(&self, serial: &Self, losses: Losses, slack: u64) -> Comparison {
         let (expected, actual) = (serial.keyed(), self.keyed());
         let (missing, extra) =
             unpaired(&expected, &actual, |own, other| own.0 == other.0 && own.1.matches(other.1, slack));
@@ -223,6 +280,10 @@ impl Contents {
         inexact.extend(texts.filter(|(_, text)| text.contains("<id>")).map(|it| ("generated ids", it.0.to_owned())));
         inexact
     }
+}
+
+fn pattern(record: &Record) -> Pattern {
+    Pattern::List(vec![Pattern::text(&record.name), Pattern::of(&record.value)])
 }
 
 fn shown(record: &Record) -> String {

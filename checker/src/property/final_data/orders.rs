@@ -77,6 +77,10 @@ impl Orders {
         orders
     }
 
+    pub fn initial(&self) -> &ServerData {
+        &self.data[0].0
+    }
+
     /// The outcomes of the turns in which every client ends.
     pub fn outcomes(&mut self, turns: &[Turn], breadth: Breadth) -> Result<Vec<Serial>, ProgramError> {
         let mut outcomes = vec![Serial::default()];
@@ -137,7 +141,9 @@ impl Orders {
 
     fn intern(&mut self, data: ServerData) -> usize {
         *self.indices.entry(data).or_insert_with_key(|data| {
-            self.data.push((data.clone(), Contents::new(data, &self.ignored)));
+            let initial = self.data.first().map_or(data, |(initial, _)| initial);
+            let contents = Contents::new(data, initial, &self.ignored);
+            self.data.push((data.clone(), contents));
             self.data.len() - 1
         })
     }

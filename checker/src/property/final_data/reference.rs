@@ -189,6 +189,7 @@ impl Reference {
         stage: Stage,
     ) -> Result<(Contents, Comparison, u64), ProgramError> {
         let mut expected = self.plain.contents(outcome);
+        expected.widen(actual);
         if stage >= Stage::Random && draws_numbers(setup) {
             twin_of(self.random(setup), turns, breadth, at)?.iter().for_each(|twin| expected.blur(twin, MIN_TOKEN_LEN));
         }
@@ -223,7 +224,8 @@ impl Reference {
         }
         if comparison.is_match() {
             let compare = |serial: &Contents| actual.compare(serial, losses, slack);
-            comparison = tokens::conflict(&tokens, actual, &expected, &compare).unwrap_or(comparison);
+            comparison =
+                tokens::conflict(&tokens, &actual.widened(&expected), &expected, &compare).unwrap_or(comparison);
         }
         Ok((expected, Comparison { opaque, ..comparison }, slack))
     }

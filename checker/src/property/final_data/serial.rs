@@ -123,7 +123,7 @@ impl SerialOrders {
 
     fn case(&mut self, view: &View<'_>) -> Result<(Case, Contents), ProgramError> {
         let (data, losses, strict) = (ServerData::of(view), losses(view), groups(view, has_succeeded));
-        let mut actual = Contents::new(&data, &self.ignored);
+        let mut actual = Contents::new(&data, self.reference.plain.initial(), &self.ignored);
         let declared = |client: ClientView<'_>| client.output().map_or(Vec::new(), |output| output.results.clone());
         let has_results = view.clients().any(|it| !declared(it).is_empty()) || self.have_serial_results(&strict)?;
         self.has_results |= has_results;

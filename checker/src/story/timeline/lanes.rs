@@ -236,9 +236,23 @@ pub(super) fn content_lanes(contents: &[BTreeMap<String, String>], because: &str
     lanes
 }
 
+/// For each state, the records in the stores, without large data that no state changes.
+fn stores_contents(views: &[View<'_>]) -> Vec<BTreeMap<String, String>> {
+    let beside_first = |view: &View<'_>| view.servers().differences(views[0].servers()).0.map(|it| it.contents());
+    let differences: Vec<_> = views.iter().map(beside_first).collect();
+    let initial: BTreeMap<_, _> = differences.iter().flat_map(|[_, replaced]| replaced.iter().cloned()).collect();
+    let contents = differences.into_iter().map(|[own, replaced]| {
+        let mut contents = initial.clone();
+        replaced.iter().for_each(|(name, _)| _ = contents.remove(name));
+        contents.extend(own);
+        contents
+    });
+    contents.collect()
+}
+
 /// The lanes for the records in the stores.
 pub(super) fn stores_lanes(views: &[View<'_>], moments: &[Moment<'_>], because: &str) -> Vec<Lane> {
-    let contents: Vec<_> = views.iter().map(|view| view.servers().contents().into_iter().collect()).collect();
+    let contents = stores_contents(views);
     let most = 5_usize.saturating_sub(views[0].clients().count()).clamp(1, 3);
     let mut lanes = content_lanes(&contents, because, most);
     if lanes.is_empty() {

@@ -33,7 +33,7 @@ struct Alone {
 impl Store for Rc<Alone> {
     fn setup(&self) -> Setup {
         let has_replica = self.documents.borrow().has_replica();
-        Setup { is_search: false, has_replica, may_retry: true, may_duplicate: false }
+        Setup { is_search: false, is_process: false, has_replica, may_retry: true, may_duplicate: false }
     }
 
     fn request(
@@ -79,7 +79,7 @@ impl Store for Rc<Alone> {
         self.transactions.borrow_mut().retain(|open| *open != number);
     }
 
-    fn name(&self) -> Option<String> {
+    fn name(&self, _: usize) -> Option<String> {
         None
     }
 }

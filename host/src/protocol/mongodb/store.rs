@@ -16,6 +16,7 @@ pub type Pending<T> = Pin<Box<dyn Future<Output = T>>>;
 #[derive(Clone, Copy, Debug)]
 pub struct Setup {
     pub is_search: bool,
+    pub is_process: bool,
     pub has_replica: bool,
     /// A driver may have to retry a write.
     pub may_retry: bool,
@@ -38,8 +39,9 @@ pub trait Store {
     fn reserve(&self) -> u8;
     /// Makes that number available again.
     fn release(&self, number: u8);
-    /// A name for an `ObjectId` that a program has generated; `None` if it keeps its own.
-    fn name(&self) -> Option<String>;
+    /// A name for an `ObjectId` that a program has generated; `None` if it keeps its own. It has named
+    /// `count` before.
+    fn name(&self, count: usize) -> Option<String>;
 }
 
 /// Interns the name of a collection for the life of the process.
@@ -58,6 +60,7 @@ impl Store for Context {
     fn setup(&self) -> Setup {
         Setup {
             is_search: true,
+            is_process: self.process_setup().is_some(),
             has_replica: self.has_document_replica(),
             may_retry: self.may_repeat_calls(),
             may_duplicate: self.may_duplicate_calls(),
@@ -90,7 +93,8 @@ impl Store for Context {
         self.documents().release_transaction(number);
     }
 
-    fn name(&self) -> Option<String> {
-        Some(self.unique_id())
+    fn name(&self, count: usize) -> Option<String> {
+        // With a date in the past, a client does not take such an id for one that it has generated.
+        Some(if self.is_setup_with_many_ids() { format!("3b9aca01{count:016x}") } else { self.unique_id() })
     }
 }

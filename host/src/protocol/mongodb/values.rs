@@ -3,6 +3,8 @@
 //! An `ObjectId` that a program generates contains the time and a per-process counter. The search treats it as a unique
 //! id of the client, wherever it appears. A machine's time is the same in every run, whatever its clock shows.
 
+use std::collections::BTreeMap;
+
 use bson::spec::BinarySubtype;
 use bson::{Binary, Bson, DateTime, Document, oid::ObjectId};
 use overtake_recipes::client::stores::{Doc, Real, Value};
@@ -41,17 +43,25 @@ const DIGITS: usize = 24;
 
 /// The ids that programs have drawn, by both names.
 #[derive(Debug, Default)]
-pub struct Ids(Vec<(ObjectId, String)>);
+pub struct Ids {
+    names: BTreeMap<ObjectId, String>,
+    ids: BTreeMap<String, ObjectId>,
+}
 
 impl Ids {
+    fn insert(&mut self, id: ObjectId, name: &str) {
+        self.names.entry(id).or_insert_with(|| name.into());
+        self.ids.insert(name.into(), id);
+    }
+
     fn name(&mut self, store: &dyn Store, id: ObjectId) -> String {
         let seconds = u32::from_be_bytes(id.bytes()[..4].try_into().expect("four bytes"));
-        if let Some((_, name)) = self.0.iter().find(|(known, _)| *known == id) {
+        if let Some(name) = self.names.get(&id) {
             return name.clone();
         }
-        match DRAWN.contains(&seconds).then(|| store.name()).flatten() {
+        match DRAWN.contains(&seconds).then(|| store.name(self.names.len())).flatten() {
             Some(name) => {
-                self.0.push((id, name.clone()));
+                self.insert(id, &name);
                 name
             }
             None => id.to_hex(),
@@ -59,16 +69,13 @@ impl Ids {
     }
 
     fn id(&mut self, name: &str) -> ObjectId {
-        if let Ok(id) = ObjectId::parse_str(name) {
+        if let Some(id) = self.ids.get(name).copied().or_else(|| ObjectId::parse_str(name).ok()) {
             return id;
-        }
-        if let Some((id, _)) = self.0.iter().find(|(_, known)| known == name) {
-            return *id;
         }
         // Another client has drawn it.
         let number = name.get(..8).and_then(|digits| u32::from_str_radix(digits, 16).ok()).unwrap_or_default();
         let id = ObjectId::from_parts(DRAWN.start, [0; 5], number.to_be_bytes()[1..].try_into().expect("three bytes"));
-        self.0.push((id, name.to_owned()));
+        self.insert(id, name);
         id
     }
 
@@ -85,9 +92,9 @@ impl Ids {
             }
             if let Some(Ok(id)) = digits(&text[at..])
                 && let name = self.name(store, id)
-                && name.len() == ID
+                && self.ids.contains_key(&name)
             {
-                new = new + &text[done..at] + MARK + &name;
+                new = new + &text[done..at] + if name.len() == ID { MARK } else { "" } + &name;
                 done = at + DIGITS;
             }
         }

@@ -65,6 +65,7 @@ pub(super) fn data_size(world: &World, state: &[u32]) -> usize {
     }
 
     let mut counter = Counter(0);
-    world.services.get(state[1]).hash(&mut counter);
-    counter.0
+    let servers = world.services.get(state[1]);
+    servers.hash(&mut counter);
+    counter.0 + servers.stores.iter().map(|server| server.summarised_bytes()).sum::<usize>()
 }

@@ -2,6 +2,7 @@
 
 mod interleavings;
 mod measure;
+mod seeding;
 
 use std::sync::Arc;
 
@@ -95,7 +96,8 @@ impl Solo {
 
     /// Runs the clients to measure them. Nothing that they reveal changes how a search runs them.
     ///
-    /// Each state has its own copy of the data, so a run is cut when those have grown by `max_growth` bytes in all.
+    /// Each state has its own copy of a value that changes, so a run is cut when those have grown by `max_growth`
+    /// bytes in all.
     pub fn measuring(mut setup: Config, max_growth: usize) -> Self {
         setup.programs.iter_mut().for_each(|program| program.learnt = Arc::default());
         Self { max_growth: Some(max_growth), ..Self::new(setup) }
@@ -124,6 +126,16 @@ impl Solo {
     pub fn run(&mut self, slot: usize, data: &ServerData) -> Result<SoloRun, ProgramError> {
         let max_growth = self.max_growth;
         self.with_world(slot, data, self.selection(), |world| run_to_end(world, data.now, max_growth))
+    }
+
+    /// Like [`run`](Self::run), for a program that creates initial data. It is only cut when it has stopped adding to
+    /// that, and has neither measures nor a last effect.
+    ///
+    /// # Errors
+    /// If the program cannot be checked, or needs too much memory.
+    pub fn seed(&mut self, slot: usize, data: &ServerData) -> Result<SoloRun, ProgramError> {
+        self.setup.programs.iter().for_each(|program| program.learnt.note_setup());
+        self.with_world(slot, data, self.selection(), |world| seeding::run(world, data.now))
     }
 
     /// Like [`run`](Self::run), in every order of the client's own requests. Returns one run for each outcome in which

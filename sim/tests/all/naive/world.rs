@@ -290,6 +290,7 @@ impl World {
     /// more than `most`.
     pub fn explore(&self, most: usize, mut visit: impl FnMut(&State, bool, &[Step])) -> bool {
         let start = self.start();
+        #[expect(clippy::mutable_key_type, reason = "the servers only cache what follows from their data")]
         let mut known = FxHashSet::from_iter([start.clone()]);
         let mut open = vec![(start, Vec::new())];
         while let Some((state, way)) = open.pop() {

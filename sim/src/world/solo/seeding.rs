@@ -1,0 +1,132 @@
+//! Runs a setup, which may write any amount of data.
+//!
+//! The engine keeps a state for each step. Nothing comes between the calls of a setup, so a long series of them is
+//! served on one copy of the servers, and only its end becomes a state.
+
+use overtake_platform::Refusal;
+
+use super::measure::data_size;
+use super::{Solo, SoloRun, next_step, start};
+use crate::program::{Operation, ProgramError, ProgramState};
+use crate::runner::Allowance;
+use crate::world::clock::Scene;
+use crate::world::{CallStatus, ClientState, Engine, Reductions, World};
+
+/// A series is long after this many steps in one instant, or with this many requests in one call.
+const MAX_SHORT: usize = 64;
+/// The bytes that a setup may fill where no limit is known.
+const DEFAULT_MEMORY: usize = 4 << 30;
+
+struct Seeding<'a> {
+    world: &'a World,
+    engine: Engine<'a>,
+    state: Vec<u32>,
+    logged: Vec<String>,
+}
+
+/// Runs the client to its end, for as long as each [`Solo::MAX_STEPS`] steps add at least as many bytes of data.
+pub(super) fn run(world: &World, now: u64) -> SoloRun {
+    let mut engine = Engine::new(world, Reductions::NONE);
+    let state = start(&mut engine, now);
+    let logged = world.view(&state).client(0).logged_since(None);
+    let mut run = Seeding { world, engine, state, logged };
+    let mut size = data_size(world, &run.state);
+    while run.take_steps() {
+        let before = std::mem::replace(&mut size, data_size(world, &run.state));
+        if size < before + Solo::MAX_STEPS {
+            return run.into_result(true);
+        }
+        ensure_memory(world, size);
+    }
+    let is_cut = run.engine.is_cut(&run.state);
+    run.into_result(is_cut)
+}
+
+fn ensure_memory(world: &World, data_size: usize) {
+    let limit = Allowance::current().memory().unwrap_or(DEFAULT_MEMORY);
+    if world.bytes() + data_size > limit {
+        let evidence = format!("the setup's requests and data need more than {} MiB of memory", limit >> 20);
+        let refusal = Refusal::limit(evidence, "create less data, or raise `--memory`");
+        world.automaton.fail(ProgramError::refused(world.automaton.program_name(0), &refusal));
+    }
+}
+
+fn has_long_call(key: &ProgramState) -> bool {
+    key.calls().any(|(_, call, _)| call.data_requests() > MAX_SHORT)
+}
+
+impl Seeding<'_> {
+    /// Takes [`Solo::MAX_STEPS`] steps. Returns `false` if the run is over before.
+    fn take_steps(&mut self) -> bool {
+        let (world, mut enabled) = (self.world, Vec::new());
+        let (mut steps, mut instant_began) = (0, 0);
+        while !world.view(&self.state).everybody_is_done() && world.error().is_none() {
+            if steps >= Solo::MAX_STEPS {
+                return true;
+            }
+            let key = world.clients.get(self.state[2]).key(&world.automaton);
+            if steps - instant_began > MAX_SHORT || key.is_some_and(has_long_call) {
+                let calls = self.serve_series((Solo::MAX_STEPS - steps).div_ceil(2));
+                steps += 2 * calls;
+                if calls > 0 {
+                    continue;
+                }
+            }
+            enabled.clear();
+            self.engine.enabled(&self.state, &mut enabled);
+            let Some(step) = next_step(&enabled) else { break };
+            let before = self.state.clone();
+            self.engine.take(&mut self.state, step);
+            self.logged.extend(world.view(&self.state).client(0).logged_since(Some(&world.view(&before).client(0))));
+            steps += 1;
+            if step.passes_time() {
+                instant_began = steps;
+            }
+        }
+        false
+    }
+
+    /// Serves and answers calls for as long as the engine would do nothing else. Returns how many there were.
+    fn serve_series(&mut self, max_calls: usize) -> usize {
+        let (world, selection) = (self.world, self.world.selection().expect("the world has a clock"));
+        let mut snapshot = Scene::of(world, &selection, &self.state).snapshot();
+        if snapshot.services.stores.iter().any(|server| server.has_replica()) {
+            return 0;
+        }
+        let mut calls = 0;
+        while calls < max_calls {
+            let Some((at, mut client)) = next_call(&snapshot.scene(world, &selection)) else { break };
+            let Some(result) = world.call_at_once(&mut snapshot.services, &client, 0, at) else { break };
+            let before = client.node;
+            client.receive_answer(&world.automaton, at.into(), result);
+            self.logged.extend(world.automaton.logged(Some(before), client.node));
+            world.note_session(&client, &mut snapshot.clock.clients[0]);
+            snapshot.clients[0] = client;
+            calls += 1;
+        }
+        if calls > 0 {
+            snapshot.clock.note_change();
+            self.state[1] = world.services.intern(snapshot.services);
+            self.state[2] = world.clients.intern(snapshot.clients.remove(0));
+            self.state[world.width()] = world.timekeeping().clocks.intern(snapshot.clock);
+        }
+        calls
+    }
+
+    fn into_result(self, is_cut: bool) -> SoloRun {
+        SoloRun { logged: self.logged, ..SoloRun::of(&self.world.view(&self.state), is_cut) }
+    }
+}
+
+/// The client's newest call if that is its next step, and the client as it observes the reply.
+fn next_call(scene: &Scene<'_>) -> Option<(u8, ClientState)> {
+    let (client, key) = (scene.clients[0], scene.key(0)?);
+    let is_next = scene.world.error().is_none()
+        && !key.ended
+        && !scene.is_frozen(0)
+        && key.ops.iter().all(|op| matches!(op, Operation::Call(..) | Operation::Timer(_)))
+        && client.flights.iter().all(|flight| matches!(flight, CallStatus::Sent))
+        && scene.due_timers(0).next().is_none();
+    let at = client.flights.len().checked_sub(1).filter(|_| is_next)?;
+    Some((at as u8, ClientState { node: scene.node_for_observation(0, None), ..client.clone() }))
+}
