@@ -70,13 +70,15 @@ struct Tree {
 
 pub struct Cache {
     pub command: Command,
+    pub replica_set: Option<String>,
     tree: Mutex<Tree>,
     contention: Contention,
 }
 
 impl Cache {
     pub fn new(command: Command) -> Arc<Self> {
-        let cache = Arc::new(Self { command, tree: Mutex::default(), contention: Contention::default() });
+        let replica_set = crate::replica_set::expected_by(&command);
+        let cache = Arc::new(Self { command, replica_set, tree: Mutex::default(), contention: Contention::default() });
         let mut caches = CACHES.lock().unwrap_or_else(PoisonError::into_inner);
         caches.retain(|cache| cache.strong_count() > 0);
         caches.push(Arc::downgrade(&cache));
@@ -223,7 +225,9 @@ impl Cursor {
         };
         loop {
             let mut tree = self.cache.tree();
-            if cost > SNAPSHOT_FACTOR * tree.copy_cost.unwrap_or_default()
+            // A setup has one history, so it would never return to a snapshot.
+            if !matches!(self.cache.command.role, Role::Setup(_))
+                && cost > SNAPSHOT_FACTOR * tree.copy_cost.unwrap_or_default()
                 && let Some(copy) = tree.copy(&mut instance)
             {
                 let mut original = std::mem::replace(&mut instance, copy);

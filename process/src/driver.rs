@@ -69,9 +69,10 @@ impl Driver {
         let tape = sandbox::outside(|| Tape::start(&cache.command, &launch));
         let directory = sandbox::outside(|| cache.command.directory.canonicalize()).unwrap_or_default();
         let directory = directory.parent().map_or("\0".into(), |_| format!("{}/", directory.display()));
+        let network = Network::new(&ctx).with_replica_set(cache.replica_set.clone());
         let cursor = sandbox::outside(|| Cursor::new(cache, launch, setup));
         Self {
-            network: Network::new(&ctx),
+            network,
             ctx,
             cursor,
             directory,
@@ -92,7 +93,8 @@ impl Driver {
             let events = self.receive();
             match self.rest.clone() {
                 Some(Rest::Exited(result)) if self.closing.is_empty() => {
-                    return Poll::Ready(self.error.take().map_or(result, Err));
+                    let result = self.error.take().map_or(result, Err);
+                    return Poll::Ready(result.inspect_err(|_| self.network.refuse_misconfiguration()));
                 }
                 Some(Rest::Exited(_)) => return Poll::Pending,
                 Some(Rest::Idle(deadline)) if events.is_empty() && deadline.is_none_or(|it| it > now) => {
@@ -181,6 +183,7 @@ impl Driver {
 
     fn open(&mut self, id: ConnectionId, port: u16) {
         if !self.network.ports().contains(&port) {
+            Network::refuse_known_port(port);
             refusals::unreachable(&format!("port {port} of localhost")).raise();
         }
         let pair = UnixStream::pair().and_then(|(near, far)| {

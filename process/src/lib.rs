@@ -22,6 +22,8 @@ pub mod real;
 #[path = "unrecorded.rs"]
 mod real;
 #[cfg(supported)]
+mod replica_set;
+#[cfg(supported)]
 mod steps;
 #[cfg(supported)]
 mod turn;

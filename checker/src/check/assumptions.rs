@@ -37,6 +37,8 @@ pub enum Assumption {
     NotCompared(Vec<String>),
     /// Linearizability was checked without these replies.
     RepliesNotChecked(&'static str),
+    /// A client has sent `CLIENT LIST`, which shows only its own connections.
+    OwnConnections,
 }
 
 impl fmt::Display for Assumption {
@@ -53,6 +55,9 @@ impl fmt::Display for Assumption {
             }
             Self::InitialisedStatics => {
                 f.write_str("no static that a test has initialised holds or points to per-process state")
+            }
+            Self::OwnConnections => {
+                f.write_str("no client looks for another in `CLIENT LIST`, which shows only its own connections")
             }
             Self::Spared(client) => write!(f, "no fault hits {client}"),
             Self::HitWhile(client, mark) => write!(f, "faults hit {client} only while it has the mark {mark:?}"),
@@ -78,6 +83,7 @@ pub(super) fn of_proof(searched: &World) -> Vec<Assumption> {
         (setup.budget.key_expiries == 0 && searched.ever_had_keys_that_expire()).then_some(no_expiries),
         setup.programs.iter().any(Program::reads_wall_clock).then_some(Assumption::StartDate),
         setup.programs.iter().any(Program::is_production_closure).then_some(statics),
+        setup.programs.iter().any(Program::lists_connections).then_some(Assumption::OwnConnections),
         (!undetectable.is_empty()).then_some(Assumption::Undetectable(undetectable)),
         Some(Judges::left_out(searched)).filter(|data| !data.is_empty()).map(Assumption::NotCompared),
     ];

@@ -2,18 +2,24 @@
 
 use std::collections::BTreeMap;
 use std::net::TcpStream;
+use std::ops::RangeInclusive;
 
 use overtake_platform::panics;
 use overtake_sim::program::Context;
+use overtake_sim::stores::unsupported::Unsupported;
 
 use crate::registry;
 use crate::transport::peer::{Acceptor, Incoming, Peer};
 use crate::transport::socket::Socket;
 
+/// The ports of the first few instances of Redis Sentinel.
+const SENTINEL_PORTS: RangeInclusive<u16> = 26379..=26383;
+
 #[derive(Clone, Copy)]
 struct Route {
     acceptor: usize,
     server: u8,
+    title: &'static str,
 }
 
 /// The servers' ends of one client's connections.
@@ -23,6 +29,7 @@ pub struct Network {
     peers: Vec<Box<dyn Peer>>,
     acceptors: Vec<Acceptor>,
     routes: BTreeMap<u16, Route>,
+    replica_set: Option<String>,
 }
 
 impl Network {
@@ -35,12 +42,34 @@ impl Network {
                 continue;
             }
             for server in (0..=u8::MAX).take(servers) {
-                let route = Route { acceptor: network.acceptors.len(), server };
+                let route = Route { acceptor: network.acceptors.len(), server, title: entry.kind.title };
                 network.routes.extend(entry.endpoint().ports(server).map(|port| (port, route)));
             }
             network.acceptors.push(panics::in_checker(|| (entry.acceptor)(ctx)));
         }
         network
+    }
+
+    /// Gives MongoDB's replica set the name that the client expects.
+    #[doc(hidden)]
+    pub fn with_replica_set(self, replica_set: Option<String>) -> Self {
+        Self { replica_set, ..self }
+    }
+
+    /// Ends the check if this port, which leads to no server, is known to need more than another flag.
+    #[doc(hidden)]
+    pub fn refuse_known_port(port: u16) {
+        if SENTINEL_PORTS.contains(&port) {
+            Unsupported::redis_topology(format!("Redis Sentinel, whose port {port} the client has tried")).end_check();
+        }
+    }
+
+    /// Ends the check if the client, which has just failed, could never have used one of its servers.
+    #[doc(hidden)]
+    pub fn refuse_misconfiguration(&self) {
+        if let Some(refusal) = self.peers.iter().find_map(|peer| peer.misconfiguration()) {
+            refusal.raise();
+        }
     }
 
     /// The loopback ports that lead to a server.
@@ -50,8 +79,9 @@ impl Network {
 
     /// Takes over the server's non-blocking end of a connection to one of those ports.
     pub fn accept(&mut self, port: u16, stream: TcpStream) {
-        let Route { acceptor, server } = self.routes[&port];
-        let incoming = Incoming { socket: Socket::new(stream), server, port };
+        let Route { acceptor, server, title } = self.routes[&port];
+        let replica_set = self.replica_set.clone();
+        let incoming = Incoming { socket: Socket::refusing_tls(stream, title), server, port, replica_set };
         self.peers.push(panics::in_checker(|| self.acceptors[acceptor](incoming)));
     }
 

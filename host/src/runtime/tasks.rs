@@ -81,6 +81,9 @@ impl Tasks {
                 Err(end) => {
                     // Deliver the client's last writes.
                     self.serve_io();
+                    if end.is_err() {
+                        self.network.refuse_misconfiguration();
+                    }
                     self.stop();
                     // Tell the servers that the connections are closed.
                     self.serve_io();
@@ -124,6 +127,7 @@ impl Tasks {
             refusal.raise();
         }
         if let Some(panic) = take_panic() {
+            self.network.refuse_misconfiguration();
             resume_unwind(Box::new(panic));
         }
         end.unwrap_or_else(|panic| resume_unwind(panic)).map(|idle| Quiescent { idle, woke_spuriously })

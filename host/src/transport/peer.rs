@@ -1,5 +1,7 @@
 //! The interface between a protocol and the runtime of a client in a search.
 
+use overtake_platform::Refusal;
+
 use super::socket::Socket;
 
 /// The server's side of one connection. It turns bytes into calls to the world, and their results into bytes.
@@ -10,6 +12,10 @@ pub trait Peer {
     fn owes_reply(&self) -> bool;
     /// Whether the connection is closed and can be dropped.
     fn is_over(&self) -> bool;
+    /// Why the client, which has just failed, could never have used the server.
+    fn misconfiguration(&self) -> Option<Refusal> {
+        None
+    }
 }
 
 /// A new connection from a client.
@@ -20,6 +26,8 @@ pub struct Incoming {
     pub server: u8,
     /// The port that the client connected to.
     pub port: u16,
+    /// The name of the replica set that the client expects, if that is known.
+    pub(crate) replica_set: Option<String>,
 }
 
 /// Accepts one client's connections to one kind of server, and owns the state that they share.

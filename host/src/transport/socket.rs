@@ -3,6 +3,8 @@
 use std::io::{ErrorKind, Read, Write};
 use std::net::TcpStream;
 
+use overtake_platform::Refusal;
+
 /// A client that leaves more than this many bytes unread is disconnected.
 const MAX_BACKLOG: usize = 256 << 20;
 
@@ -16,11 +18,18 @@ pub struct Socket<S = TcpStream> {
     output: Vec<u8>,
     /// The client has closed its end.
     pub is_closed: bool,
+    /// In a check, the name of the server, until its first bytes have shown that the client does not use TLS.
+    plaintext_server: Option<&'static str>,
 }
 
 impl<S: Write> Socket<S> {
     pub fn new(stream: S) -> Self {
-        Self { stream, input: Vec::new(), output: Vec::new(), is_closed: false }
+        Self { stream, input: Vec::new(), output: Vec::new(), is_closed: false, plaintext_server: None }
+    }
+
+    /// A connection to this server in a check, which ends if the client starts a TLS handshake.
+    pub(crate) fn refusing_tls(stream: S, server: &'static str) -> Self {
+        Self { plaintext_server: Some(server), ..Self::new(stream) }
     }
 
     /// Sends the bytes, as fast as the client takes them.
@@ -65,6 +74,15 @@ impl<S: Read + Write> Socket<S> {
                 Err(error) if error.kind() == ErrorKind::WouldBlock => break,
                 Err(_) => self.is_closed = true,
             }
+        }
+        // A handshake record of TLS, with a `ClientHello`.
+        if let Some(server) = self.plaintext_server.take_if(|_| !self.input.is_empty())
+            && matches!(self.input[..], [0x16, 3, 1..=4, _, _, 1, ..])
+        {
+            let evidence = format!("the client has started a TLS handshake, and the simulated {server} has no TLS");
+            let help = "turn off TLS for the check: write `redis://` for `rediss://`, and remove options such as \
+                        `tls=true` and `ssl=True`";
+            Refusal::unsupported(evidence, help).raise();
         }
         self.flush() | (before != (self.input.len(), self.is_closed))
     }

@@ -8,7 +8,7 @@ use overtake_sim::stores::server::AnyRequest;
 use super::data::{list, masked};
 use super::kind::RealKind;
 use super::link::{Link, Reply};
-use super::protocol::Likeness;
+use super::protocol::{Expected, Likeness};
 use super::server::Servers;
 use super::zookeeper::sessions::Sessions;
 use super::{Result, Stop};
@@ -43,13 +43,13 @@ pub struct Connection {
     pub call: Option<(AnyRequest, VecDeque<usize>)>,
     /// A batch was forwarded, and its reply has not been delivered.
     pub is_in_batch: bool,
-    /// The port to which the client has connected.
-    port: u16,
+    expected: Expected,
 }
 
 /// A client through all its lives.
 pub struct Client {
     name: String,
+    replica_set: Option<String>,
     process: Option<Instance>,
     /// The oldest comes first.
     pub connections: Vec<Connection>,
@@ -60,11 +60,13 @@ pub struct Client {
 
 impl Client {
     pub fn new(name: &str) -> Self {
-        Self { name: name.into(), process: None, connections: Vec::new(), recorded: BTreeMap::new(), writes: 0 }
+        let (replica_set, process, connections, recorded, writes) = Default::default();
+        Self { name: name.into(), replica_set, process, connections, recorded, writes }
     }
 
     pub fn start(&mut self, command: &Command, launch: &Launch) -> Result<()> {
         self.recorded.clear();
+        self.replica_set = crate::replica_set::expected_by(command);
         self.process = Some(Instance::start(command, launch)?);
         Ok(())
     }
@@ -158,7 +160,8 @@ impl Client {
                     let unreachable = || refusals::unreachable(&format!("port {port} of localhost"));
                     let link = stage.servers.behind(*port).ok_or_else(unreachable)?.link();
                     let state = State::Open(*id);
-                    self.connections.push(Connection { link, state, call: None, is_in_batch: false, port: *port });
+                    let expected = Expected { port: *port, replica_set: self.replica_set.clone() };
+                    self.connections.push(Connection { link, state, call: None, is_in_batch: false, expected });
                 }
                 Event::Data(id, bytes) => {
                     *sent.entry(*id).or_default() += self.open(*id).map_or(0, |it| it.link.hold(bytes, order));
@@ -234,7 +237,7 @@ impl Connection {
     fn pass(&self, Reply { bytes, request }: Reply, sessions: &mut Sessions) -> Vec<u8> {
         let Some(request) = request else { return bytes };
         sessions.note(&self.link, &request, &bytes);
-        self.link.kind().disguise(&request, bytes, self.port)
+        self.link.kind().disguise(&request, bytes, &self.expected)
     }
 }
 

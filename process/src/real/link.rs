@@ -68,7 +68,7 @@ impl Link {
         let (kind, before) = (self.kind(), self.held.len());
         self.partial_request.extend(bytes);
         while let Some(len) = kind.request_len(&self.partial_request) {
-            let bytes: Vec<_> = self.partial_request.drain(..len).collect();
+            let bytes = kind.without_login(self.partial_request.drain(..len).collect());
             let is_first = !std::mem::replace(&mut self.has_requests, true);
             let (expect, is_aside) = (kind.expect(&bytes), kind.is_aside(&bytes, is_first));
             self.held.push_back(Request { is_first, is_aside, order, ..Request::new(bytes, expect) });

@@ -16,7 +16,7 @@ use super::Result;
 use super::data::{ANY_ID, Entry, list, masked, quoted, set};
 use super::kind::{Clock, RealKind, unexpected};
 use super::link::Link;
-use super::protocol::{Expect, Protocol, Request};
+use super::protocol::{Expect, Expected, Protocol, Request};
 
 /// The fields of a reply that hold its result. The others describe the server, or explain an error.
 const RESULTS: &[&str] = &[
@@ -164,13 +164,14 @@ impl Protocol for MongoDb {
         describe_document(&result)
     }
 
-    fn disguise(&self, request: &Request, reply: Vec<u8>, port: u16) -> Vec<u8> {
+    fn disguise(&self, request: &Request, reply: Vec<u8>, Expected { port, replica_set }: &Expected) -> Vec<u8> {
         let mut hello = if request.is_aside { body(&reply) } else { Document::new() };
         if !hello.contains_key("hosts") {
             return reply;
         }
         let me = format!("127.0.0.1:{port}");
         hello.extend(doc! { "hosts": [&me], "primary": &me, "me": &me });
+        hello.extend(replica_set.iter().map(|name| ("setName".to_owned(), name.into())));
         // With these, a driver would compress its messages, and wait for news on a further connection.
         hello.remove("compression");
         hello.remove("topologyVersion");

@@ -26,6 +26,13 @@ impl Request {
     }
 }
 
+/// What a client takes its server for.
+pub struct Expected {
+    /// The port to which it has connected.
+    pub port: u16,
+    pub replica_set: Option<String>,
+}
+
 /// How a real reply relates to the simulated one, from best to worst.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Likeness {
@@ -52,6 +59,10 @@ pub trait Protocol {
     fn request_len(&self, bytes: &[u8]) -> Option<usize>;
     /// The same for a frame from the server.
     fn reply_len(&self, bytes: &[u8]) -> Option<usize>;
+    /// The request for a real server, which has no users.
+    fn without_login(&self, request: Vec<u8>) -> Vec<u8> {
+        request
+    }
     fn expect(&self, request: &[u8]) -> Expect;
     fn is_aside(&self, _request: &[u8], _is_first: bool) -> bool {
         false
@@ -90,8 +101,8 @@ pub trait Protocol {
     fn count_calls(&self, _admin: &mut Link) -> Result<BTreeMap<String, u64>> {
         Ok(BTreeMap::new())
     }
-    /// Hides how the real server was set up from a client that has connected to `port`.
-    fn disguise(&self, _request: &Request, reply: Vec<u8>, _port: u16) -> Vec<u8> {
+    /// Hides how the real server was set up from a client.
+    fn disguise(&self, _request: &Request, reply: Vec<u8>, _expected: &Expected) -> Vec<u8> {
         reply
     }
 }

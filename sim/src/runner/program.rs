@@ -228,6 +228,12 @@ impl Program {
         self.learnt.reads_wall_clock()
     }
 
+    /// Whether the program has asked a server for its connections.
+    #[doc(hidden)]
+    pub fn lists_connections(&self) -> bool {
+        self.learnt.lists_connections()
+    }
+
     /// Gives each client its true wall clock, without waiting for evidence that it matters.
     #[doc(hidden)]
     pub fn assume_wall_clock(&self) {

@@ -31,6 +31,10 @@ pub struct Client {
     pub(super) store: Box<dyn Store>,
     /// The port that the server announces as its own.
     pub(super) port: u16,
+    /// The name of the replica set that it announces.
+    pub(super) replica_set: String,
+    /// Whether anything but a handshake has come.
+    pub(super) has_commanded: bool,
     pub(super) ids: Ids,
     pub(super) sessions: Vec<Session>,
     pub(super) cursors: BTreeMap<i64, Cursor>,
@@ -41,6 +45,8 @@ impl Client {
         Self {
             store: Box::new(store),
             port: overtake_sim::stores::mongodb::KIND.endpoint().default_port,
+            replica_set: "world".into(),
+            has_commanded: false,
             ids: Ids::default(),
             sessions: Vec::new(),
             cursors: BTreeMap::new(),

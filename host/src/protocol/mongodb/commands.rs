@@ -79,11 +79,11 @@ async fn error_reply(operation: &mut Operation<'_>, error: Error) -> Option<Docu
     Some(reply)
 }
 
-fn hello(port: u16) -> Document {
+fn hello(Client { port, replica_set, .. }: &Client) -> Document {
     let me = format!("127.0.0.1:{port}");
     doc! {
         "helloOk": true, "isWritablePrimary": true, "ismaster": true, "readOnly": false,
-        "setName": "world", "setVersion": 1, "hosts": [&me], "primary": &me, "me": &me,
+        "setName": replica_set, "setVersion": 1, "hosts": [&me], "primary": &me, "me": &me,
         "maxBsonObjectSize": MAX_SIZE as i32,
         "maxMessageSizeBytes": MAX_MESSAGE_SIZE as i32,
         "maxWriteBatchSize": MAX_BATCH_SIZE as i32,
@@ -131,10 +131,18 @@ fn check_allowed_in_transaction(name: &str) -> Result<()> {
 
 async fn run(operation: &mut Operation<'_>, command: Document) -> Result<Document> {
     let name = command.keys().next().cloned().unwrap_or_default();
+    // The fields of a handshake are offers, which the reply declines by leaving them out.
+    if matches!(name.as_str(), "hello" | "isMaster" | "ismaster") {
+        return Ok(hello(&operation.client.borrow()));
+    }
+    operation.client.borrow_mut().has_commanded = true;
     match name.as_str() {
-        // The fields of a handshake are offers, which the reply declines by leaving them out.
-        "hello" | "isMaster" | "ismaster" => return Ok(hello(operation.client.borrow().port)),
         "ping" | "refreshSessions" => return Ok(doc! {}),
+        // In SCRAM the server proves that it knows the password, so it cannot accept any.
+        "saslStart" | "authenticate" | "getnonce" => {
+            let help = "remove the user and the password from the URI and the client's options; none is needed";
+            return Err(Error::Unsupported { what: format!("logins ({name})"), help });
+        }
         _ => {}
     }
     let mut fields = Fields::new(format!("the command {name}"), command);

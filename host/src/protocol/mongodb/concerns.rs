@@ -131,7 +131,11 @@ fn read_preference(mut fields: Fields, setup: Setup) -> Result<Node> {
         None | Some("primary" | "primaryPreferred") => Node::Primary,
         Some("secondary") if setup.is_search && !setup.has_replica => {
             let what = "the read preference secondary without a replica".into();
-            return Err(Error::Unsupported { what, help: "add one with Documents::with_replica()" });
+            let help = match setup.is_process {
+                true => "read with `secondaryPreferred`, which falls back to the primary",
+                false => "add one with Documents::with_replica()",
+            };
+            return Err(Error::Unsupported { what, help });
         }
         Some("secondary" | "secondaryPreferred") => Node::Secondary,
         Some("nearest") => Node::Either,

@@ -3,7 +3,7 @@
 use overtake_sim::names::Data;
 use overtake_sim::stores::redis::Command;
 
-use super::request::{Parser, ProtocolError};
+use super::request::{Parser, ProtocolError, name};
 use super::resp;
 
 /// Keeps the words as they were sent, with any ids unchanged.
@@ -30,6 +30,21 @@ pub fn request(words: &[&[u8]]) -> Vec<u8> {
     resp::head(&mut bytes, '*', words.len());
     words.iter().for_each(|word| resp::bulk(&mut bytes, '$', word));
     bytes
+}
+
+/// The command with `default` as the user that it logs in. A server without a configuration accepts any password then.
+pub fn as_default_user(mut command: Command) -> Command {
+    match (&*name(&command), &mut command[..]) {
+        ("AUTH", [_, _]) => command.insert(1, "default".into()),
+        ("AUTH", [_, user, _]) => *user = "default".into(),
+        ("HELLO", [_, _, option, user, _, ..] | [_, _, _, _, option, user, _])
+            if option.eq_ignore_ascii_case(b"AUTH") =>
+        {
+            *user = "default".into();
+        }
+        _ => {}
+    }
+    command
 }
 
 /// A value in either version of the protocol.

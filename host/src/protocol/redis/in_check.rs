@@ -19,6 +19,7 @@ use overtake_sim::stores::unsupported::Unsupported;
 
 use super::request::{Parser, name};
 use super::resp;
+use super::roster::{Member, Roster};
 use crate::transport::peer::{Acceptor, Incoming, Peer};
 use crate::transport::socket::Socket;
 
@@ -26,9 +27,6 @@ type Answer = Pin<Box<dyn Future<Output = Result<Response, StoreError>>>>;
 
 /// The number of connections of which the server keeps nothing.
 const ANY: u8 = u8::MAX;
-
-/// The only connection of the server that answers for the connection itself.
-const ME: ConnectionId = (0, 0);
 
 /// The numbers of a client's connections. Those of closed connections are reused, so that a client that keeps
 /// reconnecting returns to an earlier state.
@@ -64,6 +62,10 @@ struct Connection {
     asked: VecDeque<Command>,
     /// Has no data, and knows what the connection has said of itself.
     aside: Redis,
+    /// Its id there.
+    me: ConnectionId,
+    /// `None` once it is closed.
+    member: Option<Member>,
     /// What the server of the world has to know before the next command: its answers are known already.
     ahead: Vec<Command>,
     is_in_transaction: bool,
@@ -88,11 +90,16 @@ struct Open {
 }
 
 pub fn acceptor(ctx: &Context) -> Acceptor {
-    let (ctx, numbers) = (ctx.clone(), Numbers::default());
-    Box::new(move |incoming| connect(&ctx, &numbers, incoming))
+    let (ctx, numbers, roster) = (ctx.clone(), Numbers::default(), Roster::default());
+    Box::new(move |incoming| connect(&ctx, &numbers, roster.join(incoming.server, incoming.port), incoming))
 }
 
-fn connect(ctx: &Context, numbers: &Numbers, Incoming { socket, server, .. }: Incoming) -> Box<dyn Peer> {
+fn connect(
+    ctx: &Context,
+    numbers: &Numbers,
+    member: Member,
+    Incoming { socket, server, .. }: Incoming,
+) -> Box<dyn Peer> {
     Box::new(Connection {
         ctx: ctx.clone(),
         server,
@@ -103,6 +110,8 @@ fn connect(ctx: &Context, numbers: &Numbers, Incoming { socket, server, .. }: In
         parser: Parser::default(),
         asked: VecDeque::new(),
         aside: Redis::default(),
+        me: member.id(),
+        member: Some(member),
         ahead: Vec::new(),
         is_in_transaction: false,
         is_known: false,
@@ -115,21 +124,29 @@ fn connect(ctx: &Context, numbers: &Numbers, Incoming { socket, server, .. }: In
 
 impl Connection {
     fn tell(&mut self, reply: &Reply) {
-        self.socket.send(&resp::encode(reply, self.aside.protocol(ME)));
+        self.socket.send(&resp::encode(reply, self.aside.protocol(self.me)));
     }
 
-    /// Answers what is the connection's own business; whether it was.
-    fn answers_itself(&mut self, command: &Command) -> bool {
-        let name = name(command);
-        let selects = name == "SELECT" && !self.is_in_transaction;
-        if self.is_in_transaction || !selects && !self.aside.is_aside(ME, command) {
-            return false;
+    /// Whether the command is the connection's own business.
+    fn is_own(&mut self, command: &Command) -> bool {
+        !self.is_in_transaction
+            && (matches!(Redis::name_of(command), Some("select" | "client|list"))
+                || self.aside.is_aside(self.me, command))
+    }
+
+    fn answer(&mut self, command: &Command) {
+        let (name, known) = (name(command), Redis::name_of(command));
+        if known == Some("client|list") {
+            self.ctx.note_listing();
         }
-        let reply = self.aside.command(ME, command).unwrap_or(Reply::Nil);
+        let reply = match (known, &self.member) {
+            (Some("client|list" | "client|info"), Some(member)) => member.ask(command),
+            _ => self.aside.command(self.me, command).unwrap_or(Reply::Nil),
+        };
         if let Some(unsupported) = self.aside.unsupported() {
             unsupported.end_check();
         }
-        if selects && reply == Reply::ok() {
+        if name == "SELECT" && reply == Reply::ok() {
             self.ahead.retain(|other| self::name(other) != "SELECT");
             self.ahead.push(command.clone());
         }
@@ -139,7 +156,6 @@ impl Connection {
             self.asked.clear();
             self.leave();
         }
-        true
     }
 
     fn request(&self, ask: Ask) -> Answer {
@@ -150,13 +166,15 @@ impl Connection {
     fn ask(&mut self) -> bool {
         let mut commands = Vec::new();
         while let Some(command) = self.asked.pop_front() {
-            if commands.is_empty() && self.answers_itself(&command) {
-                continue;
-            }
-            let is_own = !self.is_in_transaction && (name(&command) == "SELECT" || self.aside.is_aside(ME, &command));
-            if is_own {
+            let is_own = self.is_own(&command);
+            if is_own && !commands.is_empty() {
                 self.asked.push_front(command);
                 break;
+            }
+            self.member.iter().for_each(|member| member.note(&command));
+            if is_own {
+                self.answer(&command);
+                continue;
             }
             let name = name(&command);
             match &*name {
@@ -164,7 +182,7 @@ impl Connection {
                 "EXEC" | "DISCARD" | "RESET" => self.is_in_transaction = false,
                 _ => {}
             }
-            if name.ends_with("SUBSCRIBE") && self.aside.protocol(ME) == 3 && !self.listens {
+            if name.ends_with("SUBSCRIBE") && self.aside.protocol(self.me) == 3 && !self.listens {
                 self.ahead.push(["HELLO", "3"].map(Data::from).into());
             }
             commands.push(command);
@@ -252,6 +270,7 @@ impl Connection {
         let open = self.open.take();
         let (unanswered, waits) = (open.is_some() || self.is_late, open.is_some_and(|open| open.may_wait));
         self.is_late |= unanswered;
+        self.member = None;
         // Nobody listens any more.
         (self.message, self.listens, self.owed) = (None, false, (0, 0));
         if std::mem::take(&mut self.is_known) || waits {
@@ -267,12 +286,15 @@ impl Peer for Connection {
     fn work(&mut self) -> bool {
         let was_closed = self.socket.is_closed;
         let mut moved = self.socket.receive();
-        while let Some(parsed) = self.parser.next(&mut self.socket.input).transpose() {
+        let mut rest = &self.socket.input[..];
+        while let Some(parsed) = self.parser.parse(&mut rest, Data::from_program).transpose() {
             match parsed {
                 Ok(command) => self.asked.push_back(command),
                 Err(error) => Unsupported::new("Redis", format!("how to read a request: {error}")).end_check(),
             }
         }
+        let parsed = self.socket.input.len() - rest.len();
+        self.socket.input.drain(..parsed);
         if !was_closed && self.socket.is_closed {
             self.leave();
         }

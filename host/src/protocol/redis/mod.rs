@@ -6,3 +6,4 @@ pub mod in_check;
 pub mod port;
 mod request;
 pub mod resp;
+mod roster;

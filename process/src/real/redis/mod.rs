@@ -87,6 +87,14 @@ impl Protocol for Redis {
         framing::reply_len(bytes)
     }
 
+    fn without_login(&self, request: Vec<u8>) -> Vec<u8> {
+        if !matches!(&*name(&request), "AUTH" | "HELLO") {
+            return request;
+        }
+        let command = framing::as_default_user(words(&request));
+        framing::request(&command.iter().map(|word| &word[..]).collect::<Vec<_>>())
+    }
+
     fn expect(&self, request: &[u8]) -> Expect {
         let command = words(request);
         match () {

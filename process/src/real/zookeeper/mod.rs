@@ -17,7 +17,7 @@ use super::Result;
 use super::data::{Entry, list, masked, quoted, set};
 use super::kind::{Address, Clock, RealKind};
 use super::link::Link;
-use super::protocol::{Expect, Protocol, Request};
+use super::protocol::{Expect, Expected, Protocol, Request};
 
 const SCRIPT: &str = "zkServer.sh";
 /// Debian's package has no script on PATH.
@@ -135,7 +135,7 @@ impl Protocol for ZooKeeper {
         }
     }
 
-    fn disguise(&self, request: &Request, mut reply: Vec<u8>, _: u16) -> Vec<u8> {
+    fn disguise(&self, request: &Request, mut reply: Vec<u8>, _: &Expected) -> Vec<u8> {
         if request.is_first {
             framing::renegotiate_timeout(&request.bytes, &mut reply);
         }
