@@ -35,7 +35,8 @@ pub(super) fn write(file: Option<&Path>, command: &str, cases: impl IntoIterator
     let text = report.to_string().map_err(|error| {
         Failure::new(Exit::CannotWrite, format!("{} cannot be written as JUnit XML: {error}", file.display()))
     })?;
-    files::write(file, &text)
+    // XML forbids these two, and the writer removes only control characters.
+    files::write(file, &text.replace('\u{fffe}', "\\ufffe").replace('\u{ffff}', "\\uffff"))
 }
 
 /// A test case for an exit code: a failure if a violation was found or is missing, and an error if there is no verdict.

@@ -7,8 +7,8 @@ use std::time::Duration;
 
 use anstyle::{AnsiColor, Style};
 use indicatif::{HumanBytes, HumanCount};
-use overtake_checker::output::escape;
 pub(super) use overtake_checker::output::escape::shell as quoted;
+use overtake_checker::output::{abridged, escape};
 use textwrap::{Options, WordSplitter, wrap};
 
 use super::exit::{Exit, Failure, Outcome};
@@ -18,6 +18,9 @@ pub(super) const BAD: Style = AnsiColor::Red.on_default().bold();
 pub(super) const BUG: Style = AnsiColor::Yellow.on_default();
 pub(super) const STRONG: Style = Style::new().bold();
 pub(super) const FAINT: Style = Style::new().dimmed();
+
+/// A longer paragraph has a value of the checked code in it.
+const MAX_PARAGRAPH: usize = 8_000;
 
 /// Set when the reader has closed the pipe (`overtake | head`). The command continues without printing.
 static CLOSED: AtomicBool = AtomicBool::new(false);
@@ -51,7 +54,8 @@ pub(super) fn width() -> usize {
 fn wrapped(first: &str, indent: usize, text: &str) -> Outcome<()> {
     let indent = " ".repeat(indent);
     let options = Options::new(width().max(indent.len() + 30)).initial_indent(first).subsequent_indent(&indent);
-    wrap(text, options.word_splitter(WordSplitter::NoHyphenation).break_words(false)).iter().try_for_each(say)
+    let text = abridged(text, MAX_PARAGRAPH);
+    wrap(&text, options.word_splitter(WordSplitter::NoHyphenation).break_words(false)).iter().try_for_each(say)
 }
 
 /// Prints a text, wrapped at words. Each line keeps its own indentation.

@@ -1,4 +1,7 @@
 //! Safe output: users' text stays text wherever it is shown, and users' files are never replaced.
 
+mod abridge;
 pub mod escape;
 pub mod files;
+
+pub use self::abridge::abridged;

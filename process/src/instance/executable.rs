@@ -54,6 +54,10 @@ pub fn inspect(program: &Path, directory: &Path) -> Result<PathBuf, Refusal> {
             Err(_) => return Err(refuse("is not readable")),
         };
         if let Some(line) = start.strip_prefix(b"#!") {
+            if has_stray_return(line) {
+                let evidence = format!("the first line of {} ends with CRLF, as on Windows", path.display());
+                return Err(cannot_run(evidence, "convert the script's line endings to LF, as with `dos2unix`"));
+            }
             let interpreter = line.split(u8::is_ascii_whitespace).find(|word| !word.is_empty()).unwrap_or_default();
             path = OsStr::from_bytes(interpreter).into();
         } else if file.metadata().is_ok_and(|it| it.permissions().mode() & 0o6000 != 0) {
@@ -67,6 +71,13 @@ pub fn inspect(program: &Path, directory: &Path) -> Result<PathBuf, Refusal> {
         }
     }
     Ok(USUAL_LOADER.into())
+}
+
+/// Whether the kernel takes a carriage return for a part of the name of a script's interpreter.
+fn has_stray_return(script: &[u8]) -> bool {
+    let line = script.split(|byte| *byte == b'\n').next().unwrap_or_default().trim_ascii_start();
+    line.ends_with(b"\r")
+        && line.split(|byte| *byte == b' ').next().is_some_and(|it| it == line || it.ends_with(b"/env"))
 }
 
 /// The loader of an ELF file, or why it would not preload the library.

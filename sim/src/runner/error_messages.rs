@@ -128,6 +128,7 @@ impl ProgramError {
     /// The message for a scenario from this source.
     #[doc(hidden)]
     pub fn message(&self, source: Source) -> String {
+        let zxids = source.name(Setting::Switch("zxids"));
         let diagnostic = match self {
             Self::Limit { program, what } | Self::Absent { program, what } => {
                 return format!("{what}\n  note: while checking {program:?}");
@@ -135,13 +136,20 @@ impl ProgramError {
             Self::NotDeterministic { program, observation, first, second } => Diagnostic::new(
                 "client is not deterministic",
                 diverges(program, observation, first, "when the same run is repeated", second),
-                "move statics, thread-locals and shared channels into the client's closure; clients may share state \
-                 only through the servers",
+                source.pick(
+                    "move statics, thread-locals and shared channels into the client's closure; clients may share \
+                     state only through the servers",
+                    "keep state only on the servers, and let no file, memory address or process outside the client \
+                     decide what it sends",
+                ),
             ),
             Self::DependsOnSurroundings { program, observation, clock: true, first, second } => Diagnostic::new(
                 "client depends on the system clock or the process id",
                 diverges(program, observation, first, "with another clock and process id", second),
-                "wait with a timer (`ctx.sleep`) instead of reading the time, and take ids from `ctx.unique_id()`",
+                source.pick(
+                    "wait with a timer (`ctx.sleep`) instead of reading the time, and take ids from `ctx.unique_id()`",
+                    "sleep instead of reading the time, and use random ids",
+                ),
             ),
             Self::DependsOnSurroundings { program, observation, clock: false, first, second } => Diagnostic::new(
                 "client depends on randomness",
@@ -152,16 +160,24 @@ impl ProgramError {
                     "with other random numbers, ids and addresses, and another order of a hash map",
                     second,
                 ),
-                "use `ctx.choose(n)` and `ctx.unique_id()`, sort what comes out of a hash map, and write `biased;` in \
-                 tokio's `select!`; if the code parses or orders its ids, add `.literal_owners()`",
+                source.pick(
+                    "use `ctx.choose(n)` and `ctx.unique_id()`, sort what comes out of a hash map, and write `biased;` \
+                     in tokio's `select!`; if the code parses or orders its ids, add `.literal_owners()`",
+                    "sort what comes out of a hash table, and compare generated ids only for equality",
+                ),
             ),
             Self::LooksIntoNames { program, observation, first, second } => Diagnostic::new(
                 "client depends on concrete ids",
                 diverges(program, observation, first, "with other ids in the same order", second),
-                format!(
-                    "add `.literal_numbers()` if it computes with sequence numbers, also {} if it reads zxids, or \
-                     `.literal_owners()` if it orders sessions or unique ids",
-                    source.name(Setting::Switch("zxids"))
+                source.pick(
+                    format!(
+                        "add `.literal_numbers()` if it computes with sequence numbers, also {zxids} if it reads \
+                         zxids, or `.literal_owners()` if it orders sessions or unique ids"
+                    ),
+                    format!(
+                        "compare sessions and generated ids only for equality; if it reads ZooKeeper's zxids, add \
+                         {zxids}"
+                    ),
                 ),
             ),
             Self::ChangesCaptured { program } => Diagnostic::new(
@@ -181,7 +197,10 @@ impl ProgramError {
             Self::NeverRests { program, observation } => Diagnostic::new(
                 "client never yields",
                 format!("after {observation}, {program:?} keeps running without waiting for anything"),
-                "await a reply, an event or `ctx.sleep` in the loop",
+                source.pick(
+                    "await a reply, an event or `ctx.sleep` in the loop",
+                    "sleep or wait for a reply in each loop",
+                ),
             ),
             Self::Stopped => return "the check was interrupted or ran out of time".into(),
             Self::LearntMore { program } => {

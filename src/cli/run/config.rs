@@ -1,5 +1,6 @@
 //! Reads and writes `overtake.toml`.
 
+use std::fmt::Display;
 use std::path::Path;
 
 use overtake_checker::Scenario;
@@ -8,7 +9,6 @@ use serde::{Deserialize, Serialize};
 use super::definition::Definition;
 use super::servers::Servers;
 use crate::cli::exit::{Failure, Outcome};
-use crate::cli::files;
 use crate::cli::scenario_source::{SOURCE, Source};
 
 #[derive(Deserialize, Serialize)]
@@ -17,10 +17,29 @@ struct Config {
     scenario: Vec<Definition>,
 }
 
+/// Reads UTF-8, or the UTF-16 that Windows PowerShell writes.
+fn read(path: &Path) -> Outcome<String> {
+    let failure = |why: &dyn Display| Failure::bad_input(format!("cannot read {}: {why}", path.display()));
+    let bytes = std::fs::read(path).map_err(|error| failure(&error))?;
+    let utf16 = |bytes: &[u8], unit: fn([u8; 2]) -> u16| {
+        let units: Option<Vec<_>> = bytes.chunks(2).map(|pair| pair.try_into().ok().map(unit)).collect();
+        String::from_utf16(&units?).ok()
+    };
+    let text = match &bytes[..] {
+        [0xFF, 0xFE, rest @ ..] => utf16(rest, u16::from_le_bytes),
+        [0xFE, 0xFF, rest @ ..] => utf16(rest, u16::from_be_bytes),
+        _ => String::from_utf8(bytes).ok(),
+    };
+    text.ok_or_else(|| failure(&"it is neither UTF-8 nor UTF-16; save it as UTF-8"))
+}
+
 /// The scenarios of a file. No command runs until one of them is checked.
 pub fn load(path: &Path, memory: usize) -> Outcome<Vec<Scenario>> {
     SOURCE.set(Source::File);
-    let text = files::read(path)?;
+    let text = read(path)?;
+    if text.parse::<toml::Table>().is_ok_and(|table| table.get("scenario").is_some_and(toml::Value::is_table)) {
+        return Err(Failure::bad_input(format!("{}: write `[[scenario]]`, with double brackets", path.display())));
+    }
     let config: Config = toml::from_str(&text)
         .map_err(|error| Failure::bad_input(format!("{}: {}", path.display(), error.to_string().trim_end())))?;
     if config.scenario.is_empty() {

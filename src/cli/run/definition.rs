@@ -7,7 +7,7 @@ use overtake_checker::{Scenario, scenario};
 use overtake_models::properties;
 use overtake_process::{Command, Role};
 use overtake_sim::program::Program;
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Deserializer, Serialize};
 
 use super::locks::nobody_takes_anothers_lock;
 use super::servers::Servers;
@@ -73,7 +73,7 @@ pub struct Definition {
     /// Every other key is a flag for a bound.
     #[serde(flatten)]
     pub bounds: toml::Table,
-    #[serde(default, skip_serializing_if = "is_default")]
+    #[serde(default, deserialize_with = "variables", skip_serializing_if = "is_default")]
     pub env: BTreeMap<String, String>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub client: Vec<Client>,
@@ -90,8 +90,18 @@ pub struct Client {
     #[serde(default)]
     spared: bool,
     hit_while: Option<String>,
-    #[serde(default)]
+    #[serde(default, deserialize_with = "variables")]
     env: BTreeMap<String, String>,
+}
+
+/// Reads environment variables, whose values need no quotes if they are numbers or booleans.
+fn variables<'de, D: Deserializer<'de>>(deserializer: D) -> Result<BTreeMap<String, String>, D::Error> {
+    let variable = |(name, value): (String, toml::Value)| match value {
+        toml::Value::String(text) => Ok((name, text)),
+        toml::Value::Integer(_) | toml::Value::Float(_) | toml::Value::Boolean(_) => Ok((name, value.to_string())),
+        _ => Err(serde::de::Error::custom(format!("the variable {name} must be a string, a number or a boolean"))),
+    };
+    toml::Table::deserialize(deserializer)?.into_iter().map(variable).collect()
 }
 
 fn is_default<T: Default + PartialEq>(value: &T) -> bool {
@@ -170,6 +180,9 @@ impl Definition {
 
     /// Builds the scenario. Its commands run in `base`, and their parked processes share half of `memory`.
     pub fn scenario(&self, base: &Path, memory: usize) -> Outcome<Scenario> {
+        if self.name.trim().is_empty() {
+            return Err(Failure::bad_input("the name is empty; give one by which `check` and traces can refer to it"));
+        }
         let groups = self.groups()?;
         let program = |words: &Words, own: &BTreeMap<String, String>, role: Role| -> Outcome<Program> {
             let mut command = Command::new(words.split()?);

@@ -130,7 +130,10 @@ impl Untested {
         match self {
             Self::NeverQuiescent => (
                 "is checked in quiescent states, and there is none".into(),
-                "bound the clients' loops, or state it as an invariant with `.always(…)`".into(),
+                format!(
+                    "bound the clients' loops{}",
+                    source.pick(", or state it as an invariant with `.always(…)`", "")
+                ),
             ),
             Self::NeverEnds => (
                 "is checked when all clients have ended, and they never have".into(),
@@ -148,7 +151,10 @@ impl Untested {
             ),
             Self::NeverMarked(marks) => (
                 format!("applies to clients with the mark {}, which no client ever sets", any_of(marks)),
-                format!("call `ctx.mark({:?})` in the client", marks.first().unwrap_or(&"")),
+                source.pick(
+                    format!("call `ctx.mark({:?})` in the client", marks.first().unwrap_or(&"")),
+                    format!("print the line `overtake: mark {}` in the client", marks.first().unwrap_or(&"")),
+                ),
             ),
             Self::TooFewMarked { needs, has, marks } => (
                 format!("needs {needs} clients with the mark {} to fail, and only {has} ever set it", any_of(marks)),

@@ -5,9 +5,12 @@ use std::borrow::Cow;
 use textwrap::wrap;
 
 use super::{Bar, Timeline, head};
+use crate::output::abridged;
 
 /// Columns before the first lane: the number of the step.
 const MARGIN: usize = 6;
+/// A longer label has a value of the checked code in it.
+const MAX_LABEL: usize = 2_000;
 
 impl Timeline {
     /// Renders the timeline within this number of columns.
@@ -115,6 +118,6 @@ impl Timeline {
                 labels.push(format!("{}{late}", arrow.effect.1));
             }
         }
-        labels
+        labels.iter().map(|label| abridged(label, MAX_LABEL)).collect()
     }
 }
