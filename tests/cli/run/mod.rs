@@ -7,10 +7,13 @@ mod client;
 mod config;
 mod errors;
 mod fail_closed;
+mod files;
 mod new_server;
 mod passes;
 mod real;
 mod real_order;
+mod static_id;
+mod stores;
 #[expect(dead_code, reason = "it is a program of its own, and a module only so that it is linted")]
 mod unruly;
 mod verdicts;
