@@ -30,7 +30,7 @@ pub(super) fn find(properties: &[Property], world: &World, seen: &Seen, space: &
             .or_else(|| reads_missing(property, &reads, world))
             .or_else(|| property.unused_requirement(world).map(Untested::Unused))
             .or_else(|| reads_constant(property, &reads, world))
-            .or_else(|| unfalsifiable(property, world, &randomised))?;
+            .or_else(|| unfalsifiable(property, world, || randomised.clone()))?;
         Some(Vacuity::Property(property.name, untested))
     });
     (!unreached.is_empty()).then_some(Vacuity::Unreached(unreached)).into_iter().chain(untested).collect()
@@ -81,7 +81,8 @@ fn reads_constant(property: &Property, reads: &[Named], world: &World) -> Option
     is_constant.then(|| Untested::ReadsConstant(reads.to_vec()))
 }
 
-fn unfalsifiable(property: &Property, world: &World, randomised: &Imagined<'_>) -> Option<Untested> {
+/// `randomised` copies all data many times, so it is only called if needed.
+fn unfalsifiable<'w>(property: &Property, world: &World, randomised: impl Fn() -> Imagined<'w>) -> Option<Untested> {
     if is_vouched_for(property) {
         return None;
     }
@@ -99,5 +100,5 @@ fn unfalsifiable(property: &Property, world: &World, randomised: &Imagined<'_>) 
     let fails = |view: &View<'_>| applies(view) && !holds(view);
     // A property may panic in an unreachable state, which shows that it depends on the state.
     let can_fail = |state: Vec<u32>| panics::catch(|| fails(&world.view(&state))).unwrap_or(true);
-    (!randomised.clone().take(RANDOMISED_STATES).any(can_fail)).then_some(Untested::Unfalsifiable(RANDOMISED_STATES))
+    (!randomised().take(RANDOMISED_STATES).any(can_fail)).then_some(Untested::Unfalsifiable(RANDOMISED_STATES))
 }
