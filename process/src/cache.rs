@@ -5,7 +5,7 @@
 //! has become more expensive than a copy. Parking affects only the cost: every repeated reaction must be the known one.
 
 use std::collections::{BTreeMap, HashMap};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError, Weak};
 use std::time::{Duration, Instant};
 
 use overtake_platform::Refusal;
@@ -70,19 +70,24 @@ struct Tree {
 
 pub struct Cache {
     pub command: Command,
-    pub replica_set: Option<String>,
+    replica_set: OnceLock<Option<String>>,
     tree: Mutex<Tree>,
     contention: Contention,
 }
 
 impl Cache {
     pub fn new(command: Command) -> Arc<Self> {
-        let replica_set = crate::replica_set::expected_by(&command);
+        let replica_set = OnceLock::new();
         let cache = Arc::new(Self { command, replica_set, tree: Mutex::default(), contention: Contention::default() });
         let mut caches = CACHES.lock().unwrap_or_else(PoisonError::into_inner);
         caches.retain(|cache| cache.strong_count() > 0);
         caches.push(Arc::downgrade(&cache));
         cache
+    }
+
+    /// The replica set that the command expects. Finding it reads the command's files.
+    pub fn replica_set(&self) -> Option<String> {
+        self.replica_set.get_or_init(|| crate::replica_set::expected_by(&self.command)).clone()
     }
 
     fn tree(&self) -> MutexGuard<'_, Tree> {

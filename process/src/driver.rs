@@ -69,7 +69,9 @@ impl Driver {
         let tape = sandbox::outside(|| Tape::start(&cache.command, &launch));
         let directory = sandbox::outside(|| cache.command.directory.canonicalize()).unwrap_or_default();
         let directory = directory.parent().map_or("\0".into(), |_| format!("{}/", directory.display()));
-        let network = Network::new(&ctx).with_replica_set(cache.replica_set.clone());
+        let has_mongodb = ctx.instances(&overtake_sim::stores::mongodb::KIND) > 0;
+        let replica_set = has_mongodb.then(|| sandbox::outside(|| cache.replica_set())).flatten();
+        let network = Network::new(&ctx).with_replica_set(replica_set);
         let cursor = sandbox::outside(|| Cursor::new(cache, launch, setup));
         Self {
             network,

@@ -9,8 +9,8 @@ const OPTION: &str = "replicaset";
 /// A larger file is neither a script nor a configuration.
 const MAX_FILE_BYTES: u64 = 1 << 20;
 
-/// The first name in the command's arguments and variables, in the files that it names, in its `.env`, or in the
-/// variables that it inherits.
+/// The first name in the command's arguments and variables, in the variables that it inherits, in the files that it
+/// names, or in its `.env`.
 pub fn expected_by(command: &Command) -> Option<String> {
     let text = |text: &OsStr| text.to_string_lossy().into_owned();
     let words = command.words.iter().map(|word| text(word));
@@ -18,7 +18,7 @@ pub fn expected_by(command: &Command) -> Option<String> {
     let paths = command.words.iter().map(Path::new).chain([Path::new(".env")]);
     let files = paths.filter_map(|path| small_text(&command.directory.join(path)));
     let inherited = std::env::vars_os().map(|(_, value)| text(&value));
-    words.chain(variables).chain(files).chain(inherited).find_map(|text| name_in(&text))
+    words.chain(variables).chain(inherited).chain(files).find_map(|text| name_in(&text))
 }
 
 fn small_text(path: &Path) -> Option<String> {

@@ -1,6 +1,7 @@
 //! Advice for a violation of a default property that the program may be meant to violate.
 
 use overtake_platform::advice::Setting;
+use overtake_sim::program::Program;
 use overtake_sim::world::{Fault, World};
 
 use super::alone::Alone;
@@ -31,6 +32,9 @@ pub(super) fn for_verdict(
             format!("for a worker that is meant to run forever, use {}", source.name(Setting::Without("ends")))
         })
     };
+    let lists_connections = world.setup().programs.iter().any(Program::lists_connections);
+    let note = "`CLIENT LIST` shows a client only its own connections; check that this run does not depend on that";
+    let help = |finding: &Finding| help(finding).or_else(|| lists_connections.then(|| note.into()));
     findings.iter().filter_map(|finding| Some((finding.property, help(finding)?))).collect()
 }
 

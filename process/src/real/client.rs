@@ -2,7 +2,9 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
+use crate::replica_set;
 use overtake_platform::Refusal;
+use overtake_sim::stores::mongodb;
 use overtake_sim::stores::server::AnyRequest;
 
 use super::data::{list, masked};
@@ -49,7 +51,7 @@ pub struct Connection {
 /// A client through all its lives.
 pub struct Client {
     name: String,
-    replica_set: Option<String>,
+    command: Option<Command>,
     process: Option<Instance>,
     /// The oldest comes first.
     pub connections: Vec<Connection>,
@@ -60,13 +62,13 @@ pub struct Client {
 
 impl Client {
     pub fn new(name: &str) -> Self {
-        let (replica_set, process, connections, recorded, writes) = Default::default();
-        Self { name: name.into(), replica_set, process, connections, recorded, writes }
+        let (command, process, connections, recorded, writes) = Default::default();
+        Self { name: name.into(), command, process, connections, recorded, writes }
     }
 
     pub fn start(&mut self, command: &Command, launch: &Launch) -> Result<()> {
         self.recorded.clear();
-        self.replica_set = crate::replica_set::expected_by(command);
+        self.command = Some(command.clone());
         self.process = Some(Instance::start(command, launch)?);
         Ok(())
     }
@@ -160,7 +162,8 @@ impl Client {
                     let unreachable = || refusals::unreachable(&format!("port {port} of localhost"));
                     let link = stage.servers.behind(*port).ok_or_else(unreachable)?.link();
                     let state = State::Open(*id);
-                    let expected = Expected { port: *port, replica_set: self.replica_set.clone() };
+                    let command = self.command.as_ref().filter(|_| link.address.kind.simulated() == &mongodb::KIND);
+                    let expected = Expected { port: *port, replica_set: command.and_then(replica_set::expected_by) };
                     self.connections.push(Connection { link, state, call: None, is_in_batch: false, expected });
                 }
                 Event::Data(id, bytes) => {

@@ -94,12 +94,12 @@ pub struct Client {
     env: BTreeMap<String, String>,
 }
 
-/// Reads environment variables, whose values need no quotes if they are numbers or booleans.
+/// Reads environment variables, whose values need no quotes if they are integers or booleans.
 fn variables<'de, D: Deserializer<'de>>(deserializer: D) -> Result<BTreeMap<String, String>, D::Error> {
     let variable = |(name, value): (String, toml::Value)| match value {
         toml::Value::String(text) => Ok((name, text)),
-        toml::Value::Integer(_) | toml::Value::Float(_) | toml::Value::Boolean(_) => Ok((name, value.to_string())),
-        _ => Err(serde::de::Error::custom(format!("the variable {name} must be a string, a number or a boolean"))),
+        toml::Value::Integer(_) | toml::Value::Boolean(_) => Ok((name, value.to_string())),
+        _ => Err(serde::de::Error::custom(format!("the variable {name} must be a string, an integer or a boolean"))),
     };
     toml::Table::deserialize(deserializer)?.into_iter().map(variable).collect()
 }

@@ -16,6 +16,8 @@ use crate::transport::sequential;
 
 /// A driver that finds no server repeats its handshake every 500 ms, and otherwise every 10 s.
 const MAX_URGENT_HEARTBEAT: u64 = 1_000;
+/// A driver that rejects a server hangs up this soon after the handshake.
+const MAX_REACTION: u64 = 10;
 /// A client that fails later than this after its driver has hung up has waited for a server.
 const MIN_WAIT: u64 = 500;
 
@@ -23,7 +25,7 @@ const MIN_WAIT: u64 = 500;
 #[derive(Default)]
 struct Handshakes {
     last: Cell<Option<u64>>,
-    /// How many have followed the one before as they do while the driver finds no server.
+    /// How many in a row have followed the one before as they do while the driver finds no server.
     urgent: Cell<u32>,
     /// When a connection was closed, if no handshake has followed.
     hung_up: Cell<Option<u64>>,
@@ -31,13 +33,18 @@ struct Handshakes {
 
 impl Handshakes {
     fn note(&self, now: u64) {
-        let is_urgent = |last: u64| (1..=MAX_URGENT_HEARTBEAT).contains(&now.saturating_sub(last));
-        self.urgent.set(self.urgent.get() + u32::from(self.last.replace(Some(now)).is_some_and(is_urgent)));
+        match self.last.replace(Some(now)).map(|last| now.saturating_sub(last)) {
+            Some(1..=MAX_URGENT_HEARTBEAT) => self.urgent.set(self.urgent.get() + 1),
+            Some(0) | None => {}
+            Some(_) => self.urgent.set(0),
+        }
         self.hung_up.set(None);
     }
 
     fn show_a_rejection(&self, now: u64) -> bool {
-        self.last.get().is_some() && (self.urgent.get() > 1 || self.hung_up.get().is_some_and(|at| at + MIN_WAIT < now))
+        let has_hung_up_at_once =
+            |last: u64| self.hung_up.get().is_some_and(|at| at <= last + MAX_REACTION && at + MIN_WAIT < now);
+        self.urgent.get() > 1 || self.last.get().is_some_and(has_hung_up_at_once)
     }
 }
 

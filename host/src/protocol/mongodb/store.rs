@@ -94,7 +94,7 @@ impl Store for Context {
     }
 
     fn name(&self, count: usize) -> Option<String> {
-        // With a date in the past, a client does not take such an id for one that it has generated.
+        // The prefix is a date in 2001. With a date in the past, a client does not take such an id for its own.
         Some(if self.is_setup_with_many_ids() { format!("3b9aca01{count:016x}") } else { self.unique_id() })
     }
 }

@@ -22,18 +22,21 @@ struct Seeding<'a> {
     engine: Engine<'a>,
     state: Vec<u32>,
     logged: Vec<String>,
+    /// The steps that the engine has taken. Each keeps a copy of what it has changed.
+    states: usize,
 }
 
 /// Runs the client to its end, for as long as each [`Solo::MAX_STEPS`] steps add at least as many bytes of data.
+/// Outside long series, it has only that many steps.
 pub(super) fn run(world: &World, now: u64) -> SoloRun {
     let mut engine = Engine::new(world, Reductions::NONE);
     let state = start(&mut engine, now);
     let logged = world.view(&state).client(0).logged_since(None);
-    let mut run = Seeding { world, engine, state, logged };
+    let mut run = Seeding { world, engine, state, logged, states: 0 };
     let mut size = data_size(world, &run.state);
     while run.take_steps() {
         let before = std::mem::replace(&mut size, data_size(world, &run.state));
-        if size < before + Solo::MAX_STEPS {
+        if size < before + Solo::MAX_STEPS || run.states >= Solo::MAX_STEPS {
             return run.into_result(true);
         }
         ensure_memory(world, size);
@@ -79,6 +82,7 @@ impl Seeding<'_> {
             self.engine.take(&mut self.state, step);
             self.logged.extend(world.view(&self.state).client(0).logged_since(Some(&world.view(&before).client(0))));
             steps += 1;
+            self.states += 1;
             if step.passes_time() {
                 instant_began = steps;
             }
