@@ -14,6 +14,7 @@ pub static KIND: Kind = Kind {
     endpoint: Some(Endpoint {
         advertised: 835..=835,
         default_port: 2181,
+        members: 5,
         url: |address| address,
         variable: "ZOOKEEPER",
         first_variable: None,

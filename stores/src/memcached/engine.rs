@@ -32,6 +32,7 @@ pub static KIND: Kind = Kind {
     endpoint: Some(Endpoint {
         advertised: 916..=952,
         default_port: 11211,
+        members: 1,
         url: |address| address,
         variable: "MEMCACHED",
         first_variable: None,

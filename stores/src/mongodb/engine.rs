@@ -27,6 +27,7 @@ pub static KIND: Kind = Kind {
     endpoint: Some(Endpoint {
         advertised: 834..=834,
         default_port: 27017,
+        members: 1,
         url: |address| format!("mongodb://{address}/?directConnection=true"),
         variable: "MONGODB_URI",
         first_variable: None,

@@ -26,6 +26,7 @@ pub static KIND: Kind = Kind {
     endpoint: Some(Endpoint {
         advertised: 954..=988,
         default_port: 6379,
+        members: 1,
         url: |address| format!("redis://{address}"),
         variable: "REDIS_URLS",
         first_variable: Some("REDIS_URL"),

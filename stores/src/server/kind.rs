@@ -53,6 +53,8 @@ pub struct Endpoint {
     pub advertised: RangeInclusive<u16>,
     /// The real server's default port. Inside the sandbox it reaches the first server, and the others follow.
     pub default_port: u16,
+    /// How many ports from the default one on reach each server, as the members of a cluster on one machine do.
+    pub members: u16,
     /// Turns `host:port` into what client libraries expect.
     pub url: fn(String) -> String,
     /// The variable with all addresses, separated by commas.
@@ -96,7 +98,8 @@ impl Profile {
 impl Endpoint {
     /// The ports that reach the server with this index inside the sandbox.
     pub fn ports(&self, server: u8) -> impl Iterator<Item = u16> {
-        self.advertised.clone().nth(server.into()).into_iter().chain([self.default_port + u16::from(server)])
+        let first = self.default_port + u16::from(server) * self.members;
+        self.advertised.clone().nth(server.into()).into_iter().chain(first..first + self.members)
     }
 
     /// The address to hand out for the server with this index.

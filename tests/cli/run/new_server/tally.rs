@@ -22,6 +22,7 @@ pub static KIND: Kind = Kind {
     endpoint: Some(Endpoint {
         advertised: 836..=836,
         default_port: 7411,
+        members: 1,
         url: |address| address,
         variable: "TALLY",
         first_variable: None,
