@@ -138,15 +138,17 @@ impl Driver {
         // A fork elsewhere in this process would keep a closed connection open.
         let _section = fork::client_section();
         let mut events = self.steps.replies();
+        self.serve();
         for (id, mut end) in std::mem::take(&mut self.ends) {
             let mut bytes = Vec::new();
             let is_open = loop {
-                self.serve();
                 let before = bytes.len();
                 let is_open = end.read_to_end(&mut bytes).is_err_and(|error| error.kind() == ErrorKind::WouldBlock);
                 if !is_open || bytes.len() == before {
                     break is_open;
                 }
+                // The server may have more than its socket could take.
+                self.serve();
             };
             outside(&mut bytes);
             events.extend((!bytes.is_empty()).then_some(Event::Data(id, bytes)));
