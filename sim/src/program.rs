@@ -32,6 +32,8 @@ pub use crate::runner::state::{Mark, Outcome};
 pub mod machine {
     #[doc(hidden)]
     pub use crate::client::addresses::Addresses;
+    #[doc(hidden)]
+    pub use crate::client::connection::SimConnection;
     pub use crate::client::current::{inside, log, outside};
     #[doc(hidden)]
     pub use crate::client::current::{print, report_uncaught};

@@ -36,7 +36,8 @@ pub struct Coverage {
     pub clock_skew: Duration,
     /// The reorderings of ready tasks or `select!` branches in one run.
     pub reorderings: u8,
-    /// The requests in one run that overtake an earlier one to another server, if a run could have had more.
+    /// The requests in one run that overtake an earlier one to another server or in another ZooKeeper session, if a run
+    /// could have had more.
     pub overtakes: Option<u8>,
     /// The sampled streams of random numbers; 0 if no client draws any.
     pub random_streams: usize,
@@ -225,8 +226,11 @@ impl Coverage {
                 .then(|| format!("{} of random numbers", count(self.random_streams, "sampled stream"))),
         ];
         let others = others.into_iter().flatten().collect::<Vec<_>>();
-        let overtakes = self.overtakes.map(|most| {
+        let overtakes = self.overtakes.filter(|_| cuts.overtakes_by_calls).map(|most| {
             format!("{} overtaking an earlier one of the same client to another server", count(most.into(), "request"))
+        });
+        let turns = self.overtakes.filter(|_| !cuts.overtakes_by_sessions.is_empty()).map(|most| {
+            format!("a client's sessions take turns in the order of sending, with {}", count(most.into(), "overtake"))
         });
         let cut = self.horizon.map(|horizon| match self.depth {
             Some(depth) => format!("the first {depth} steps of each client; some runs go on beyond that"),
@@ -252,7 +256,7 @@ impl Coverage {
             .late_requests
             .then(|| format!("an abandoned request arrives within {}", seconds(selection.bounds.longest_pause())));
         let selected = cuts.has_selected.then(|| "starts, work and pauses end at selected instants".into());
-        let bounds = [Some(pauses), work, starts, Some(others.join(", ")), threads, overtakes];
+        let bounds = [Some(pauses), work, starts, Some(others.join(", ")), threads, overtakes, turns];
         bounds.into_iter().chain([cut, lowered, short, horizon, capped, idle, late, selected]).flatten().collect()
     }
 }

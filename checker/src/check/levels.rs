@@ -19,7 +19,7 @@ enum Stage {
     Slow(usize),
     /// A search for violations at further instants, which changes no bound.
     Side,
-    /// More requests overtake one to another server.
+    /// More requests overtake one to another server or session.
     Overtaking,
 }
 
@@ -40,6 +40,8 @@ pub(super) struct Level<'a> {
     policy: &'a Policy,
     alone: &'a Alone,
     settings: TimeSettings,
+    /// The estimated cost of the histories in which a ZooKeeper session overtakes another.
+    cost_of_sessions: u64,
     /// Whether a verdict needs this search to be complete.
     pub is_required: bool,
     pub selection: Selection,
@@ -64,7 +66,7 @@ impl<'a> Level<'a> {
         }
         let states_waits = settings.work.is_some() || settings.start_window.is_some() || settings.long_waits.is_some();
         selection.waits_beside_pauses = states_waits || !has_pauses;
-        Self { stage: Stage::Prompt, policy, alone, settings, is_required: true, selection }
+        Self { stage: Stage::Prompt, policy, alone, settings, cost_of_sessions: 0, is_required: true, selection }
     }
 
     /// Whether a complete search at this level covers the default bounds.
@@ -78,6 +80,10 @@ impl<'a> Level<'a> {
             _ if self.shallower().is_some() => self.policy.endless_budget,
             _ if self.is_required => self.policy.required_budget,
             Stage::Combined => self.policy.combined_factor * self.policy.optional_budget,
+            // The search could not be completed, so it only looks for violations early in a run.
+            Stage::Overtaking if self.cost_of_sessions > self.policy.first_overtake_budget / streams => {
+                self.policy.side_budget
+            }
             Stage::Overtaking if self.selection.overtakes == Some(1) => self.policy.first_overtake_budget / streams,
             Stage::Side => 2 * self.side_budget(),
             _ => self.policy.optional_budget.max(spent),
@@ -144,6 +150,9 @@ impl<'a> Level<'a> {
         let most = self.selection.overtakes.filter(|_| cuts.overtakes && self.settings.overtakes.is_none())?;
         let mut next = Self { stage: Stage::Overtaking, is_required: false, ..self.clone() };
         next.selection.overtakes = Some(most.checked_mul(2)?.max(1));
+        let run =
+            u64::from(self.alone.lengths.iter().flatten().copied().max().unwrap_or(0)) + u64::from(self.alone.idle);
+        next.cost_of_sessions = cuts.overtakes_by_sessions.len() as u64 * self.policy.runs_per_overtake * run;
         (most == 0 || spent < self.policy.stage_budget).then_some(next)
     }
 

@@ -46,6 +46,8 @@ pub struct Policy {
     pub combined_factor: u64,
     /// The search with one overtaking request is always tried. All streams of random numbers share this budget for it.
     pub first_overtake_budget: u64,
+    /// How many runs each point is expected to add at which a ZooKeeper session can overtake another.
+    pub runs_per_overtake: u64,
     /// A search beyond the default bounds is abandoned when it has cost this much.
     pub optional_budget: u64,
     /// Processes get another stream of random numbers if the last one has cost at most this much.
@@ -78,6 +80,7 @@ impl Default for Policy {
             side_budget: 3_000,
             combined_factor: 3,
             first_overtake_budget: 64_000,
+            runs_per_overtake: 3,
             optional_budget: 16_000,
             resample_budget: 8_000,
             process_cost: 4,

@@ -124,7 +124,8 @@ impl Scenario {
     }
 
     /// How many requests in one run may overtake an earlier one that their client has sent to another Redis or
-    /// memcached server. The rest are served and answered in the order of sending.
+    /// memcached server, or in another ZooKeeper session. The rest are served and answered in the order of sending. A
+    /// session that has overtaken may run ahead for any number of requests.
     ///
     /// By default this is 0, and more while that is cheap.
     pub fn overtakes(mut self, most: u8) -> Self {

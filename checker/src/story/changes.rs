@@ -6,14 +6,16 @@ use overtake_sim::names::{OwnerId, Text, slot_of};
 use overtake_sim::program::{HOLDER_MARKS, Operation, Outcome};
 use overtake_sim::world::{ClientView, Frame, StepKind, View};
 
-use super::moment::{Moment, named};
+use super::moment::{Moment, named, named_with_session};
 use super::sentence::{answer, event, learns};
 
 /// Describes each client's initial marks and requests.
 pub(super) fn start(view: &View<'_>) -> String {
     let each = view.clients().map(|c| {
         let mut does: Vec<String> = c.marks().map(|mark| describe_mark(&c, mark)).collect();
-        does.extend(c.outgoing().iter().map(|request| format!("sends {request}")));
+        for on in c.connections().map(|at| c.on(at)) {
+            does.extend(on.outgoing().iter().map(|request| format!("sends {request}{}", on.session_label())));
+        }
         does.extend(c.calls().iter().map(|call| format!("calls {call}")));
         if does.is_empty() {
             does.push("waits".into());
@@ -34,7 +36,8 @@ pub(super) fn changes(moment: &Moment<'_>) -> Vec<String> {
         let is = moment.after.client(was.slot());
         changes.extend(marks(&was, &is));
         let name = named(is.name());
-        changes.extend(moment.new_requests(is.slot()).iter().map(|request| format!("{name} sends {request}")));
+        let sends = |(at, request)| format!("{} sends {request}", named_with_session(&is.on(at)));
+        changes.extend(moment.new_requests(is.slot()).into_iter().map(sends));
         changes.extend(moment.new_calls(is.slot()).iter().map(|call| format!("{name} calls {call}")));
         changes.extend(activity_changes(&was, &is, &moment.after));
     }
@@ -46,8 +49,7 @@ fn lost(moment: &Moment<'_>) -> Vec<String> {
     if moment.kind() != StepKind::Cut {
         return Vec::new();
     }
-    let was = moment.before.client(moment.taken.step.slot as usize);
-    let name = named(was.name());
+    let (was, name) = (moment.connection(), moment.name());
     let requests =
         was.outgoing().into_iter().map(|request| format!("{name}'s {request} is lost before ZooKeeper gets it"));
     let frames = was.incoming().into_iter().map(|frame| match frame {
@@ -60,9 +62,9 @@ fn lost(moment: &Moment<'_>) -> Vec<String> {
     requests.chain(frames).collect()
 }
 
-/// The name of the client that owns a session.
+/// The name of the client that owns a session, with the session if the client has several.
 pub(super) fn owner_name(view: &View<'_>, owner: OwnerId) -> String {
-    view.clients().nth(slot_of(owner)).map_or("nobody".into(), |c| named(c.name()))
+    view.clients().nth(slot_of(owner)).map_or("nobody".into(), |c| named(c.name()) + &c.label_of(owner))
 }
 
 /// The owner and data of each node, by path.
@@ -78,7 +80,7 @@ fn mentioned_path(moment: &Moment<'_>) -> Option<String> {
         return None;
     }
     let slot = moment.taken.step.slot as usize;
-    let request = moment.before.client(slot).outgoing().swap_remove(0);
+    let request = moment.connection().outgoing().swap_remove(0);
     let frames = moment.new_frames(slot);
     let answer = answer(&frames)?.to_string();
     match (answer.split_once(' '), request.strip_prefix("delete ")) {
@@ -132,7 +134,7 @@ fn watch(moment: &Moment<'_>) -> Option<String> {
     if moment.kind() != StepKind::Serve {
         return None;
     }
-    let was = moment.before.client(moment.taken.step.slot as usize);
+    let was = moment.connection();
     let request = was.outgoing().swap_remove(0);
     if !moment.calls_are_steps() {
         answer(&moment.new_frames(was.slot()))?;
@@ -154,9 +156,9 @@ pub(super) fn node_exists(view: &View<'_>, path: &str) -> bool {
 
 fn sent_notifications(moment: &Moment<'_>) -> Vec<String> {
     let mut changes = Vec::new();
-    for to in moment.after.clients() {
-        let name = named(to.name());
-        for frame in moment.new_frames(to.slot()) {
+    for (to, at) in moment.after.clients().flat_map(|to| to.connections().map(move |at| (to, at))) {
+        let name = named_with_session(&to.on(at));
+        for frame in moment.new_frames_on(to.slot(), at) {
             match frame {
                 Frame::Event(kind, path) => {
                     changes.push(format!("{name} will be told that {}", event(&path.short(), kind)));

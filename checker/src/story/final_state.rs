@@ -89,7 +89,7 @@ fn node(client: &ClientView<'_>, path: Text, end: &View<'_>, history: &History<'
         Some(owner) if slot_of(owner) != client.slot() => {
             format!("however, {name} is a node of {}, {made}", owner_name(end, owner))
         }
-        Some(owner) if client.session() != Some(owner) => {
+        Some(owner) if client.sessions().all(|session| session != owner) => {
             format!("however, {name} belongs to an earlier session")
         }
         _ => format!("{name} exists, {made}"),

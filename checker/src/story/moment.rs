@@ -1,6 +1,6 @@
 //! A step with the states before and after it.
 
-use overtake_sim::world::{Frame, StepKind, View, World};
+use overtake_sim::world::{Action, ClientView, Frame, StepKind, View, World};
 
 use crate::finding::replay::Taken;
 
@@ -34,6 +34,11 @@ pub(super) fn named(client: &str) -> String {
     if client.starts_with("client ") { client.into() } else { format!("`{client}`") }
 }
 
+/// The name of a client whose view shows one connection to ZooKeeper, with that session if the client has several.
+pub(super) fn named_with_session(client: &ClientView<'_>) -> String {
+    named(client.name()) + &client.session_label()
+}
+
 impl<'a> Moment<'a> {
     /// Whether the last `cycle` steps, which repeat forever, begin with this one.
     pub fn repeats(&self, taken: &[Taken], cycle: usize) -> bool {
@@ -57,9 +62,31 @@ impl<'a> Moment<'a> {
         (!self.kind().is_of_servers()).then_some(self.taken.step.slot as usize)
     }
 
-    /// The client that the step is about.
+    /// The client that the step is about, with the session if the step concerns one of several.
     pub fn name(&self) -> String {
-        named(&self.taken.detail.client)
+        let client = &self.taken.detail.client;
+        let (name, label) = client.split_at(client.len() - self.session_label().len());
+        named(name) + label
+    }
+
+    /// What follows the client's name if the step concerns one of several connections to ZooKeeper.
+    pub fn session_label(&self) -> &'a str {
+        let label = |slot| self.taken.detail.client.strip_prefix(self.before.client(slot).name());
+        self.slot().and_then(label).unwrap_or_default()
+    }
+
+    /// The word for the session that the step ends, with its number if the client has several.
+    pub fn ended_session(&self) -> String {
+        let has_several = self.slot().is_some_and(|slot| self.before.client(slot).has_several_sessions());
+        match &self.taken.detail.action {
+            Action::Expire { session, .. } | Action::End { session } if has_several => format!("session {session}"),
+            _ => "session".into(),
+        }
+    }
+
+    /// The client of the step before it, with only the connection to ZooKeeper that the step concerns.
+    pub fn connection(&self) -> ClientView<'a> {
+        self.before.client(self.taken.step.slot.into()).on(self.taken.step.connection())
     }
 
     /// Whether a call is one step.
@@ -74,11 +101,18 @@ impl<'a> Moment<'a> {
 
     /// The frames that the step sent to a client.
     pub fn new_frames(&self, slot: usize) -> Vec<Frame> {
-        let (was, is) = (self.before.client(slot).incoming(), self.after.client(slot).incoming());
+        self.after.client(slot).connections().flat_map(|at| self.new_frames_on(slot, at)).collect()
+    }
+
+    /// The same for one of its connections.
+    pub fn new_frames_on(&self, slot: usize, at: u8) -> Vec<Frame> {
+        let [was, is] = [self.before, self.after].map(|view| view.client(slot).on(at).incoming());
         let own = self.slot() == Some(slot);
+        let here = own && self.taken.step.connection() == at;
         let kept = match self.kind() {
-            StepKind::Deliver if own => was.len() - 1,
-            StepKind::Cut | StepKind::Crash | StepKind::Restart if own => 0,
+            StepKind::Deliver if here => was.len() - 1,
+            StepKind::Cut if here => 0,
+            StepKind::Crash | StepKind::Restart if own => 0,
             _ => was.len(),
         };
         is.get(kept..).unwrap_or_default().to_vec()
@@ -99,10 +133,15 @@ impl<'a> Moment<'a> {
         is.get(kept..).unwrap_or_default().to_vec()
     }
 
-    /// Describes the ZooKeeper requests that a client sent in this step.
-    pub fn new_requests(&self, slot: usize) -> Vec<String> {
-        let (was, is) = (self.before.client(slot).outgoing(), self.after.client(slot).outgoing());
-        let own = self.slot() == Some(slot);
+    /// Describes the ZooKeeper requests that a client sent in this step, each with the index of its connection.
+    pub fn new_requests(&self, slot: usize) -> Vec<(u8, String)> {
+        let on = |at| self.new_requests_on(slot, at).into_iter().map(move |request| (at, request));
+        self.after.client(slot).connections().flat_map(on).collect()
+    }
+
+    fn new_requests_on(&self, slot: usize, at: u8) -> Vec<String> {
+        let [was, is] = [self.before, self.after].map(|view| view.client(slot).on(at).outgoing());
+        let own = self.slot() == Some(slot) && self.taken.step.connection() == at;
         let left = if own && self.kind() == StepKind::Serve { &was[1..] } else { &was[..] };
         match is.strip_prefix(left) {
             Some(new) => new.to_vec(),

@@ -8,7 +8,7 @@ use super::wording::of_client;
 
 /// Describes the step, without a full stop.
 pub(super) fn step(moment: &Moment<'_>) -> String {
-    let name = moment.name();
+    let (name, session) = (moment.name(), moment.ended_session());
     let detail = &moment.taken.detail;
     let said = match &detail.action {
         Action::Request { server, request } => served(moment, *server, request),
@@ -57,18 +57,18 @@ pub(super) fn step(moment: &Moment<'_>) -> String {
         Action::Restart if moment.without_zookeeper() => format!("{name}'s process starts again"),
         Action::Restart => format!("{name}'s process starts again, with a new session"),
         Action::Expire { by_deposed_leader: true, .. } => {
-            format!("a deposed leader expires {name}'s session, which is being renewed with the new leader")
+            format!("a deposed leader expires {name}'s {session}, which is being renewed with the new leader")
         }
         Action::Expire { at_once, .. } => {
             let nodes = if *at_once { "deletes its nodes" } else { "has not deleted its nodes yet" };
             match moment.taken.step.is_fault() {
                 true => format!(
-                    "ZooKeeper has not heard from {name} for too long (a Full GC, a slow network): it expires its session, and {nodes}"
+                    "ZooKeeper has not heard from {name} for too long (a Full GC, a slow network): it expires its {session}, and {nodes}"
                 ),
-                false => format!("ZooKeeper expires {name}'s session, and {nodes}"),
+                false => format!("ZooKeeper expires {name}'s {session}, and {nodes}"),
             }
         }
-        Action::End { .. } => format!("ZooKeeper deletes the nodes of {name}'s expired session"),
+        Action::End { .. } => format!("ZooKeeper deletes the nodes of {name}'s expired {session}"),
         Action::Call { call, late: true, outcome } => {
             format!("a call that {name} no longer waits for arrives: {call}{}", outcome_text(outcome.as_deref()))
         }

@@ -63,7 +63,7 @@ pub fn at_most_one_believer() -> Property {
     .symmetric()
 }
 
-/// While a holder's session is alive on the server, its lock node exists and belongs to that session.
+/// While a holder's sessions are alive on the server, its lock node exists and belongs to one of them.
 ///
 /// Source: CURATOR-604, CURATOR-696: a grant must rest on a node of the caller's *current* session.
 pub fn holder_owns_a_live_node() -> Property {
@@ -72,14 +72,14 @@ pub fn holder_owns_a_live_node() -> Property {
             let Some(path) = client.mark("holds").flatten() else {
                 continue;
             };
-            let Some(session) = client.session().filter(|s| view.zookeeper().is_alive(*s)) else {
+            if !client.keeps_its_sessions() {
                 continue;
-            };
+            }
             match view.zookeeper().node(path) {
                 None => {
                     return Err(format!("{} holds the lock by {}, which does not exist", client.name(), path.short()));
                 }
-                Some(stat) if stat.owner != Some(session) => {
+                Some(stat) if client.sessions().all(|session| stat.owner != Some(session)) => {
                     return Err(format!(
                         "{} holds the lock by {}, which does not belong to its session",
                         client.name(),
@@ -198,6 +198,5 @@ fn is_live(view: &View<'_>, client: &ClientView<'_>, path: Text) -> bool {
     }
     let zk = view.zookeeper();
     let Some(stat) = zk.node(path) else { return false };
-    stat.owner.is_none_or(|who| slot_of(who) == client.slot())
-        || client.session().is_some_and(|session| zk.is_alive(session))
+    stat.owner.is_none_or(|who| slot_of(who) == client.slot()) || client.keeps_its_sessions()
 }

@@ -28,7 +28,7 @@ pub fn somebody_is(mark: &'static [&'static str; 1], name: &'static str) -> Prop
 
 /// Whether the server has begun to end the session that the client relies on.
 fn is_ending(view: &View<'_>, client: &ClientView<'_>) -> bool {
-    client.session().is_some_and(|session| !view.zookeeper().is_alive(session))
+    client.sessions().any(|session| !view.zookeeper().is_alive(session))
 }
 
 /// In some run, a client's session ends while it carries the mark.

@@ -12,7 +12,7 @@ use super::kind::RealKind;
 use super::link::{Link, Reply};
 use super::protocol::{Expected, Likeness};
 use super::server::Servers;
-use super::zookeeper::sessions::Sessions;
+use super::zookeeper::sessions::{Sessions, granted_index};
 use super::{Result, Stop};
 use crate::Command;
 use crate::instance::{Instance, Launch, refusals};
@@ -45,6 +45,8 @@ pub struct Connection {
     pub call: Option<(AnyRequest, VecDeque<usize>)>,
     /// A batch was forwarded, and its reply has not been delivered.
     pub is_in_batch: bool,
+    /// The index of its ZooKeeper session among those of the client, as the trace has it.
+    pub session: Option<u16>,
     expected: Expected,
 }
 
@@ -132,6 +134,8 @@ impl Client {
             }
             let reply = connection.link.take_like(simulated)?;
             let request = reply.as_ref().and_then(|reply| reply.request.as_ref());
+            let granted = request.and_then(|request| granted_index(&connection.link, request, simulated));
+            connection.session = connection.session.or(granted);
             let real = match &reply {
                 Some(reply) => kind.describe(request, &reply.bytes),
                 None if connection.link.is_closed() => "the end of the connection".into(),
@@ -164,7 +168,7 @@ impl Client {
                     let state = State::Open(*id);
                     let command = self.command.as_ref().filter(|_| link.address.kind.simulated() == &mongodb::KIND);
                     let expected = Expected { port: *port, replica_set: command.and_then(replica_set::expected_by) };
-                    self.connections.push(Connection { link, state, call: None, is_in_batch: false, expected });
+                    self.connections.push(Connection { link, state, call: None, is_in_batch: false, session: None, expected });
                 }
                 Event::Data(id, bytes) => {
                     *sent.entry(*id).or_default() += self.open(*id).map_or(0, |it| it.link.hold(bytes, order));
@@ -239,7 +243,7 @@ impl Connection {
     /// The bytes with which a real reply reaches the client.
     fn pass(&self, Reply { bytes, request }: Reply, sessions: &mut Sessions) -> Vec<u8> {
         let Some(request) = request else { return bytes };
-        sessions.note(&self.link, &request, &bytes);
+        sessions.note(&self.link, self.session, &request, &bytes);
         self.link.kind().disguise(&request, bytes, &self.expected)
     }
 }

@@ -160,10 +160,13 @@ impl Gate<'_> {
                     *deviation = Some("a real server cannot be stopped inside a request");
                 }
             }
-            Action::Request { .. } => zookeeper::calls::forward(&mut self.clients[slot].0)?,
+            Action::Request { .. } => {
+                let session = before.client(slot).on(step.connection()).session();
+                zookeeper::calls::forward(&mut self.clients[slot].0, session)?;
+            }
             Action::Accept { .. } => {
                 let (session, _) = before.ensemble().adrift[usize::from(step.arg)];
-                zookeeper::calls::forward_adrift(&mut self.clients[slot_of(session)].0)?;
+                zookeeper::calls::forward_adrift(&mut self.clients[slot_of(session)].0, session)?;
             }
             Action::Expire { at_once: false, .. } => sessions.expire(session(step), servers)?,
             Action::Expire { .. } | Action::End { .. } => sessions.end(session(step), servers)?,
@@ -214,7 +217,7 @@ impl Gate<'_> {
                 self.stage.servers.set_time(time.min(millis(after)))?;
             }
             self.clients[slot].0.repeat(&turn, &reaction, &mut self.stage)?;
-            self.stage.sessions.name_new(after.client(slot).session());
+            self.stage.sessions.name_new(slot);
         }
         Ok(())
     }

@@ -8,7 +8,7 @@ use super::table::{Faults, Launch, NodeId, Table};
 use super::{Automaton, Step};
 use crate::client::observation::{Observation, Operation};
 use crate::runner::history::Naming;
-use crate::runner::live_client::LocalTime;
+use crate::runner::live_client::{LocalTime, Renewal};
 use crate::runner::{Program, Reordering};
 use overtake_stores::HashTable;
 
@@ -44,6 +44,12 @@ impl Automaton {
     /// `None` unless the client is alive.
     pub(crate) fn local_time(&self, node: NodeId) -> Option<LocalTime> {
         Some(self.table.nodes.get(node as usize)?.place?.time)
+    }
+
+    /// The last renewal of the session on one of a living client's connections.
+    pub(crate) fn renewal(&self, node: NodeId, connection: u8) -> Option<Renewal> {
+        let time = self.local_time(node)?;
+        if connection == 0 { time.renewal } else { self.state(node).further.renewal(connection) }
     }
 
     /// The same state, whose next observation comes at that time and is handled in that order.

@@ -1,5 +1,6 @@
 //! A hosted client's side of the shared clock. All times are milliseconds since the client's start.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use overtake_platform::environment;
@@ -15,9 +16,8 @@ use crate::time::duration::MILLISECOND;
 pub(crate) struct SharedClock {
     woke: u64,
     reordering: Option<Reordering>,
-    renewal: Option<Renewal>,
-    /// Whether that was during the current input.
-    has_renewed: bool,
+    /// The last renewal on each connection to ZooKeeper, and whether that was during the current input.
+    renewals: BTreeMap<u8, (Renewal, bool)>,
 }
 
 /// The time of the client on this thread.
@@ -36,7 +36,8 @@ impl Inner {
         let woke = now().max(input.at).max(due);
         environment::advance_clock(Duration::from_millis(woke) - environment::elapsed());
         if let Some(clock) = &mut self.clock {
-            (clock.woke, clock.reordering, clock.has_renewed) = (woke, input.reordering, false);
+            (clock.woke, clock.reordering) = (woke, input.reordering);
+            clock.renewals.values_mut().for_each(|(_, is_current)| *is_current = false);
         }
     }
 
@@ -47,8 +48,25 @@ impl Inner {
             woke: clock.woke,
             now: environment::elapsed().as_millis() as u64,
             work_since: works.map(|op| op.began).min(),
-            renewal: clock.renewal,
+            renewal: self.renewal(0),
         }
+    }
+
+    pub(super) fn renewal(&self, connection: u8) -> Option<Renewal> {
+        self.clock.as_ref()?.renewals.get(&connection).map(|(renewal, _)| *renewal)
+    }
+
+    pub(super) fn renew_session(&mut self, connection: u8, timeout_millis: u64, is_new: bool) {
+        let Some(clock) = &mut self.clock else { return };
+        let since = match clock.renewals.get(&connection) {
+            _ if is_new => 0,
+            // The client has blocked its thread for too long.
+            Some((last, true)) if last.expiry <= now() => return,
+            Some((last, true)) => last.since,
+            _ => now(),
+        };
+        let lifetime = timeout_millis + 1;
+        clock.renewals.insert(connection, (Renewal { since, expiry: now() + lifetime, lifetime }, true));
     }
 }
 
@@ -94,16 +112,6 @@ impl Context {
 
     /// Records that the client has sent something to ZooKeeper. That comes too late for an expired session.
     pub fn renew_session(&self, timeout_millis: u64, is_new: bool) {
-        let Some(clock) = &mut self.inner.borrow_mut().clock else { return };
-        let since = match clock.renewal.filter(|_| clock.has_renewed) {
-            _ if is_new => 0,
-            // The client has blocked its thread for too long.
-            Some(last) if last.expiry <= now() => return,
-            Some(last) => last.since,
-            None => now(),
-        };
-        let lifetime = timeout_millis + 1;
-        clock.renewal = Some(Renewal { since, expiry: now() + lifetime, lifetime });
-        clock.has_renewed = true;
+        self.inner.borrow_mut().renew_session(0, timeout_millis, is_new);
     }
 }

@@ -2,6 +2,7 @@
 
 pub mod addresses;
 pub(crate) mod clock;
+pub(crate) mod connection;
 pub mod context;
 pub mod current;
 pub(crate) mod deployment;

@@ -17,7 +17,7 @@ pub enum Observation {
     Reply(u8, Option<Result<Response, ZkError>>),
     /// An event for the watches at these indices, with its path if that differs from the watch's.
     Event(SmallVec<[u8; 2]>, EventKind, Option<Text>),
-    /// A change of the connection state. Every watch receives it, and pending requests fail on a loss.
+    /// A change of the first connection's state. Its watches receive it, and its pending requests fail on a loss.
     Session(SessionState),
     /// The timer, work step or interrupt at this index completes.
     Fire(u8),
@@ -31,6 +31,8 @@ pub enum Observation {
     Ring(u16),
     /// An observation that wakes tasks, which are not polled until the next one arrives.
     Unpolled(Box<Observation>),
+    /// Like [`Session`](Self::Session), for the further connection with this index.
+    FurtherSession(u8, SessionState),
 }
 
 /// An event that a watch has received and the client has not read.
@@ -88,7 +90,9 @@ impl Observation {
             Observation::Answer(_, Some(Err(error))) => format!("the error `{error}`"),
             Observation::Reply(_, None) | Observation::Answer(_, None) => "the reply to a cancelled request".into(),
             Observation::Event(..) | Observation::Choice(..) => format!("the {self}"),
-            Observation::Session(state) => format!("the session event {state:?}"),
+            Observation::Session(state) | Observation::FurtherSession(_, state) => {
+                format!("the session event {state:?}")
+            }
             Observation::Fire(_) => "the end of a timer, a pause or a `work` step".into(),
             Observation::Written(_, true) => "an accepted write".into(),
             Observation::Written(_, false) => "a rejected write".into(),
@@ -106,7 +110,7 @@ impl Observation {
             | Observation::Choice(at, _)
             | Observation::Written(at, _) => std::slice::from_ref(at),
             Observation::Event(places, ..) => places,
-            Observation::Session(_) | Observation::Ring(_) => &[],
+            Observation::Session(_) | Observation::FurtherSession(..) | Observation::Ring(_) => &[],
             Observation::Unpolled(obs) => obs.places(),
         }
     }
@@ -122,7 +126,10 @@ impl Observation {
                 *at = to(*at)?;
             }
             Observation::Event(places, ..) => *places = places.iter().map(|at| to(*at)).collect::<Option<_>>()?,
-            Observation::Session(_) | Observation::Ring(_) | Observation::Unpolled(_) => {}
+            Observation::Session(_)
+            | Observation::FurtherSession(..)
+            | Observation::Ring(_)
+            | Observation::Unpolled(_) => {}
         }
         Some(self)
     }
@@ -169,7 +176,7 @@ impl fmt::Display for Observation {
             Observation::Reply(_, Some(Err(error))) => write!(f, "reply {error}"),
             Observation::Event(_, kind, Some(path)) => write!(f, "event {kind:?} {}", path.short()),
             Observation::Event(_, kind, None) => write!(f, "event {kind:?}"),
-            Observation::Session(state) => write!(f, "{state:?}"),
+            Observation::Session(state) | Observation::FurtherSession(_, state) => write!(f, "{state:?}"),
             Observation::Fire(_) => write!(f, "the end of a wait of its own"),
             Observation::Choice(_, value) => write!(f, "choice {value}"),
             Observation::Answer(_, None) => write!(f, "an answer nobody waits for"),

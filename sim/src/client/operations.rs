@@ -54,6 +54,8 @@ pub(crate) enum Kind {
 #[derive(Debug)]
 pub(crate) struct OpState {
     pub kind: Kind,
+    /// For requests and watches: the index of their connection.
+    pub connection: u8,
     /// The result, from its arrival until it is read.
     pub ready: Option<Observation>,
     /// The watch that the reply registered.
@@ -104,6 +106,8 @@ pub(crate) struct Inner {
     #[allow(clippy::vec_box, reason = "a task must keep its address when it is moved")]
     pub spawned: Vec<Box<Task>>,
     pub session: OwnerId,
+    /// The session of each connection after the first, or 0 if it has none.
+    pub further_sessions: Vec<OwnerId>,
     /// The latest version of the hash ring that the client knows.
     pub ring: u16,
     /// The configuration of the key-value store, for finding the owner of a key.
@@ -157,6 +161,7 @@ impl Inner {
             Some(id) => self.ops[id].reuse(kind),
             None => self.ops.push(OpState {
                 kind,
+                connection: 0,
                 ready: None,
                 watch: None,
                 unread: VecDeque::new(),
@@ -201,13 +206,14 @@ impl Inner {
 
     /// Sends a request or call on its first poll, because futures are lazy.
     pub(crate) fn send(&mut self, id: usize) {
-        let op = &mut self.ops[id];
-        if !std::mem::take(&mut op.unsent) {
+        if !std::mem::take(&mut self.ops[id].unsent) {
             return;
         }
+        let is_dead = self.is_dead(self.ops[id].connection);
+        let op = &mut self.ops[id];
         op.made = self.made;
         self.made += 1;
-        if self.dead && matches!(&op.kind, Kind::Request(request) if *request != Request::OpenSession) {
+        if is_dead && matches!(&op.kind, Kind::Request(request) if *request != Request::OpenSession) {
             // An expired handle fails the request locally.
             op.ready = Some(Observation::Reply(0, Some(Err(ZkError::SessionExpired))));
             op.answered = true;
@@ -243,11 +249,11 @@ impl Inner {
         })
     }
 
-    /// Fails the pending requests, and wakes their tasks, in creation order.
-    fn fail_requests(&mut self, error: ZkError) {
+    /// Fails the pending requests of a connection, and wakes their tasks, in creation order.
+    fn fail_requests(&mut self, connection: u8, error: ZkError) {
         for id in self.open() {
             let op = &mut self.ops[id];
-            if matches!(op.kind, Kind::Request(_)) && !op.answered {
+            if matches!(op.kind, Kind::Request(_)) && !op.answered && op.connection == connection {
                 op.ends(Observation::Reply(0, Some(Err(error))));
             }
         }
@@ -268,7 +274,10 @@ impl Inner {
     /// Whether the observation's indices are in range. A nondeterministic client may have diverged from its history.
     pub(crate) fn waits_for(&self, obs: &Observation) -> bool {
         let open = self.ops.iter().filter(|op| op.is_open()).count();
-        obs.places().iter().all(|at| usize::from(*at) < open)
+        match obs {
+            Observation::FurtherSession(connection, _) => usize::from(*connection) <= self.further_sessions.len(),
+            _ => obs.places().iter().all(|at| usize::from(*at) < open),
+        }
     }
 
     pub(crate) fn observe(&mut self, obs: &Observation) {
@@ -282,7 +291,7 @@ impl Inner {
                 self.ops[id].ends(Observation::Reply(0, Some(result.clone())));
                 if result.is_ok() && matches!(self.ops[id].kind, Kind::Request(Request::CloseSession)) {
                     // The server ignores requests that were sent after the close.
-                    self.fail_requests(ZkError::SessionExpired);
+                    self.fail_requests(self.ops[id].connection, ZkError::SessionExpired);
                 }
             }
             Observation::Event(positions, kind, path) => {
@@ -295,7 +304,8 @@ impl Inner {
                     }
                 }
             }
-            Observation::Session(state) => self.session_changed(*state),
+            Observation::Session(state) => self.session_changed(0, *state),
+            Observation::FurtherSession(connection, state) => self.session_changed(*connection, *state),
             Observation::Answer(pos, result) => {
                 let op = &mut self.ops[open[*pos as usize]];
                 op.answered = true;
@@ -311,19 +321,23 @@ impl Inner {
         }
     }
 
-    /// Applies a change of the connection state to requests and watches.
-    pub(crate) fn session_changed(&mut self, state: SessionState) {
+    /// Applies a change of a connection's state to its requests and watches.
+    fn session_changed(&mut self, connection: u8, state: SessionState) {
         match state {
-            SessionState::Disconnected => self.fail_requests(ZkError::ConnectionLoss),
+            SessionState::Disconnected => self.fail_requests(connection, ZkError::ConnectionLoss),
             SessionState::Expired => {
-                self.fail_requests(ZkError::SessionExpired);
-                self.dead = true;
+                self.fail_requests(connection, ZkError::SessionExpired);
+                match connection {
+                    // A model can still read the id of its expired session.
+                    0 => self.dead = true,
+                    _ => self.set_session(connection, 0),
+                }
             }
             SessionState::Connected => {}
         }
         for id in self.open() {
             let op = &mut self.ops[id];
-            if matches!(op.kind, Kind::Watch(..)) && !op.dropped && !op.spent {
+            if matches!(op.kind, Kind::Watch(..)) && !op.dropped && !op.spent && op.connection == connection {
                 op.watch_matches(Unread::Session(state));
                 op.spent |= state == SessionState::Expired;
             }
@@ -335,19 +349,16 @@ impl Inner {
         let Kind::Request(request) = &self.ops[id].kind else {
             return;
         };
+        let connection = self.ops[id].connection;
+        let watch = result.as_ref().ok().and_then(|answer| request.leaves_watch(answer));
         match (request, result) {
-            (Request::OpenSession, Ok(Response::Opened(session))) => {
-                self.session = *session;
-                self.dead = false;
-            }
-            (Request::CloseSession, Ok(_)) => {
-                self.session = 0;
-                self.dead = true;
-            }
+            (Request::OpenSession, Ok(Response::Opened(session))) => self.set_session(connection, *session),
+            (Request::CloseSession, Ok(_)) => self.set_session(connection, 0),
             _ => {}
         }
-        if let Some((table, path)) = result.as_ref().ok().and_then(|answer| request.leaves_watch(answer)) {
+        if let Some((table, path)) = watch {
             let watch = self.issue(Kind::Watch(Some(table), path));
+            self.ops[watch].connection = connection;
             (self.ops[watch].dropped, self.ops[watch].held) = (self.ops[id].dropped, self.ops[id].held);
             self.ops[id].watch = Some(watch);
         }
@@ -358,6 +369,7 @@ impl OpState {
     /// Reuses this entry for a new operation, and keeps the event queue's allocation.
     fn reuse(&mut self, kind: Kind) {
         self.kind = kind;
+        self.connection = 0;
         self.ready = None;
         self.waker = None;
         self.watch = None;

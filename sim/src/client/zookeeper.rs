@@ -50,6 +50,24 @@ impl SimZooKeeper {
         self.call(|| request)
     }
 
+    /// Like [`request`](Self::request), on any of the client's connections.
+    pub(super) fn request_on(
+        &self,
+        connection: u8,
+        request: Request,
+    ) -> impl Future<Output = Result<(Response, Option<SimWatch>), ZkError>> + use<> {
+        let call = self.call(|| request);
+        self.ctx.inner.borrow_mut().ops[call.op.id].connection = connection;
+        call
+    }
+
+    /// Like [`session_events`](Self::session_events), on any of the client's connections.
+    pub(super) fn session_events_on(&self, connection: u8) -> SimWatch {
+        let watch = self.session_events();
+        self.ctx.inner.borrow_mut().ops[watch.id].connection = connection;
+        watch
+    }
+
     /// Converts a `Stat` to the form that clients see.
     pub fn stat(&self, stat: WireStat) -> Stat {
         let disguise = &mut self.ctx.inner.borrow_mut().disguise;

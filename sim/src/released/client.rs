@@ -9,13 +9,14 @@ use crate::names::{Id, OwnerId, Text, VisitIds};
 use crate::program::{Automaton, Bind, NodeId};
 use crate::world::arrival::Arrival;
 use crate::world::client::{AbandonedCall, CallStatus, ClientState, Moved};
+use crate::world::connection::Connection;
 use crate::world::resource::{Effect, Receipts};
 use crate::world::{CRASHED, Frame, Link};
 use crate::zookeeper::ensemble::Quirks;
 use crate::zookeeper::{Reply, Request, WatchTable};
 
 /// The state of one client. Its own ids are stored in a relative form, as [`OWN`](crate::program::OWN), so that clients
-/// in the same state are equal whatever their slots.
+/// in the same state are equal whatever their slots. Of several connections to ZooKeeper, it has the first.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Client {
     /// The program's node in the automaton.
@@ -104,17 +105,17 @@ impl Client {
 
     /// Delivers the reply to the oldest pending request.
     pub fn receive_reply(&mut self, automaton: &Automaton, reply: Reply) -> Moved {
-        self.change(|client| client.receive_reply(automaton, reply))
+        self.change(|client| client.receive_reply(automaton, 0, reply))
     }
 
     /// Delivers the oldest frame in flight.
     pub fn deliver(&mut self, automaton: &Automaton, quirks: Quirks) -> Moved {
-        self.change(|client| client.deliver(automaton, quirks))
+        self.change(|client| client.deliver(automaton, 0, quirks))
     }
 
     /// Reports a change of the connection state to the program. Pending requests fail if the new state requires it.
     pub fn receive_session(&mut self, automaton: &Automaton, state: SessionState) -> Moved {
-        self.change(|client| client.receive_session(automaton, state))
+        self.change(|client| client.receive_session(automaton, 0, state))
     }
 
     /// Crashes the process. Its writes to the resource stay in flight.
@@ -124,22 +125,22 @@ impl Client {
 
     /// Makes the library treat its session as expired. The program is notified later.
     pub fn loses_session(&mut self) {
-        self.change(ClientState::loses_session);
+        self.change(|client| client.first.loses_session());
     }
 
     /// Breaks the connection, which loses the messages in flight.
     pub fn cut(&mut self) {
-        self.change(ClientState::cut);
+        self.change(|client| client.first.cut());
     }
 
     /// Closes the connection from the server's side. Frames that the server has already sent still arrive.
     pub fn closed_by_server(&mut self) {
-        self.change(ClientState::closed_by_server);
+        self.change(|client| client.first.closed_by_server());
     }
 
     /// The paths that the library registers again on reconnecting (`setWatches`).
     pub fn watches(&self, automaton: &Automaton) -> Vec<(WatchTable, Text)> {
-        ClientState::from(self).watches(automaton)
+        ClientState::from(self).watches(automaton, 0)
     }
 
     /// Returns the position of the pending call at this index, the call, and whether the program has dropped it.
@@ -192,14 +193,14 @@ impl From<&ClientState> for Client {
         Self {
             node: client.node,
             bind: client.bind.clone(),
-            link: client.link,
-            server: client.server,
-            session: client.session,
+            link: client.first.link,
+            server: client.first.server,
+            session: client.first.session,
             sessions: client.sessions,
             lives: client.lives,
-            out: client.out.clone(),
-            incoming: client.incoming.clone(),
-            last_zxid: client.last_zxid,
+            out: client.first.out.clone(),
+            incoming: client.first.incoming.clone(),
+            last_zxid: client.first.last_zxid,
             late: client.late.clone(),
             receipts: client.receipts.clone(),
             flights: client.flights.iter().map(Into::into).collect(),
@@ -213,14 +214,17 @@ impl From<&Client> for ClientState {
         Self {
             node: client.node,
             bind: client.bind.clone(),
-            link: client.link,
-            server: client.server,
-            session: client.session,
+            first: Connection {
+                link: client.link,
+                session: client.session,
+                out: client.out.clone(),
+                incoming: client.incoming.clone(),
+                last_zxid: client.last_zxid,
+                ..Connection::closed(client.server, client.sessions)
+            },
+            further: Vec::new(),
             sessions: client.sessions,
             lives: client.lives,
-            out: client.out.clone(),
-            incoming: client.incoming.clone(),
-            last_zxid: client.last_zxid,
             late: client.late.clone(),
             receipts: client.receipts.clone(),
             flights: client.flights.iter().map(Into::into).collect(),

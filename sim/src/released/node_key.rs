@@ -126,6 +126,7 @@ impl From<&NodeKey> for ProgramState {
             ring: state.ring,
             unpolled: state.unpolled,
             output: state.output.clone(),
+            further: Default::default(),
             view: Default::default(),
         }
     }

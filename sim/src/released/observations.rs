@@ -63,7 +63,7 @@ impl From<&Observation> for Obs {
         match obs {
             Observation::Reply(at, reply) => Self::Reply(*at, reply.clone()),
             Observation::Event(places, kind, path) => Self::Event(places.clone(), *kind, *path),
-            Observation::Session(state) => Self::Session(*state),
+            Observation::Session(state) | Observation::FurtherSession(_, state) => Self::Session(*state),
             Observation::Fire(at) => Self::Fire(*at),
             Observation::Choice(at, value) => Self::Choice(*at, *value),
             Observation::Written(at, is_accepted) => Self::Written(*at, *is_accepted),

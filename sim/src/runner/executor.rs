@@ -260,6 +260,7 @@ impl<'a> Execution<'a> {
             unpolled: Unpolled(!wakers::woken().is_empty()),
             output: SharedOutput::new(&inner.output, inner.slot, self.outcome.is_some(), !spec.naming.literal_numbers),
             since: if spec.naming.count_requests { inner.since.min(15) } else { 0 },
+            further: inner.further_connections(open, ended),
             view: Default::default(),
         }
     }

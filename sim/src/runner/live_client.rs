@@ -46,7 +46,7 @@ pub(crate) struct LocalTime {
     pub now: u64,
     /// When its oldest pending `work()` began.
     pub work_since: Option<u64>,
-    /// The last renewal of its ZooKeeper session.
+    /// The last renewal of the ZooKeeper session on its first connection.
     pub renewal: Option<Renewal>,
 }
 

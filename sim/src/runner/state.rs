@@ -6,10 +6,12 @@ use std::hash::{Hash, Hasher};
 use smallvec::SmallVec;
 
 use super::snapshot::{Image, Value};
+use crate::client::connection::FurtherConnections;
 use crate::client::observation::{Observation, Operation};
 use crate::client::output::{Output, SharedOutput};
 use crate::names::{Id, OwnerId, Text, VisitIds};
 use crate::released::{Cached, NodeKey};
+use crate::zookeeper::Request;
 use overtake_stores::server::AnyRequest;
 
 /// A fact that a client exposes to properties, such as `("holds", Some("/lock/n-0000000003"))`.
@@ -62,6 +64,7 @@ pub struct ProgramState {
     /// Tasks are woken, and not yet polled.
     pub unpolled: Unpolled,
     pub(crate) output: SharedOutput,
+    pub(crate) further: FurtherConnections,
     pub(crate) view: Cached<NodeKey>,
 }
 
@@ -100,6 +103,7 @@ impl ProgramState {
             ring: 0,
             unpolled: Unpolled(false),
             output: SharedOutput::default(),
+            further: FurtherConnections::default(),
             view: Cached::default(),
         }
     }
@@ -141,6 +145,7 @@ impl ProgramState {
             marks: self.marks.clone(),
             outcome: self.outcome.clone(),
             output: self.output.clone(),
+            further: self.further.clone(),
             view: Cached::default(),
             ..*self
         }
@@ -165,10 +170,24 @@ impl ProgramState {
         })
     }
 
-    /// The index of the oldest request in flight.
-    pub fn first_request(&self) -> Option<u8> {
-        let at = self.ops.iter().position(|op| matches!(op, Operation::Request(..)));
-        at.map(|i| i as u8)
+    /// How many connections to ZooKeeper the client has had at once. Every client counts as having one.
+    #[doc(hidden)]
+    pub fn connections(&self) -> usize {
+        1 + self.further.count()
+    }
+
+    /// The pending operations that do not belong to another connection to ZooKeeper, with their indices.
+    pub(crate) fn operations_on(&self, connection: u8) -> impl Iterator<Item = (u8, &Operation)> {
+        let ops = self.ops.iter().enumerate();
+        ops.filter(move |(at, _)| self.further.of_operation(*at) == connection).map(|(at, op)| (at as u8, op))
+    }
+
+    /// The oldest request in flight on a connection, with its index and whether its future was dropped.
+    pub(crate) fn first_request(&self, connection: u8) -> Option<(u8, &Request, bool)> {
+        self.operations_on(connection).find_map(|(at, op)| match op {
+            Operation::Request(request, dropped) => Some((at, request, *dropped)),
+            _ => None,
+        })
     }
 }
 

@@ -22,7 +22,7 @@ impl ClientState {
     /// input is available.
     pub fn receives_unpolled(mut self, automaton: &Automaton, quirks: Quirks, what: Arrival) -> Option<Self> {
         let obs = match what {
-            Arrival::Frame => self.take_frame(automaton, quirks)?,
+            Arrival::Frame => self.take_frame(automaton, 0, quirks)?,
             Arrival::Answer(at) => {
                 let CallStatus::Answered(result) = self.flights[usize::from(at)].clone() else { return None };
                 self.take_answer(automaton, at.into(), result)
@@ -41,15 +41,15 @@ impl ClientState {
     fn hears_more(&self, automaton: &Automaton, quirks: Quirks) -> bool {
         let hears_frame = || {
             let mut client = self.clone();
-            let frames = 0..client.incoming.len();
-            frames.into_iter().any(|_| client.take_frame(automaton, quirks).is_some())
+            let frames = 0..client.first.incoming.len();
+            frames.into_iter().any(|_| client.take_frame(automaton, 0, quirks).is_some())
         };
         self.arrivals(automaton).any(|what| what != Arrival::Frame || hears_frame())
     }
 
     /// The inputs that can reach the program without another step first.
     pub fn arrivals(&self, automaton: &Automaton) -> impl Iterator<Item = Arrival> {
-        let frame = (!self.incoming.is_empty()).then_some(Arrival::Frame);
+        let frame = (!self.first.incoming.is_empty()).then_some(Arrival::Frame);
         let is_answered = |flight: &CallStatus| matches!(flight, CallStatus::Answered(_));
         let answers = (0u8..).zip(&self.flights).filter(move |flight| is_answered(flight.1));
         let ends = self.key(automaton).into_iter().flat_map(local_operations);

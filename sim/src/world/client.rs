@@ -1,9 +1,12 @@
-//! The state of one client: its program, its connection, and its messages in flight.
+//! The state of one client: its program, its connections, and its messages in flight.
+
+use std::hash::{Hash, Hasher};
 
 use overtake_recipes::{EventKind, SessionState, StoreError};
 use smallvec::SmallVec;
 
-use crate::names::{Id, OwnerId, Text, VisitIds, slot_of, who};
+use super::connection::{Connection, Frame, Link};
+use crate::names::{Id, Text, VisitIds, slot_of, who};
 use crate::program::{Automaton, Bind, NodeId, OWN, Observation, Operation, ProgramState, Unread};
 use crate::released::{Cached, Client};
 use crate::world::resource::{Effect, Receipts};
@@ -14,62 +17,22 @@ use overtake_stores::server::{AnyProgress, AnyReply, AnyRequest};
 /// The automaton node of a crashed client.
 pub const CRASHED: NodeId = NodeId::MAX;
 
-/// The state of a client's ZooKeeper connection, as its library sees it.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
-pub enum Link {
-    /// The client is connected, and has a session or is about to open one.
-    Up,
-    /// The connection is broken, and the library will try to reconnect.
-    Down,
-    /// The client has no session: it was closed or has expired, or the process has crashed.
-    Off,
-}
-
-/// A message in flight to a program, from ZooKeeper or from the client library itself.
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub enum Frame {
-    /// The reply to the oldest pending request.
-    Reply(Reply),
-    /// A watch event.
-    Event(EventKind, Text),
-    /// A change of the connection state.
-    Session(SessionState),
-}
-
-impl VisitIds for Frame {
-    fn names(&mut self, visit: &mut dyn FnMut(Id<'_>)) {
-        match self {
-            Frame::Reply(reply) => reply.names(visit),
-            Frame::Event(_, path) => path.names(visit),
-            Frame::Session(_) => {}
-        }
-    }
-}
-
 /// The state of one client. Its own ids are stored in a relative form, as [`OWN`], so that clients in the same state
 /// are equal whatever their slots.
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ClientState {
     /// The program's node in the automaton.
     pub node: NodeId,
     /// Maps the node's ids to those of the world.
     pub bind: Bind,
-    /// The connection.
-    pub link: Link,
-    /// The server that the client connects to, or last connected to.
-    pub server: u8,
-    /// The library's session, or 0 if it has none.
-    pub session: OwnerId,
+    /// The connection to ZooKeeper that the client has from its start.
+    pub first: Connection,
+    /// Those that production code has added, in order to have several sessions at once.
+    pub further: Vec<Connection>,
     /// The number of sessions opened so far.
     pub sessions: u8,
     /// The number of restarts. It is counted only in worlds with stores, which distinguish a process's incarnations.
     pub lives: u8,
-    /// The requests that were sent and not served yet.
-    pub out: SmallVec<[Request; 1]>,
-    /// The frames that have not been delivered yet.
-    pub incoming: SmallVec<[Frame; 1]>,
-    /// The zxid of the last ordinary reply, or 0 if zxids are not tracked.
-    pub last_zxid: u32,
     /// The writes to the resource that the process sent before it crashed.
     pub late: SmallVec<[Effect; 1]>,
     /// The resource's replies in flight.
@@ -79,6 +42,20 @@ pub struct ClientState {
     /// The calls in flight that no client waits for: those of a crashed process, abandoned ones, and duplicates.
     pub late_calls: Vec<AbandonedCall>,
     pub(crate) view: Cached<Client>,
+}
+
+/// Hashes break ties between counterexamples, so what only a client with several connections needs comes last, and
+/// hashes nothing for the others.
+impl Hash for ClientState {
+    fn hash<H: Hasher>(&self, state: &mut H) {
+        let Self { node, bind, first, further, sessions, lives, late, receipts, flights, late_calls, view: _ } = self;
+        let Connection { link, server, session, latest, has_expired, out, incoming, last_zxid } = first;
+        (node, bind, link, server, session, sessions, lives, out, incoming, last_zxid).hash(state);
+        (late, receipts, flights, late_calls).hash(state);
+        if !further.is_empty() {
+            (latest, has_expired, further).hash(state);
+        }
+    }
 }
 
 /// The status of a store call.
@@ -129,12 +106,8 @@ impl VisitIds for ClientState {
             visit(Id::Owner(&mut w));
             *slot = slot_of(w) as u16;
         }
-        if self.session != 0 {
-            visit(Id::Owner(&mut self.session));
-        }
-        self.out.iter_mut().for_each(|r| r.names(visit));
-        self.incoming.iter_mut().for_each(|f| f.names(visit));
-        visit(Id::Zxid(&mut self.last_zxid));
+        self.first.names(visit);
+        self.further.iter_mut().for_each(|connection| connection.names(visit));
         self.late.iter_mut().for_each(|effect| effect.names(visit));
         self.flights.iter_mut().for_each(|flight| flight.names(visit));
         self.late_calls.iter_mut().for_each(|late| late.names(visit));
@@ -171,17 +144,18 @@ impl ClientState {
         let born = if connected { session } else { session.max(lives + 1) };
         let (node, bind, sent) = start(born);
         let own = if literal { slot } else { OWN };
+        let sessions = if connected { session } else { session - 1 };
+        let mut first = Connection::closed(server, sessions);
+        if connected {
+            (first.link, first.session) = (Link::Up, who(own, session.into()));
+        }
         let mut client = Self {
             node,
             bind,
-            link: if connected { Link::Up } else { Link::Off },
-            server,
-            session: if connected { who(own, session as usize) } else { 0 },
-            sessions: if connected { session } else { session - 1 },
+            first,
+            further: Vec::new(),
+            sessions,
             lives,
-            out: SmallVec::new(),
-            incoming: SmallVec::new(),
-            last_zxid: 0,
             late: SmallVec::new(),
             receipts: Receipts::default(),
             flights: Vec::new(),
@@ -190,6 +164,22 @@ impl ClientState {
         };
         client.send(automaton, &sent);
         client
+    }
+
+    /// The connection to ZooKeeper with this index. The first has 0.
+    #[inline]
+    pub fn connection(&self, at: u8) -> &Connection {
+        if at == 0 { &self.first } else { &self.further[usize::from(at) - 1] }
+    }
+
+    #[inline]
+    pub fn connection_mut(&mut self, at: u8) -> &mut Connection {
+        if at == 0 { &mut self.first } else { &mut self.further[usize::from(at) - 1] }
+    }
+
+    /// All connections to ZooKeeper, with their indices.
+    pub fn connections(&self) -> impl Iterator<Item = (u8, &Connection)> + Clone {
+        (0..).zip(std::iter::once(&self.first).chain(&self.further))
     }
 
     /// The contents of the program's node, or `None` if the process has crashed.
@@ -233,11 +223,15 @@ impl ClientState {
             };
             let mut request = request.clone();
             self.resolve(automaton, &mut request);
-            if matches!(request, Request::OpenSession) {
-                self.link = Link::Up;
-                self.session = 0;
+            let at = key.further.of_operation(pos.into());
+            if self.further.len() < at.into() {
+                self.further.resize(at.into(), Connection::closed(self.first.server, 0));
             }
-            self.out.push(request);
+            let connection = self.connection_mut(at);
+            if matches!(request, Request::OpenSession) {
+                (connection.link, connection.session, connection.has_expired) = (Link::Up, 0, false);
+            }
+            connection.out.push(request);
         }
     }
 
@@ -260,40 +254,31 @@ impl ClientState {
         Moved { silent: step.silent && !coalesces, made: step.made }
     }
 
-    /// Delivers the reply to the oldest pending request.
-    pub fn receive_reply(&mut self, automaton: &Automaton, reply: Reply) -> Moved {
-        let obs = self.take_reply(automaton, reply);
+    /// Delivers the reply to the oldest pending request of a connection.
+    pub fn receive_reply(&mut self, automaton: &Automaton, at: u8, reply: Reply) -> Moved {
+        let obs = self.take_reply(automaton, at, reply);
         self.observe(automaton, obs)
     }
 
-    fn take_reply(&mut self, automaton: &Automaton, reply: Reply) -> Observation {
-        // The answer to a connect request bears no zxid, and a new handle has seen nothing.
-        match reply.result {
-            Ok(Response::Opened(_)) => self.last_zxid = 0,
-            _ => self.last_zxid = self.last_zxid.max(reply.zxid),
-        }
+    fn take_reply(&mut self, automaton: &Automaton, at: u8, reply: Reply) -> Observation {
         let key = automaton.state(self.node);
-        let pos = key.first_request().expect("a reply answers an open request");
-        let Operation::Request(request, dropped) = &key.ops[pos as usize] else { unreachable!() };
-        let closes = matches!(request, Request::CloseSession) && reply.result.is_ok();
-        // What becomes of the session the library learns in any case.
-        let waits = !*dropped || matches!(request, Request::OpenSession | Request::CloseSession);
-        if let Ok(Response::Opened(session)) = &reply.result {
-            self.session = *session;
+        let (pos, request, dropped) = key.first_request(at).expect("a reply answers an open request");
+        let connection = self.connection_mut(at);
+        match reply.result {
+            // The answer to a connect request bears no zxid, and a new handle has seen nothing.
+            Ok(Response::Opened(session)) => (connection.session, connection.last_zxid) = (session, 0),
+            _ => connection.last_zxid = connection.last_zxid.max(reply.zxid),
         }
-        if closes {
-            self.link = Link::Off;
-            self.session = 0;
-            self.last_zxid = 0;
-            // Nothing goes on behind it, in either direction: the library fails what is open by itself.
-            self.out.clear();
-            self.incoming.clear();
+        // What becomes of the session the library learns in any case.
+        let waits = !dropped || matches!(request, Request::OpenSession | Request::CloseSession);
+        if matches!(request, Request::CloseSession) && reply.result.is_ok() {
+            // Nothing goes on behind it, in either direction.
+            connection.end_session();
+            connection.incoming.clear();
         }
         let result = match reply.result {
             // Libraries are told which member it was.
-            Err(Failure { members, .. })
-                if !members.is_empty() && automaton.profile(automaton.state(self.node).program).wire_protocols =>
-            {
+            Err(Failure { members, .. }) if !members.is_empty() && automaton.profile(key.program).wire_protocols => {
                 Ok(Response::Refused(members))
             }
             result => result.map_err(|failure| failure.error),
@@ -301,33 +286,33 @@ impl ClientState {
         Observation::Reply(pos, waits.then_some(result))
     }
 
-    /// Delivers the oldest frame in flight.
-    pub fn deliver(&mut self, automaton: &Automaton, quirks: Quirks) -> Moved {
-        match self.take_frame(automaton, quirks) {
+    /// Delivers the oldest frame in flight on a connection.
+    pub fn deliver(&mut self, automaton: &Automaton, at: u8, quirks: Quirks) -> Moved {
+        match self.take_frame(automaton, at, quirks) {
             Some(obs) => self.observe(automaton, obs),
             // Nobody looks any more: the library drops the event.
             None => Moved { silent: true, made: 0 },
         }
     }
 
-    pub(super) fn take_frame(&mut self, automaton: &Automaton, quirks: Quirks) -> Option<Observation> {
-        Some(match self.incoming.remove(0) {
-            Frame::Reply(reply) => self.take_reply(automaton, reply),
+    pub(super) fn take_frame(&mut self, automaton: &Automaton, at: u8, quirks: Quirks) -> Option<Observation> {
+        Some(match self.connection_mut(at).incoming.remove(0) {
+            Frame::Reply(reply) => self.take_reply(automaton, at, reply),
             Frame::Event(kind, path) => {
                 if quirks.events_reset_zxid {
-                    self.last_zxid = 0;
+                    self.connection_mut(at).last_zxid = 0;
                 }
-                return self.take_event(automaton, kind, path);
+                return self.take_event(automaton, at, kind, path);
             }
-            Frame::Session(state) => self.take_news(state),
+            Frame::Session(state) => self.take_news(at, state),
         })
     }
 
-    fn take_event(&mut self, automaton: &Automaton, kind: EventKind, path: Text) -> Option<Observation> {
+    fn take_event(&self, automaton: &Automaton, at: u8, kind: EventKind, path: Text) -> Option<Observation> {
         let key = automaton.state(self.node);
         let mut positions = SmallVec::new();
         let mut foreign = false;
-        for (pos, op) in key.ops.iter().enumerate() {
+        for (pos, op) in key.operations_on(at) {
             let Operation::Watch(Some(table), own, unread) = op else {
                 continue;
             };
@@ -337,37 +322,37 @@ impl ClientState {
             let mut own = *own;
             self.resolve(automaton, &mut own);
             if table.hears(own, kind, path) {
-                positions.push(pos as u8);
+                positions.push(pos);
                 foreign |= own != path;
             }
         }
         (!positions.is_empty()).then(|| Observation::Event(positions, kind, foreign.then_some(path)))
     }
 
-    /// Reports a change of the connection state to the program. Pending requests fail if the new state requires it.
-    pub fn receive_session(&mut self, automaton: &Automaton, state: SessionState) -> Moved {
-        let obs = self.take_news(state);
+    /// Reports a change of a connection's state to the program. Pending requests fail if the new state requires it.
+    pub fn receive_session(&mut self, automaton: &Automaton, at: u8, state: SessionState) -> Moved {
+        let obs = self.take_news(at, state);
         self.observe(automaton, obs)
     }
 
-    fn take_news(&mut self, state: SessionState) -> Observation {
+    fn take_news(&mut self, at: u8, state: SessionState) -> Observation {
+        let has_several = !self.further.is_empty();
+        let connection = self.connection_mut(at);
         match state {
             SessionState::Connected => {}
             SessionState::Disconnected => {
-                self.out.clear();
-                if self.session != 0 && self.link == Link::Off {
+                connection.out.clear();
+                if connection.session != 0 && connection.link == Link::Off {
                     // The connection broke while the answer that opened the session was on its way.
-                    self.link = Link::Down;
+                    connection.link = Link::Down;
                 }
             }
             SessionState::Expired => {
-                self.out.clear();
-                self.link = Link::Off;
-                self.session = 0;
-                self.last_zxid = 0;
+                connection.end_session();
+                connection.has_expired = has_several;
             }
         }
-        Observation::Session(state)
+        if at == 0 { Observation::Session(state) } else { Observation::FurtherSession(at, state) }
     }
 
     /// Crashes the process. Its writes to the resource stay in flight.
@@ -388,14 +373,10 @@ impl ClientState {
         *self = Self {
             node: CRASHED,
             bind: Bind::default(),
-            link: Link::Off,
-            server,
-            session: 0,
+            first: Connection::closed(server, self.sessions),
+            further: vec![Connection::closed(server, 0); self.further.len()],
             sessions: self.sessions,
             lives: self.lives,
-            out: SmallVec::new(),
-            incoming: SmallVec::new(),
-            last_zxid: 0,
             late,
             receipts: Receipts::default(),
             flights: Vec::new(),
@@ -404,34 +385,14 @@ impl ClientState {
         };
     }
 
-    /// Makes the library treat its session as expired. The program is notified later.
-    pub fn loses_session(&mut self) {
-        self.link = Link::Off;
-        self.incoming.push(Frame::Session(SessionState::Expired));
-    }
-
-    /// Breaks the connection, which loses the messages in flight.
-    pub fn cut(&mut self) {
-        self.incoming.clear();
-        self.closed_by_server();
-    }
-
-    /// Closes the connection from the server's side. Frames that the server has already sent still arrive.
-    pub fn closed_by_server(&mut self) {
-        self.out.clear();
-        self.link = if self.session == 0 { Link::Off } else { Link::Down };
-        self.incoming.push(Frame::Session(SessionState::Disconnected));
-    }
-
-    /// The paths that the library registers again on reconnecting (`setWatches`).
-    pub fn watches(&self, automaton: &Automaton) -> Vec<(WatchTable, Text)> {
+    /// The paths that the library registers again when a connection is back (`setWatches`).
+    pub fn watches(&self, automaton: &Automaton, at: u8) -> Vec<(WatchTable, Text)> {
         let Some(key) = self.key(automaton) else {
             return Vec::new();
         };
         let mut watches: Vec<_> = key
-            .ops
-            .iter()
-            .filter_map(|op| {
+            .operations_on(at)
+            .filter_map(|(_, op)| {
                 let Operation::Watch(Some(table), path, unread) = op else {
                     return None;
                 };

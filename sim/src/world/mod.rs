@@ -8,6 +8,7 @@ pub(crate) mod call_log;
 pub(crate) mod client;
 pub(crate) mod clock;
 mod config;
+pub(crate) mod connection;
 mod engine;
 mod fairness;
 mod intern;
@@ -32,12 +33,13 @@ use overtake_platform::Refusal;
 
 #[doc(hidden)]
 pub use client::{AbandonedCall, CallStatus};
-pub use client::{CRASHED, Frame, Link};
+pub use client::CRASHED;
 #[doc(hidden)]
 pub use clock::{Cuts, Selection, TimeBounds, seconds};
 #[doc(hidden)]
 pub use config::Config;
 pub use config::{ClientSetup, Setup};
+pub use connection::{Frame, Link};
 pub use engine::{Engine, EngineStats, StepFacts};
 pub use intern::{Interner, Memo, prefetch};
 pub use overtake_base::access_log as looks;

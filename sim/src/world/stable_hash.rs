@@ -63,7 +63,8 @@ impl World {
         let clients = row[2..self.width()].iter().map(|client| self.clients.get(*client)).map(|client| {
             let flights: Vec<_> = client.flights.iter().map(discriminant).collect();
             let shape = client.key(&self.automaton).map(shape);
-            (shape, flights, client.out.len(), client.incoming.len(), client.link)
+            let connections = client.connections().map(|(_, it)| (it.out.len(), it.incoming.len(), it.link));
+            (shape, flights, connections.collect::<Vec<_>>())
         });
         let services = self.services.get(row[1]);
         let paths: Vec<_> = services.zookeeper().nodes().map(|(path, _)| without_names(path)).collect();

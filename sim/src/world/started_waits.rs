@@ -27,7 +27,7 @@ impl World {
         let mut client = self.clients.get(*words.get(2 + slot).filter(|_| moves)?).clone();
         let (pos, value) = (pos_of(step), (step.arg >> 8) as u8);
         let moved = match step.kind {
-            StepKind::Deliver => client.deliver(&self.automaton, self.setup.quirks),
+            StepKind::Deliver => client.deliver(&self.automaton, step.connection(), self.setup.quirks),
             StepKind::Write => {
                 let (_, taken) = self.write(self.services.get(words[1]), &client, slot, pos);
                 client.observe(&self.automaton, Observation::Written(pos, taken))

@@ -79,12 +79,17 @@ pub struct Step {
     pub slot: u8,
     /// The argument, which depends on the kind. For an operation or a call, the low byte is its index and the high byte
     /// is the chosen value. Otherwise it identifies the session, the server, the ring, or the store's internal step.
+    /// A step on a connection to ZooKeeper has the index of that connection in bits 8 to 11.
     pub arg: u16,
 }
 
 /// In the argument of a step that may happen in several ways: which, from its lowest bit on.
 const WAY: u16 = 3 << FIRST_OF_WAY;
 const FIRST_OF_WAY: u32 = 14;
+
+/// In the argument of a step on a connection to ZooKeeper: the connection's index, from its lowest bit on.
+const CONNECTION: u16 = 15 << FIRST_OF_CONNECTION;
+const FIRST_OF_CONNECTION: u32 = 8;
 
 /// In the argument of a step of a client's own: a piece of work is done.
 const WORK: u16 = 1 << 15;
@@ -96,6 +101,10 @@ const OF_ANSWERS: u16 = 64;
 /// The same for the resource, with the position of the write.
 const OF_WRITES: u16 = 96;
 const OF_RECEIPTS: u16 = 128;
+/// The same for further connections to ZooKeeper, with the index of the connection.
+const OF_FURTHER_DELIVERIES: u16 = 160;
+const OF_FURTHER_REQUESTS: u16 = 176;
+const OF_FURTHER_RECONNECTS: u16 = 192;
 
 impl Step {
     /// The work at the position is done.
@@ -106,6 +115,25 @@ impl Step {
     #[inline]
     pub(super) fn new(kind: StepKind, slot: usize, arg: u16) -> Self {
         Self { kind, slot: slot as u8, arg }
+    }
+
+    /// The same on the client's connection to ZooKeeper with this index.
+    #[inline]
+    pub(super) fn on(self, connection: u8) -> Self {
+        Self { arg: self.arg | u16::from(connection) << FIRST_OF_CONNECTION, ..self }
+    }
+
+    /// Whether the step concerns one of its client's connections to ZooKeeper.
+    pub(super) fn is_on_connection(self) -> bool {
+        use StepKind::{Ask, Cut, Deliver, GiveUp, Notice, Reconnect, Serve};
+        matches!(self.kind, Deliver | Serve | Reconnect | Notice | Cut | GiveUp | Ask)
+    }
+
+    /// The index of the client's connection to ZooKeeper that the step concerns, or 0 if it concerns none.
+    #[doc(hidden)]
+    #[inline]
+    pub fn connection(self) -> u8 {
+        if self.is_on_connection() { ((self.arg & CONNECTION) >> FIRST_OF_CONNECTION) as u8 } else { 0 }
     }
 
     /// The same in another way: a list of children, or the nodes of a session that ends, come in the order of that number; or the client
@@ -220,7 +248,11 @@ impl Step {
 
     /// The step's class for weak fairness: if a class stays enabled forever, one of its steps must be taken.
     pub fn fair_class(self) -> Option<u16> {
+        let (is_further, connection) = (self.arg & CONNECTION != 0, (self.arg & CONNECTION) >> FIRST_OF_CONNECTION);
         let class = match self.kind {
+            StepKind::Deliver if is_further => OF_FURTHER_DELIVERIES | connection,
+            StepKind::Serve if is_further => OF_FURTHER_REQUESTS | connection,
+            StepKind::Reconnect | StepKind::Notice if is_further => OF_FURTHER_RECONNECTS | connection,
             StepKind::Deliver => 0,
             StepKind::Serve => 1,
             // Timers that run out again and again do not keep work from ending; see also `World::takes`.

@@ -8,7 +8,7 @@ use overtake_recipes::{EventKind, SessionState, StoreError};
 use super::client::CallStatus;
 use super::clock::TimedStep;
 use super::zookeeper_effects::LATE;
-use super::{Frame, ServerState, Step, StepKind, World};
+use super::{Frame, Step, StepKind, World};
 use crate::names::{OwnerId, PER_CLIENT, slot_of};
 use crate::program::Operation;
 use crate::zookeeper::Request;
@@ -18,7 +18,8 @@ use overtake_stores::server::AnyReply;
 /// The full description of a step. Traces store its text, which is unique among the steps enabled in a state.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Detail {
-    /// The name of the client. It is empty for a step that involves only servers.
+    /// The name of the client. It is empty for a step that involves only servers. If the step concerns one of a
+    /// client's several connections to ZooKeeper, its session follows, as in `client 1 (session 1.2)`.
     pub client: String,
     /// The action.
     pub action: Action,
@@ -122,14 +123,20 @@ impl World {
         }
         let plain = step.usual_way();
         let mut action = match plain.kind.is_of_servers() {
-            true => self.action_of_servers(self.services.get(words[1]), plain),
+            true => self.action_of_servers(words, plain),
             false if plain.kind == StepKind::Call => self.action_of_call(words, step),
             false => self.action_of_client(words, plain),
         };
-        let client = if plain.kind.is_of_servers() { "" } else { &self.setup.clients[usize::from(step.slot)].name };
+        let client = plain.client().map_or_else(String::new, |slot| {
+            let client = self.view(words).client(slot);
+            match plain.is_on_connection() {
+                true => client.name().to_owned() + &client.on(plain.connection()).session_label(),
+                false => client.name().into(),
+            }
+        });
         if let (1, Action::Reconnect { failed, .. }) = (step.way(), &mut action) {
             let slot = usize::from(step.slot);
-            let mut requests = self.clients.get(words[2 + slot]).out.clone();
+            let mut requests = self.clients.get(words[2 + slot]).connection(step.connection()).out.clone();
             requests.iter_mut().for_each(|request| self.own_names(request, slot, false));
             *failed = requests.iter().map(ToString::to_string).collect();
         }
@@ -139,7 +146,7 @@ impl World {
             self.call_at(self.clients.get(words[2 + slot]), slot, step.arg as u8).0.kind().profile.names_ways
         };
         let order = if step.kind == StepKind::Reconnect || is_named { 0 } else { step.way() };
-        Detail { client: client.into(), action, order, unpolled }
+        Detail { client, action, order, unpolled }
     }
 
     /// Returns a step's line in a trace.
@@ -150,17 +157,15 @@ impl World {
     fn action_of_client(&self, words: &[u32], step: Step) -> Action {
         let slot = usize::from(step.slot);
         let client = self.clients.get(words[2 + slot]);
+        let connection = client.connection(step.connection());
         match step.kind {
             StepKind::Deliver => {
-                let mut frame = client.incoming[0].clone();
+                let mut frame = connection.incoming[0].clone();
                 self.own_names(&mut frame, slot, false);
                 match frame {
                     Frame::Reply(_) => {
                         let asked = client.key(&self.automaton).and_then(|key| {
-                            let Operation::Request(request, _) = &key.ops[usize::from(key.first_request()?)] else {
-                                return None;
-                            };
-                            let mut request = request.clone();
+                            let mut request = key.first_request(step.connection())?.1.clone();
                             client.resolve(&self.automaton, &mut request);
                             self.own_names(&mut request, slot, false);
                             Some(subject(&request))
@@ -172,9 +177,12 @@ impl World {
                 }
             }
             StepKind::Serve => {
-                let mut request = client.out[0].clone();
+                let mut request = connection.out[0].clone();
                 self.own_names(&mut request, slot, false);
-                Action::Request { server: client.server, request: request.to_string() }
+                Action::Request {
+                    server: self.server_of(client, slot, step.connection()),
+                    request: request.to_string(),
+                }
             }
             StepKind::Local | StepKind::Interrupt => {
                 let key = self.automaton.state(client.node);
@@ -192,7 +200,7 @@ impl World {
                 }
             }
             StepKind::Reconnect => {
-                let known = step.arg != 0 || self.setup.followers > 0;
+                let known = step.arg as u8 != LEADER || self.setup.followers > 0;
                 Action::Reconnect { server: known.then_some(step.arg as u8), failed: Vec::new() }
             }
             StepKind::Ask => Action::AskAndLeave { server: step.arg as u8 },
@@ -208,12 +216,11 @@ impl World {
             },
             StepKind::Notice => Action::Notice,
             StepKind::Cut => {
-                let mut client = client.clone();
-                client.incoming.iter_mut().for_each(|frame| self.own_names(frame, slot, false));
-                client.out.iter_mut().for_each(|request| self.own_names(request, slot, false));
+                let mut connection = connection.clone();
+                self.own_names(&mut connection, slot, false);
                 Action::Disconnect {
-                    unserved: client.out.iter().map(ToString::to_string).collect(),
-                    undelivered: client.incoming.iter().map(ToString::to_string).collect(),
+                    unserved: connection.out.iter().map(ToString::to_string).collect(),
+                    undelivered: connection.incoming.iter().map(ToString::to_string).collect(),
                 }
             }
             StepKind::Crash => Action::Crash,
@@ -273,8 +280,10 @@ impl World {
         }
     }
 
-    fn action_of_servers(&self, services: &ServerState, step: Step) -> Action {
-        let name = |session: OwnerId| &self.setup.clients[slot_of(session)].name;
+    fn action_of_servers(&self, words: &[u32], step: Step) -> Action {
+        let services = self.services.get(words[1]);
+        let client = |session: OwnerId| self.view(words).client(slot_of(session));
+        let name = |session: OwnerId| client(session).name().to_owned() + &client(session).label_of(session);
         let follower = step.slot;
         match step.kind {
             StepKind::Store | StepKind::StoreFault => {
@@ -297,7 +306,8 @@ impl World {
                 let what = match &services.ensemble.followers[usize::from(follower) - 1].behind[0].commit {
                     Commit::Write { session, request, .. } => format!("{request} of {}", name(*session)),
                     Commit::End(session) => {
-                        format!("the end of session {} of {}, its nodes go", session_text(*session), name(*session))
+                        let name = client(*session).name();
+                        format!("the end of session {} of {name}, its nodes go", session_text(*session))
                     }
                     Commit::Sweep(path) => format!("the empty container {} is swept away", path.short()),
                     Commit::Sync { session, .. } => format!("all up to the sync of {}", name(*session)),
@@ -450,7 +460,7 @@ pub fn server_name(server: u8) -> String {
     }
 }
 
-fn session_text(session: OwnerId) -> String {
+pub(super) fn session_text(session: OwnerId) -> String {
     format!("{}.{}", slot_of(session) + 1, session % PER_CLIENT)
 }
 

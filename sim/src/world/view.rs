@@ -1,18 +1,20 @@
 //! Read-only views of a state, for properties and explanations.
 
+mod connections;
+
 use std::time::Duration;
 
 use overtake_recipes::Value;
 
 use super::clock::Phase;
 use super::server_state::ServerState;
-use super::{AbandonedCall, Budget, CRASHED, CallStatus, ClientState, Fault, Frame, Link, World};
-use crate::names::{OwnerId, Text};
+use super::{AbandonedCall, Budget, CRASHED, CallStatus, ClientState, Fault, World};
+use crate::names::Text;
 use crate::program::{HOLDER_MARKS, Operation, Outcome, Output, ProgramState};
 use crate::world::looks::{self, Named};
 use crate::world::resource::Resource;
+use crate::zookeeper::ZooKeeper;
 use crate::zookeeper::ensemble::Ensemble;
-use crate::zookeeper::{Request, ZooKeeper};
 use overtake_stores::server::{AnyProgress, AnyRequest, ServerSet};
 use overtake_stores::{inside, mongodb, outside};
 
@@ -80,6 +82,8 @@ pub struct ClientView<'a> {
     world: &'a World,
     pub(crate) client: &'a ClientState,
     slot: usize,
+    /// The one connection to ZooKeeper that the view is restricted to, if any.
+    connection: Option<u8>,
     words: &'a [u32],
 }
 
@@ -194,7 +198,7 @@ impl<'a> View<'a> {
         let (wanted, clients) = (slot + 1, self.world.setup.clients.len());
         assert!(wanted <= clients, "a property asks for client {wanted} of {clients}: add clients");
         let (world, client) = (self.world, self.world.clients.get(self.words[2 + slot]));
-        ClientView { world, client, slot, words: self.words }
+        ClientView { world, client, slot, connection: None, words: self.words }
     }
 
     /// Whether every client has [finished](ClientView::is_over) or crashed. Calls that no client waits for may still be
@@ -251,22 +255,6 @@ impl<'a> ClientView<'a> {
             true => Vec::new(),
             false => self.world.automaton.logged(was, is),
         }
-    }
-
-    /// The ZooKeeper server that the client is connected to, or was last connected to.
-    pub fn server(&self) -> u8 {
-        self.client.server
-    }
-
-    /// The state of the ZooKeeper connection, as the client's library sees it.
-    pub fn link(&self) -> Link {
-        self.client.link
-    }
-
-    /// The ZooKeeper session that the client's library holds, if any.
-    pub fn session(&self) -> Option<OwnerId> {
-        let session = self.world.session_of(self.client, self.slot);
-        (session != 0).then_some(session)
     }
 
     /// The client's node in the automaton, or `None` if the client has crashed.
@@ -377,15 +365,6 @@ impl<'a> ClientView<'a> {
         self.state().is_some_and(|key| key.ops.iter().any(|op| matches!(op, Operation::Effect(_))))
     }
 
-    /// The paths that the client watches, with the world's ids.
-    pub fn watched_paths(&self) -> Vec<Text> {
-        looks::details();
-        let mut paths: Vec<Text> =
-            self.client.watches(&self.world.automaton).into_iter().map(|(_, path)| path).collect();
-        paths.iter_mut().for_each(|path| self.world.own_names(path, self.slot, false));
-        paths
-    }
-
     /// The status of each pending store call, oldest first.
     #[doc(hidden)]
     pub fn statuses(&self) -> &'a [CallStatus] {
@@ -398,20 +377,6 @@ impl<'a> ClientView<'a> {
     pub fn abandoned_calls(&self) -> &'a [AbandonedCall] {
         looks::details();
         &self.client.late_calls
-    }
-
-    /// The frames in flight from ZooKeeper to the client. The client's own ids are in the relative form of
-    /// [`Client`](super::Client).
-    pub fn frames(&self) -> &'a [Frame] {
-        looks::details();
-        &self.client.incoming
-    }
-
-    /// The requests that ZooKeeper has not served yet. The client's own ids are in the relative form of
-    /// [`Client`](super::Client).
-    pub fn requests(&self) -> &'a [Request] {
-        looks::details();
-        &self.client.out
     }
 
     /// Describes the client's pending store calls, oldest first.
@@ -428,24 +393,5 @@ impl<'a> ClientView<'a> {
         looks::details();
         let open = (at < self.client.flights.len()).then(|| self.world.call_at(self.client, self.slot, at as u8));
         open.map(|(call, progress)| (call.without_options(), progress))
-    }
-
-    /// The frames in flight from ZooKeeper to the client, with the world's ids, in delivery order.
-    pub fn incoming(&self) -> Vec<Frame> {
-        looks::details();
-        let mut frames = self.client.incoming.clone();
-        frames.iter_mut().for_each(|frame| self.world.own_names(frame, self.slot, false));
-        frames.into_iter().collect()
-    }
-
-    /// Describes the requests that ZooKeeper has not served yet.
-    pub fn outgoing(&self) -> Vec<String> {
-        looks::details();
-        let requests = self.client.out.iter().map(|request| {
-            let mut request = request.clone();
-            self.world.own_names(&mut request, self.slot, false);
-            request.to_string()
-        });
-        requests.collect()
     }
 }

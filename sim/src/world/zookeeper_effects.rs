@@ -3,7 +3,8 @@
 use overtake_platform::Refusal;
 use overtake_recipes::SessionState;
 
-use super::client::{self, ClientState, Frame, Link};
+use super::client::{self, ClientState};
+use super::connection::{Connection, Frame, Link};
 use super::{ServerState, World};
 use crate::names::{Id, OwnerId, PER_CLIENT, VisitIds, slot_of, who};
 use crate::program::{Operation, ProgramError};
@@ -19,7 +20,7 @@ pub(super) struct Served {
     pub services: ServerState,
     /// The client whose step it is.
     pub client: Option<ClientState>,
-    /// What goes to clients, this one left out.
+    /// What goes to other sessions.
     pub sent: Vec<Sent>,
 }
 
@@ -34,12 +35,20 @@ impl World {
         }
     }
 
-    /// The session of the client at the slot, in the world's names; 0 for none.
-    pub(super) fn session_of(&self, client: &ClientState, slot: usize) -> OwnerId {
-        match client.session {
+    /// The session on a connection of the client at the slot, in the world's names; 0 for none.
+    pub(super) fn session_of(&self, connection: &Connection, slot: usize) -> OwnerId {
+        match connection.session_index() {
             0 => 0,
-            session => who(slot, session as usize % 16),
+            index => who(slot, index.into()),
         }
+    }
+
+    /// The server that a connection leads to. A library picks one at random, so the further connections of a client
+    /// that may use any server start at the next ones in turn.
+    pub(super) fn server_of(&self, client: &ClientState, slot: usize, at: u8) -> u8 {
+        let (connection, setup) = (client.connection(at), &self.setup.clients[slot]);
+        let is_new = at > 0 && connection.latest == 0 && setup.roams;
+        if is_new { (setup.server + at) % (self.setup.followers as u8 + 1) } else { connection.server }
     }
 
     /// The frames that something sent puts on a client's wire; none where the connection is closed.
@@ -73,108 +82,118 @@ impl World {
         }
     }
 
-    /// The session under which the oldest request of the client goes, in the world's names.
-    pub(super) fn requesting(&self, client: &ClientState, slot: usize) -> OwnerId {
-        match client.out.first() {
+    /// The session under which the oldest request of a connection goes, in the world's names.
+    pub(super) fn requesting(&self, client: &ClientState, slot: usize, at: u8) -> OwnerId {
+        match client.connection(at).out.first() {
             Some(Request::OpenSession) => who(slot, usize::from(client.sessions + 1).min(PER_CLIENT as usize - 1)),
-            _ => self.session_of(client, slot),
+            _ => self.session_of(client.connection(at), slot),
         }
     }
 
-    /// The writes that the server may still take after the connection of the client at the slot is gone, if it does so at all. (The end of a
-    /// session comes by itself, and nothing behind it is taken.)
-    pub(super) fn adrift(&self, client: &ClientState, slot: usize) -> Vec<Request> {
-        if !self.setup.takes_adrift() {
+    /// The writes that the server may still take after a connection of the client at the slot is gone, if it does so at
+    /// all. (The end of a session comes by itself, and nothing behind it is taken.)
+    pub(super) fn adrift(&self, client: &ClientState, slot: usize, at: u8) -> Vec<Request> {
+        // Another session of a living client can see whether they have arrived.
+        let is_seen = !client.further.is_empty() && self.setup.budget.disconnects > 0 && !self.setup.calls_are_steps;
+        if !self.setup.takes_adrift() && !is_seen {
             return Vec::new();
         }
-        let mut requests: Vec<_> = client.out.iter().take_while(|r| **r != Request::CloseSession).cloned().collect();
+        let out = client.connection(at).out.iter();
+        let mut requests: Vec<_> = out.take_while(|r| **r != Request::CloseSession).cloned().collect();
         requests.retain(|r| r.is_write() && !matches!(r, Request::Sync | Request::OpenSession));
         requests.iter_mut().for_each(|request| self.own_names(request, slot, false));
         requests
     }
 
-    /// The server takes the oldest request of the client. The answer is on the wire afterwards, or with the program at
-    /// once where calls are steps, or still to come where the leader has to be asked.
-    pub(super) fn serve(&self, before: &ServerState, client: &ClientState, slot: usize) -> Served {
+    /// The server takes the oldest request of a connection. The answer is on the wire afterwards, or with the program
+    /// at once where calls are steps, or still to come where the leader has to be asked.
+    pub(super) fn serve(&self, before: &ServerState, client: &ClientState, slot: usize, at: u8) -> Served {
+        let (server, session) = (self.server_of(client, slot, at), self.requesting(client, slot, at));
         let (mut services, mut client) = (before.clone(), client.clone());
         let mut sent = Vec::new();
-        let mut request = client.out.remove(0);
+        let mut request = client.connection_mut(at).out.remove(0);
         self.own_names(&mut request, slot, false);
-        let session = if request == Request::OpenSession {
+        if request == Request::OpenSession {
             if u16::from(client.sessions) + 1 == PER_CLIENT {
                 let program = self.automaton.program_name(self.setup.clients[slot].program).into();
                 self.automaton.fail(ProgramError::TooManySessions { program });
-                client.closed_by_server();
+                client.connection_mut(at).closed_by_server();
                 return Served { services, client: Some(client), sent };
             }
             client.sessions += 1;
-            who(slot, client.sessions as usize)
-        } else {
-            self.session_of(&client, slot)
-        };
-        let taken = services.ensemble.serve(client.server, session, &request, &mut sent, self.setup.quirks);
-        let mut reply = match taken {
+            (client.connection_mut(at).server, client.connection_mut(at).latest) = (server, client.sessions);
+        }
+        let connection = client.connection_mut(at);
+        let mut reply = match services.ensemble.serve(server, session, &request, &mut sent, self.setup.quirks) {
             Taken::Answered(reply) => reply,
             Taken::Forwarded => return Served { services, client: Some(client), sent },
             Taken::Refused => {
-                client.closed_by_server();
+                connection.closed_by_server();
                 return Served { services, client: Some(client), sent };
             }
         };
-        if client.server == LEADER {
+        if server == LEADER {
             services.note_decision(before, session, &request, &reply);
         }
         if !self.setup.calls_are_steps {
             // The event of a write of one's own comes before its reply.
             let own = |s: &Sent| matches!(s, Sent::Event(e) if e.session == session);
             for event in sent.iter().filter(|s| own(s)) {
-                client.incoming.extend(self.frames(event));
+                connection.incoming.extend(self.frames(event));
             }
             sent.retain(|s| !own(s));
-            client.incoming.extend(self.frames(&Sent::Reply(session, reply)));
+            connection.incoming.extend(self.frames(&Sent::Reply(session, reply)));
             return Served { services, client: Some(client), sent };
         }
         self.hide_zxids(&mut reply);
         self.own_names(&mut reply, slot, true);
-        client.receive_reply(&self.automaton, reply);
+        client.receive_reply(&self.automaton, at, reply);
         Served { services, client: Some(client), sent }
     }
 
-    /// The library reaches the server again, or learns that its session is over.
-    pub(super) fn reconnect(&self, services: &ServerState, client: &ClientState, slot: usize, server: u8) -> Served {
+    /// A connection reaches the server again, or the library learns that its session is over.
+    pub(super) fn reconnect(
+        &self,
+        services: &ServerState,
+        client: &ClientState,
+        slot: usize,
+        at: u8,
+        server: u8,
+    ) -> Served {
         let (mut services, mut client) = (services.clone(), client.clone());
-        let session = self.session_of(&client, slot);
         let mut watches = Vec::new();
         if self.setup.clients[slot].resends_watches {
-            watches = client.watches(&self.automaton);
+            watches = client.watches(&self.automaton, at);
             for (_, path) in &mut watches {
                 self.own_names(path, slot, false);
             }
         }
-        let mut sent = Vec::new();
-        match services.ensemble.reconnect(server, session, &watches, client.last_zxid, &mut sent) {
+        let (connection, mut sent) = (client.connection_mut(at), Vec::new());
+        let session = self.session_of(connection, slot);
+        match services.ensemble.reconnect(server, session, &watches, connection.last_zxid, &mut sent) {
             Ok(()) => {
-                client.link = Link::Up;
-                client.server = server;
-                client.incoming.push(Frame::Session(SessionState::Connected));
+                connection.link = Link::Up;
+                connection.server = server;
+                connection.incoming.push(Frame::Session(SessionState::Connected));
                 for event in sent.drain(..) {
-                    client.incoming.extend(self.frames(&event));
+                    connection.incoming.extend(self.frames(&event));
                 }
             }
-            Err(_) => client.loses_session(),
+            Err(_) => connection.loses_session(),
         }
         Served { services, client: Some(client), sent }
     }
 
-    /// The servers that take the client of the slot back now. One of them tells it, if its session is over.
-    pub(super) fn reachable(&self, services: &ServerState, client: &ClientState, slot: usize) -> Vec<u8> {
+    /// The servers that take a connection of the client at the slot back now. One of them tells it, if its session is
+    /// over.
+    pub(super) fn reachable(&self, services: &ServerState, connection: &Connection, slot: usize) -> Vec<u8> {
         let setup = &self.setup.clients[slot];
         let ensemble = &services.ensemble;
-        let session = self.session_of(client, slot);
+        let session = self.session_of(connection, slot);
         let all = 0..ensemble.servers() as u8;
         let mut can = all.filter(|&s| setup.roams || s == setup.server).filter(|&s| {
             let mut ensemble = ensemble.clone();
-            let answer = ensemble.reconnect(s, session, &[], client.last_zxid, &mut Vec::new());
+            let answer = ensemble.reconnect(s, session, &[], connection.last_zxid, &mut Vec::new());
             answer != Err(Refused::ClientAhead)
         });
         if ensemble.leader.is_alive(session) { can.collect() } else { can.next().into_iter().collect() }

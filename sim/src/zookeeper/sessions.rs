@@ -125,7 +125,11 @@ impl ZooKeeper {
 
     /// Drops any connection of the client at this slot, as [`disconnect`](Self::disconnect) does.
     pub fn disconnect_slot(&mut self, slot: usize) {
-        let here = |s: &Session| s.connected && slot_of(s.id) == slot;
+        self.disconnect_all(|session| slot_of(session) == slot);
+    }
+
+    pub(super) fn disconnect_all(&mut self, is_meant: impl Fn(OwnerId) -> bool) {
+        let here = |s: &Session| s.connected && is_meant(s.id);
         while let Some(session) = self.sessions.iter().find(|s| here(s)).map(|s| s.id) {
             self.disconnect(session);
         }

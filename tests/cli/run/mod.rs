@@ -12,6 +12,7 @@ mod new_server;
 mod passes;
 mod real;
 mod real_order;
+mod sessions;
 mod static_id;
 mod stores;
 #[expect(dead_code, reason = "it is a program of its own, and a module only so that it is linted")]

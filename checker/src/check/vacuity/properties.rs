@@ -3,11 +3,12 @@
 use std::cell::LazyCell;
 
 use overtake_platform::panics;
+use overtake_sim::program::HOLDER_MARKS;
 use overtake_sim::world::looks::Named;
-use overtake_sim::world::{Imagined, View, World};
+use overtake_sim::world::{ClientSetup, Imagined, View, World};
 
-use super::ever_sets;
 use super::kinds::{Untested, Vacuity};
+use super::{client_states, ever_sets};
 use crate::property::final_data::Judges;
 use crate::property::{Guard, Kind, Property};
 use crate::search::Seen;
@@ -49,13 +50,19 @@ fn never_evaluated(property: &Property, world: &World, space: &WorldSpace<'_>) -
 fn guard_never_met(property: &Property, world: &World, any_marked: bool) -> Option<Untested> {
     let &Guard { marks, at_least: needs } = property.guard.as_ref()?;
     let clients = &world.setup().clients;
-    if clients.len() < needs {
+    // A client's ZooKeeper sessions contend for a lock as clients do.
+    let contenders = |client: &ClientSetup| {
+        let states =
+            client_states(world).filter(|state| state.program == client.program && marks == &HOLDER_MARKS[..1]);
+        states.map(|state| state.connections()).max().unwrap_or(1)
+    };
+    if clients.len() < needs && clients.iter().map(contenders).sum::<usize>() < needs {
         return Some(Untested::TooFewClients { needs, has: clients.len() });
     }
     if !any_marked && !marks.iter().all(|mark| property.even_without.contains(mark)) {
         return Some(Untested::NeverMarked(marks));
     }
-    let has = clients.iter().filter(|client| ever_sets(world, client.program, marks)).count();
+    let has = clients.iter().filter(|client| ever_sets(world, client.program, marks)).map(contenders).sum();
     (needs > 1 && has < needs && property.even_without.is_empty()).then_some(Untested::TooFewMarked {
         needs,
         has,

@@ -88,7 +88,7 @@ pub(super) fn client_lane(views: &[View<'_>], moments: &[Moment<'_>], slot: usiz
             StepKind::Duplicate => "✕ call sent twice",
             _ => continue,
         };
-        lane.notes.push(Note { at: moment.number, text: text.into(), tone: Tone::Bad });
+        lane.notes.push(Note { at: moment.number, text: format!("{text}{}", moment.session_label()), tone: Tone::Bad });
     }
     for moment in moments {
         let (was, is) = (moment.before.client(slot), moment.after.client(slot));
@@ -179,13 +179,19 @@ pub(super) fn zookeeper_lane(views: &[View<'_>], moments: &[Moment<'_>]) -> Lane
         }
     }
     for moment in moments {
-        let name = moment.name();
+        let (name, session) = (moment.name(), moment.ended_session());
         let owner_changes = |at| lane.bars.iter().any(|bar| bar.from == at || bar.to == at);
         let (text, tone) = match moment.kind() {
-            StepKind::Lapse if moment.before.world().has_clock() => (format!("{name}'s session times out"), Tone::Bad),
-            StepKind::Expire | StepKind::Lapse => (format!("✕ expires {name}'s session"), Tone::Bad),
+            StepKind::Lapse if moment.before.world().has_clock() => {
+                (format!("{name}'s {session} times out"), Tone::Bad)
+            }
+            StepKind::Expire | StepKind::Lapse => (format!("✕ expires {name}'s {session}"), Tone::Bad),
             // A change of the lock's owner already shows this.
-            StepKind::Apply if !owner_changes(moment.number) => (format!("deletes {name}'s nodes"), Tone::Quiet),
+            StepKind::Apply if owner_changes(moment.number) => continue,
+            StepKind::Apply if moment.connection().has_several_sessions() => {
+                (format!("deletes the nodes of {name}'s {session}"), Tone::Quiet)
+            }
+            StepKind::Apply => (format!("deletes {name}'s nodes"), Tone::Quiet),
             StepKind::Elect if moment.before.ensemble().servers() == 1 => ("✕ restarts".into(), Tone::Bad),
             StepKind::Elect => ("✕ elects a new leader".into(), Tone::Bad),
             StepKind::Resync => ("✕ a follower falls out".into(), Tone::Bad),

@@ -140,7 +140,7 @@ impl Timeline {
         if self.cycle.is_some() || (0..self.lanes.len()).any(|lane| !self.labels(self.last, lane).is_empty()) {
             return;
         }
-        let name = last.name() + " ";
+        let name = named(last.before.client(slot).name()) + " ";
         let mut told =
             std::iter::once(step(last)).chain(changes(last)).filter_map(|told| Some(told.strip_prefix(&name)?.into()));
         let note = |text: String| Note {
@@ -239,32 +239,38 @@ impl Timeline {
         let store = (self.clients..self.lanes.len()).find(|lane| *lane != zookeeper).unwrap_or_default();
         let Some(first) = moments.first() else { return };
         let clients = first.before.clients().count();
-        // For each client, its requests in flight and the steps at which they were sent.
-        let mut sent: Vec<Vec<(String, usize)>> = vec![Vec::new(); clients];
+        // For each client, its requests in flight, with their connections and the steps at which they were sent.
+        let mut sent: Vec<Vec<(u8, String, usize)>> = vec![Vec::new(); clients];
         for (slot, sent) in sent.iter_mut().enumerate() {
             let client = first.before.client(slot);
-            sent.extend(client.outgoing().into_iter().chain(client.calls()).map(|what| (what, 0)));
+            for on in client.connections() {
+                sent.extend(client.on(on).outgoing().into_iter().map(|what| (on, what, 0)));
+            }
+            sent.extend(client.calls().into_iter().map(|what| (0, what, 0)));
         }
         for moment in moments {
             let at = moment.number;
             if let Some(slot) = moment.slot() {
                 let (tone, name) = (Tone::Client(slot), moment.name());
+                let (connection, label) = (moment.taken.step.connection(), moment.session_label());
                 let mut take = |what: &str| {
-                    let place = sent[slot].iter().position(|(text, _)| what.starts_with(text.as_str()))?;
-                    Some(sent[slot].remove(place).1)
+                    let is_it = |(on, text, _): &(u8, String, usize)| *on == connection && what.starts_with(text);
+                    let place = sent[slot].iter().position(is_it)?;
+                    Some(sent[slot].remove(place).2)
                 };
                 match &moment.taken.detail.action {
                     Action::Request { request, .. } => {
                         let from = take(request);
                         if let Some(effect) = lock_check(moment, slot, request) {
-                            let (end, what) = ((at, slot), first_word(request));
-                            self.arrows.push(Arrow { from: end, to: end, what, effect: (slot, effect), tone });
+                            let (end, what) = ((at, slot), first_word(request) + label);
+                            self.arrows.push(Arrow { from: end, to: end, what, effect: (slot, effect + label), tone });
                         } else if let Some(lane) =
                             self.data_lane(at, request).or_else(|| self.lost_parent(moment, slot, request))
                         {
                             let answer = answer(&moment.new_frames(slot)).map_or(String::new(), ToString::to_string);
-                            let (from, to, what) = ((from.unwrap_or(at), slot), (at, lane), first_word(request));
-                            let effect = answered(request, &answer).map(|effect| (slot, effect));
+                            let (from, to, what) =
+                                ((from.unwrap_or(at), slot), (at, lane), first_word(request) + label);
+                            let effect = answered(request, &answer).map(|effect| (slot, effect + label));
                             self.arrows.extend(effect.map(|effect| Arrow { from, to, what, effect, tone }));
                         } else if let Some(from) = from
                             && from > 0
@@ -303,18 +309,19 @@ impl Timeline {
                         let effect = (store, format!("{does} {what}"));
                         self.arrows.push(Arrow { from: (from, slot), to: (at, store), what, effect, tone });
                     }
-                    Action::Disconnect { .. } | Action::Crash => sent[slot].clear(),
+                    Action::Disconnect { .. } => sent[slot].retain(|(on, ..)| *on != connection),
+                    Action::Crash => sent[slot].clear(),
                     // A client that does not start yet has sent nothing.
                     Action::Store(_) if moment.after.client(slot).calls().is_empty() => {
                         let outgoing = moment.after.client(slot).outgoing();
-                        sent[slot].retain(|(what, _)| outgoing.contains(what));
+                        sent[slot].retain(|(_, what, _)| outgoing.contains(what));
                     }
                     _ => {}
                 }
             }
             for (slot, sent) in sent.iter_mut().enumerate() {
-                let new = moment.new_requests(slot).into_iter().chain(moment.new_calls(slot));
-                sent.extend(new.map(|what| (what, at)));
+                let calls = moment.new_calls(slot).into_iter().map(|call| (0, call));
+                sent.extend(moment.new_requests(slot).into_iter().chain(calls).map(|(on, what)| (on, what, at)));
             }
         }
     }

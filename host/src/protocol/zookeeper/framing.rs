@@ -60,6 +60,11 @@ impl Session {
         Self::new(i64::from_be_bytes(reader.take()), reader.buffer())
     }
 
+    /// The session's id.
+    pub fn id(&self) -> i64 {
+        self.0
+    }
+
     /// A handshake for this session, which asks for the longest timeout.
     pub fn handshake(&self) -> Vec<u8> {
         // The protocol version and the last zxid.

@@ -8,5 +8,6 @@ pub mod framing;
 pub mod in_check;
 pub mod port;
 mod reply;
+mod sessions;
 mod watches;
 mod wire;

@@ -1,4 +1,4 @@
-//! The watches of one client in a search, across the connections of its library.
+//! The watches of one session in a search, across the connections of its library.
 
 use futures_util::FutureExt;
 use overtake_recipes::{EventKind, Watch, WatchedEvent};

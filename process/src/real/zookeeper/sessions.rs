@@ -1,7 +1,7 @@
 //! The real ZooKeeper sessions, which the gate ends behind their clients' backs.
 
 use overtake_host::framing::zookeeper::Session;
-use overtake_sim::names::OwnerId;
+use overtake_sim::names::{OwnerId, PER_CLIENT, who};
 
 use super::{ADDRESS, attach, close};
 use crate::real::Result;
@@ -11,10 +11,18 @@ use crate::real::server::Servers;
 
 struct Known {
     real: Session,
-    /// `None` for that of a setup, and until the step in which it was granted is over.
+    /// Its index among the sessions of its client. That of a setup has none.
+    index: Option<u16>,
+    /// `None` for that of a setup, and until the turn in which it was granted is over.
     simulated: Option<OwnerId>,
     /// Holds the session between its expiry and the removal of its nodes.
     seized: Option<Link>,
+}
+
+/// If the simulated reply to a request on this link grants a session: its index among those of its client.
+pub fn granted_index(link: &Link, request: &Request, simulated: &[u8]) -> Option<u16> {
+    let is_handshake = request.is_first && link.address == ADDRESS;
+    is_handshake.then(|| Session::granted(simulated))?.map(|session| session.id() as OwnerId % PER_CLIENT)
 }
 
 #[derive(Default)]
@@ -22,19 +30,21 @@ pub struct Sessions(Vec<Known>);
 
 impl Sessions {
     /// Notes the session that a reply on this link grants, if any.
-    pub fn note(&mut self, link: &Link, request: &Request, reply: &[u8]) {
+    pub fn note(&mut self, link: &Link, index: Option<u16>, request: &Request, reply: &[u8]) {
         if request.is_first
             && link.address == ADDRESS
             && let Some(real) = Session::granted(reply)
             && !self.0.iter().any(|known| known.real == real)
         {
-            self.0.push(Known { real, simulated: None, seized: None });
+            self.0.push(Known { real, index, simulated: None, seized: None });
         }
     }
 
-    /// Gives the sessions that were just granted their name in the trace.
-    pub fn name_new(&mut self, simulated: Option<OwnerId>) {
-        self.0.iter_mut().for_each(|known| known.simulated = known.simulated.or(simulated));
+    /// Gives the sessions that were just granted to the client at this slot their names in the trace.
+    pub fn name_new(&mut self, slot: usize) {
+        for known in self.0.iter_mut().filter(|known| known.simulated.is_none()) {
+            known.simulated = known.index.map(|index| who(slot, index.into()));
+        }
     }
 
     /// Takes a session from its client, and leaves its nodes.

@@ -70,6 +70,11 @@ impl Scene<'_> {
         }
         let mut advance = Advance { to: self.snapshot(), polls: SmallVec::from_elem((None, 0), self.clients.len()) };
         (advance.to.clock.long_waits, advance.to.clock.has_late_start) = (long_waits, has_late_start);
+        if self.clock.is_opening {
+            // No step has noted the sessions that clients have used at their start.
+            let clocks = self.clients.iter().zip(&mut advance.to.clock.clients);
+            clocks.for_each(|(client, clock)| world.note_sessions(client, clock));
+        }
         self.fast_forward(&mut advance, waits, may_pause)?;
         let clock = &mut advance.to.clock;
         (clock.is_opening, clock.is_quiet) = (false, true);

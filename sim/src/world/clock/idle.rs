@@ -48,11 +48,14 @@ impl World {
         FxBuildHasher.hash_one((client.key(&self.automaton).map(|key| (&key.marks, &key.outcome, key.idle)), work))
     }
 
-    /// Copies the last renewal of the client's session, which only the client's own history knows, to the clock.
-    pub(in crate::world) fn note_session(&self, client: &ClientState, clock: &mut ClientClock) {
-        let Some(renewal) = self.automaton.local_time(client.node).and_then(|time| time.renewal) else { return };
-        if client.session != 0 && !client.key(&self.automaton).is_some_and(|key| key.ended) {
-            let (index, expiry) = ((client.session % 16) as u8, clock.origin + renewal.expiry);
+    /// Copies the last renewals of the client's sessions, which only the client's own history knows, to the clock.
+    pub(in crate::world) fn note_sessions(&self, client: &ClientState, clock: &mut ClientClock) {
+        if client.key(&self.automaton).is_none_or(|key| key.ended) {
+            return;
+        }
+        for (at, connection) in client.connections().filter(|(_, connection)| connection.session != 0) {
+            let Some(renewal) = self.automaton.renewal(client.node, at) else { continue };
+            let (index, expiry) = (connection.session_index(), clock.origin + renewal.expiry);
             if clock.sessions.iter().all(|session| session.0 != index) {
                 clock.sessions.push((index, expiry));
             }
@@ -77,7 +80,7 @@ impl World {
                 if self.visible_print(client) != visible || state.services.data_print() != data {
                     return Instant::Busy;
                 }
-                self.note_session(client, &mut state.clock.clients[slot]);
+                self.note_sessions(client, &mut state.clock.clients[slot]);
             }
             if !has_moved {
                 return Instant::Idle(rounds);
@@ -98,7 +101,8 @@ impl World {
         let (client, automaton) = (scene.clients[slot], &self.automaton);
         let Some(key) = scene.key(slot).filter(|key| !key.ended && !scene.is_frozen(slot)) else { return Some(false) };
         let is_choice = |op: &Operation| matches!(op, Operation::Choice(_) | Operation::Effect(_));
-        if key.ops.iter().any(is_choice) || client.link == Link::Down || self.error().is_some() {
+        let is_down = client.connections().any(|(_, connection)| connection.link == Link::Down);
+        if key.ops.iter().any(is_choice) || is_down || self.error().is_some() {
             return None;
         }
         // A recorded call changes the history, which properties see.
@@ -112,19 +116,21 @@ impl World {
         });
         let called =
             || (0..client.flights.len() as u8).find_map(|at| Some((at, self.call(scene.services, client, slot, at)?)));
-        let (services, client) = if !client.incoming.is_empty() {
+        let arriving = client.connections().find(|(_, connection)| !connection.incoming.is_empty());
+        let mut sending = client.connections().filter(|(_, connection)| !connection.out.is_empty());
+        let (services, client) = if let Some((at, _)) = arriving {
             let mut client = observer(None);
-            client.deliver(automaton, self.setup.quirks);
+            client.deliver(automaton, at, self.setup.quirks);
             (None, client)
         } else if let Some((at, result)) = answered {
             let mut client = observer(None);
             client.receive_answer(automaton, at, result);
             (None, client)
-        } else if self.setup.calls_are_steps && !(client.out.is_empty() && client.flights.is_empty()) {
+        } else if self.setup.calls_are_steps && (sending.clone().next().is_some() || !client.flights.is_empty()) {
             return None;
-        } else if let Some(request) = client.out.first().filter(|_| client.link == Link::Up) {
-            round.poll.get_or_insert_with(|| Poll::Request(request.clone()));
-            let served = (self.setup.followers == 0).then(|| self.serve(scene.services, client, slot))?;
+        } else if let Some((at, connection)) = sending.find(|(_, connection)| connection.link == Link::Up) {
+            round.poll.get_or_insert_with(|| Poll::Request(connection.out[0].clone()));
+            let served = (self.setup.followers == 0).then(|| self.serve(scene.services, client, slot, at))?;
             (Some(served.services), served.client.filter(|_| served.sent.is_empty())?)
         } else if let Some((at, called)) = called() {
             round.poll.get_or_insert_with(|| Poll::Call(self.call_at(client, slot, at).0));
@@ -137,6 +143,7 @@ impl World {
         } else {
             return Some(false);
         };
+        drop(sending);
         drop(scene);
         state.clients[slot] = client;
         if let Some(services) = services {

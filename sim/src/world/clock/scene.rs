@@ -165,7 +165,10 @@ impl<'a> Scene<'a> {
         let ends = |scene: &Scene<'_>| {
             [scene.clock.clients[slot].sessions.iter().map(|session| session.1).min(), scene.lease_end(slot)]
         };
-        let renewed = ends(self).into_iter().zip(ends(after)).filter(|(old, new)| old < new);
+        // Of several sessions, another than the one that ends first may be renewed.
+        let sessions = self.clock.clients[slot].sessions.iter().filter(|_| !self.clients[slot].further.is_empty());
+        let sessions = sessions.map(|(index, old)| (Some(*old), after.session_expiry(slot, *index)));
+        let renewed = ends(self).into_iter().zip(ends(after)).chain(sessions).filter(|(old, new)| old < new);
         let slack = renewed.filter_map(|(old, _)| old).min()?.saturating_sub(self.clock.now);
         self.clock.clients[slot].least_slack.is_none_or(|least| slack < least).then_some(slack)
     }

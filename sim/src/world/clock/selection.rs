@@ -1,5 +1,9 @@
 //! Which lengths of time a search covers, and what it has left out. All times are milliseconds.
 
+use std::collections::BTreeSet;
+
+use crate::program::NodeId;
+
 /// The bounds that a scenario states.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
@@ -54,7 +58,8 @@ pub struct Selection {
     pub reorderings: u8,
     /// Whether those are offered everywhere, and not only where they were seen to matter.
     pub reorders_everywhere: bool,
-    /// How many requests may overtake an earlier one that their client has sent to another server, if that is bounded.
+    /// How many requests may overtake an earlier one that their client has sent to another server or in another
+    /// session, if that is bounded.
     pub overtakes: Option<u8>,
     /// Instants, in ascending order, at which a late client may start although they are not busy.
     pub start_offsets: Vec<u64>,
@@ -134,6 +139,10 @@ pub struct Cuts {
     pub long_waits: bool,
     /// A request could not overtake another, because that budget was spent.
     pub overtakes: bool,
+    /// That was a call to a store.
+    pub overtakes_by_calls: bool,
+    /// The client states in which that was a step of a ZooKeeper session, each with the index of the connection.
+    pub overtakes_by_sessions: BTreeSet<(NodeId, u8)>,
     /// A free wait was ended by the bound on idle instants.
     pub wait_idle: bool,
     /// The shortest `work()` that was ended so.

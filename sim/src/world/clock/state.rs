@@ -58,6 +58,18 @@ pub(in crate::world) struct ClientClock {
     /// The future instants that it has written into a store, as in a lock whose value is its deadline.
     pub timestamps: SmallVec<[u64; 1]>,
     pub abandoned: Abandoned,
+    pub ahead: Ahead,
+}
+
+/// The connection to ZooKeeper that has overtaken the client's others, and may keep doing so.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(in crate::world) struct Ahead(pub Option<u8>);
+
+/// Hashes break ties between counterexamples, so the usual value hashes nothing.
+impl Hash for Ahead {
+    fn hash<H: Hasher>(&self, state: &mut H) {
+        self.0.iter().for_each(|connection| connection.hash(state));
+    }
 }
 
 /// For each of a client's late calls, since when nobody has waited for it.

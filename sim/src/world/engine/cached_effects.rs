@@ -5,7 +5,8 @@ use smallvec::SmallVec;
 
 use super::super::Fault::{Crash, Disconnect, Election, Expiry, Interrupt, Resync};
 use super::super::ServerState;
-use super::super::client::{ClientState, Frame, Link};
+use super::super::client::ClientState;
+use super::super::connection::{Frame, Link};
 use super::super::intern::{Interner, Shared};
 use super::super::symmetry_and_renumbering::{Masks, highest_is_dense, is_dense};
 use super::super::zookeeper_effects::Served;
@@ -60,10 +61,10 @@ impl Involves {
 }
 
 /// In place of a frame: the server closes the connection.
-const CLOSED: u32 = u32::MAX;
+pub(super) const CLOSED: u32 = u32::MAX;
 
-/// Slot, index of the session (0: whatever it is), and frame of each thing sent.
-type Events = SmallVec<[(u8, u8, u32); 4]>;
+/// For each thing sent: the slot, the index of the session, whether it belongs to a reply, and the frame.
+type Events = SmallVec<[(u8, u8, bool, u32); 4]>;
 
 /// Changes of a client that depend on nothing else.
 #[derive(Clone, Copy)]
@@ -87,7 +88,7 @@ impl Engine<'_> {
         }
         self.stats.computed += 1;
         let mut client = self.world.clients.get(cid).clone();
-        let moved = client.deliver(&self.world.automaton, self.world.setup.quirks);
+        let moved = client.deliver(&self.world.automaton, 0, self.world.setup.quirks);
         let to = self.world.clients.intern(client);
         let info = self.client(cid);
         (info.deliver, info.deliver_silent) = (to, moved.silent);
@@ -102,6 +103,7 @@ impl Engine<'_> {
         let before = self.hot_client(cid);
         if !before.incoming
             || before.calls
+            || before.has_further
             || [Disconnect, Crash, Election, Resync].iter().any(|fault| fault.left_in(budget) > 0)
         {
             return false;
@@ -125,6 +127,7 @@ impl Engine<'_> {
         // A client that is over is spared by expiry. Whether it is over and how it is connected is what properties look at, and one
         // whose connection changes treats what it has sent differently.
         (Expiry.left_in(budget) == 0 || !after.over)
+            && !after.has_further
             && (before.over, before.session, before.link) == (after.over, after.session, after.link)
     }
 
@@ -167,8 +170,9 @@ impl Engine<'_> {
         to
     }
 
-    pub(super) fn simple(&mut self, kind: Simple, cid: u32, slot: usize) -> u32 {
-        let place = if matches!(kind, Simple::Restart | Simple::Crash) { slot as u64 } else { 0 };
+    /// Changes the client at the slot, or its connection with the index `at`.
+    pub(super) fn simple(&mut self, kind: Simple, cid: u32, (slot, at): (usize, u8)) -> u32 {
+        let place = if matches!(kind, Simple::Restart | Simple::Crash) { slot as u64 } else { at.into() };
         let key = u64::from(cid) << 16 | (kind as u64) << 8 | place;
         if let Some(to) = self.simple.get(key) {
             return to;
@@ -177,8 +181,8 @@ impl Engine<'_> {
         let world = self.world;
         let mut client = world.clients.get(cid).clone();
         match kind {
-            Simple::Cut => client.cut(),
-            Simple::Closed => client.closed_by_server(),
+            Simple::Cut => client.connection_mut(at).cut(),
+            Simple::Closed => client.connection_mut(at).closed_by_server(),
             Simple::Crash => client.dies(&world.automaton, world.setup.clients[slot].server),
             Simple::Restart => {
                 let program = world.setup.clients[slot].program;
@@ -191,10 +195,10 @@ impl Engine<'_> {
                 };
             }
             Simple::Notice => {
-                client.incoming.clear();
-                client.receive_session(&world.automaton, SessionState::Expired);
+                client.connection_mut(at).incoming.clear();
+                client.receive_session(&world.automaton, at, SessionState::Expired);
             }
-            Simple::GiveUp => client.loses_session(),
+            Simple::GiveUp => client.connection_mut(at).loses_session(),
             Simple::ForgetNames => client.names(&mut |name| {
                 if let Id::Sequence(v) = name {
                     *v = GONE;
@@ -206,14 +210,17 @@ impl Engine<'_> {
         to
     }
 
-    /// The server forgets what the connection watched.
-    pub(super) fn disconnect(&mut self, next: &mut Words, slot: usize, cid: u32) {
-        let session = self.hot_client(cid).session;
+    /// The server forgets what a connection of the client watched.
+    pub(super) fn disconnect(&mut self, next: &mut Words, cid: u32, (slot, at): (usize, u8)) {
+        let client = self.world.clients.get(cid);
+        let session = self.world.session_of(client.connection(at), slot);
         if self.world.setup.followers > 0 {
-            self.change(next, |services| services.ensemble.disconnect_slot(slot));
+            self.change(next, |services| match client.further.is_empty() {
+                true => services.ensemble.disconnect_slot(slot),
+                false => services.ensemble.disconnect(who(slot, client.connection(at).latest.into())),
+            });
         } else if session != 0 {
-            let session = who(slot, session as usize);
-            let adrift = self.world.adrift(self.world.clients.get(cid), slot);
+            let adrift = self.world.adrift(client, slot, at);
             self.change(next, |services| {
                 services.ensemble.leader.disconnect(session);
                 services.ensemble.adrift.extend(adrift.into_iter().map(|request| (session, request)));
@@ -268,47 +275,50 @@ impl Engine<'_> {
     }
 
     #[inline]
-    pub(super) fn served(&mut self, zid: u32, cid: u32, slot: usize, way: u8) -> Outcome {
-        if way > 0 {
-            return self.served_in_another_way(zid, cid, slot, way);
+    pub(super) fn served(&mut self, zid: u32, cid: u32, step: Step) -> Outcome {
+        if step.arg > 0 {
+            return self.served_in_another_way(zid, cid, step);
         }
-        let world = self.world;
+        let (world, slot) = (self.world, usize::from(step.slot));
         self.memoised(Involves::Serve, zid, client_key(cid, slot), |engine| {
-            let served = world.serve(world.services.get(zid), world.clients.get(cid), slot);
+            let served = world.serve(world.services.get(zid), world.clients.get(cid), slot, 0);
             engine.keep(zid, served)
         })
     }
 
+    /// In an unusual order, or on a further connection.
     #[inline(never)]
-    fn served_in_another_way(&mut self, zid: u32, cid: u32, slot: usize, way: u8) -> Outcome {
+    fn served_in_another_way(&mut self, zid: u32, cid: u32, step: Step) -> Outcome {
+        let (at, way) = (step.connection(), step.way());
         let mut services = self.world.services.get(zid).clone();
         services.ensemble.set_order_of_ends(way);
-        let mut served = self.world.serve(&services, self.world.clients.get(cid), slot);
+        let mut served = self.world.serve(&services, self.world.clients.get(cid), step.slot.into(), at);
         served.services.ensemble.set_order_of_ends(0);
-        let last = served.client.as_mut().and_then(|client| client.incoming.last_mut());
+        let last = served.client.as_mut().and_then(|client| client.connection_mut(at).incoming.last_mut());
         if let Some(Frame::Reply(Reply { result: Ok(response), .. })) = last {
             response.reorder_children(way);
         }
         self.keep(zid, served)
     }
 
-    pub(super) fn reconnected(&mut self, zid: u32, cid: u32, slot: usize, server: u8, fails_first: bool) -> Outcome {
-        if server > 0 || fails_first {
-            let mut client = self.world.clients.get(cid).clone();
-            if fails_first {
-                client.receive_session(&self.world.automaton, SessionState::Disconnected);
+    pub(super) fn reconnected(&mut self, zid: u32, cid: u32, step: Step) -> Outcome {
+        let (world, slot) = (self.world, usize::from(step.slot));
+        if step.arg > 0 {
+            let (at, server) = (step.connection(), step.arg as u8);
+            let mut client = world.clients.get(cid).clone();
+            if step.way() > 0 {
+                client.receive_session(&world.automaton, at, SessionState::Disconnected);
             }
-            let services = self.world.services.get(zid);
-            let served = match client.link {
-                Link::Down => self.world.reconnect(services, &client, slot, server),
+            let services = world.services.get(zid);
+            let served = match client.connection(at).link {
+                Link::Down => world.reconnect(services, &client, slot, at, server),
                 // The program has asked for another session instead.
                 _ => Served { services: services.clone(), client: Some(client), sent: Vec::new() },
             };
             return self.keep(zid, served);
         }
-        let world = self.world;
         self.memoised(Involves::Reconnect, zid, client_key(cid, slot), |engine| {
-            let served = world.reconnect(world.services.get(zid), world.clients.get(cid), slot, 0);
+            let served = world.reconnect(world.services.get(zid), world.clients.get(cid), slot, 0, LEADER);
             engine.keep(zid, served)
         })
     }
@@ -372,17 +382,17 @@ impl Engine<'_> {
         let world = self.world;
         let mut frames = Events::new();
         for sent in &sent {
-            let (session, index) = match sent {
-                Sent::Event(event) => (event.session, event.session % 16),
-                // The server knows whether the connection is still there.
-                Sent::Reply(session, _) => (*session, 0),
-                Sent::Closed(session) => (*session, *session % 16),
+            let session = match sent {
+                Sent::Event(event) => event.session,
+                Sent::Reply(session, _) | Sent::Closed(session) => *session,
             };
-            let (slot, index) = (slot_of(session) as u8, index as u8);
+            let (slot, index, is_reply) =
+                (slot_of(session) as u8, (session % 16) as u8, matches!(sent, Sent::Reply(..)));
             if let Sent::Closed(_) = sent {
-                frames.push((slot, index, CLOSED));
+                frames.push((slot, index, false, CLOSED));
             }
-            frames.extend(world.frames(sent).into_iter().map(|frame| (slot, index, world.frames.intern(frame))));
+            let own = world.frames(sent).into_iter();
+            frames.extend(own.map(|frame| (slot, index, is_reply, world.frames.intern(frame))));
         }
         // Most requests only read, and comparing is cheaper than renumbering and interning.
         let is_unchanged = services == *world.services.get(before);
@@ -411,17 +421,18 @@ impl Engine<'_> {
         }
         let SideEffects { events, renaming } = self.world.outcomes.side_effects.get(outcome.side_effects);
         let mut count = 0;
-        for &(slot, session, frame) in events {
-            let place = 2 + slot as usize;
+        for &(slot, session, is_reply, frame) in events {
+            let (slot, place) = (usize::from(slot), 2 + usize::from(slot));
             let hot = self.hot_client(next[place]);
-            if frame == CLOSED {
+            count += usize::from(!is_reply && frame != CLOSED);
+            if hot.has_further {
+                next[place] = self.sent_to_session(next[place], slot, session, frame);
+            } else if frame == CLOSED {
                 if hot.link == Link::Up && hot.has(session.into()) {
-                    next[place] = self.simple(Simple::Closed, next[place], slot as usize);
+                    next[place] = self.simple(Simple::Closed, next[place], (slot, 0));
                 }
-                continue;
-            }
-            count += usize::from(session != 0);
-            if hot.link == Link::Up && (session == 0 || hot.session == session) {
+            } else if hot.link == Link::Up && (is_reply || hot.session == session) {
+                // For a reply, the server knows whether the connection is still there.
                 next[place] = self.pushed(next[place], frame);
             }
         }
@@ -463,7 +474,7 @@ impl Engine<'_> {
             return to;
         }
         let mut client = self.world.clients.get(cid).clone();
-        client.incoming.push(self.world.frames.get(frame).clone());
+        client.first.incoming.push(self.world.frames.get(frame).clone());
         let to = self.world.clients.intern(client);
         self.push.insert(key, to);
         to

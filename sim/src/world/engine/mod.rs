@@ -5,6 +5,7 @@
 
 mod cached_effects;
 mod call_recording;
+mod further_connections;
 mod overtaking;
 mod partial_order;
 mod service_memo;

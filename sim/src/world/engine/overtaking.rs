@@ -1,20 +1,37 @@
-//! A bound on the orders of one client's concurrent requests to different servers.
+//! A bound on the orders of one client's concurrent requests to different servers, or in different ZooKeeper sessions.
 //!
 //! Each order of replies is another history, so their number grows exponentially with every round of requests. A
 //! request *overtakes* if it is served while an earlier one to another server could still be served or answered. A
 //! search counts that as a deviation from the order of sending, as in delay-bounded scheduling (Emmi, Qadeer and
 //! Rakamarić, 2011). The requests of different clients interleave freely, and so do replies that are on their way.
+//!
+//! A client's sessions take turns. What is on its way to the client arrives first, and then its oldest request is
+//! served. A session that acts out of turn overtakes, and may then run ahead for as long as it has something in flight.
+//! One deviation is thus enough to put a whole operation of one thread between two requests of another.
 
 use super::{Engine, Words};
 use crate::world::clock::Scene;
 use crate::world::zookeeper_effects::LATE;
 use crate::world::{CallStatus, Step, StepKind};
 
+/// Whether the step is one of those in which a client's sessions take turns.
+pub(super) fn takes_a_turn(step: Step) -> bool {
+    matches!(step.kind, StepKind::Deliver | StepKind::Serve | StepKind::Reconnect)
+}
+
 impl Engine<'_> {
     /// Whether the step counts against the selection's bound on overtaking requests.
     pub(super) fn overtakes(&mut self, words: &Words, scene: &Scene<'_>, step: Step) -> bool {
         let (slot, at) = (usize::from(step.slot), step.arg as u8);
-        if scene.selection.overtakes.is_none() || step.kind != StepKind::Call || at >= LATE {
+        if scene.selection.overtakes.is_none() {
+            return false;
+        }
+        if takes_a_turn(step) {
+            return !scene.clients[slot].further.is_empty()
+                && scene.clock.clients[slot].ahead.0 != Some(step.connection())
+                && self.is_out_of_turn(words, scene, step);
+        }
+        if step.kind != StepKind::Call || at >= LATE {
             return false;
         }
         let client = scene.clients[slot];
@@ -25,5 +42,17 @@ impl Engine<'_> {
         };
         client.flights[usize::from(at)] == CallStatus::Sent
             && (0..at).any(|earlier| call(earlier).goes_to_peer_of(call(at)) && can_proceed(earlier))
+    }
+
+    /// Whether another of the client's connections to ZooKeeper has a step that comes before this one.
+    fn is_out_of_turn(&mut self, words: &Words, scene: &Scene<'_>, step: Step) -> bool {
+        let (slot, own) = (usize::from(step.slot), step.connection());
+        let rank = |step: Step| match step.kind {
+            StepKind::Serve => Some((1, scene.key(slot)?.first_request(step.connection())?.0)),
+            _ => (takes_a_turn(step) && !scene.is_frozen(slot)).then_some((0, step.connection())),
+        };
+        let others = scene.clients[slot].connections().filter(|(at, _)| *at != own);
+        let first = others.flat_map(|(at, _)| self.steps_on(words, slot, at).0).filter_map(rank).min();
+        first.zip(rank(step)).is_some_and(|(first, own)| first < own)
     }
 }

@@ -5,7 +5,7 @@ use super::summaries::{End, WORK};
 use super::{Engine, HotClient, HotService, Words};
 use crate::names::{OwnerId, slot_of, who};
 use crate::program::{Operation, local_operations};
-use crate::world::client::Link;
+use crate::world::Link;
 use crate::world::step::{Step, StepKind};
 use crate::zookeeper::ensemble::LEADER;
 use crate::zookeeper::{Request, orders};
@@ -52,7 +52,10 @@ impl Engine<'_> {
         let mut forced = of_stores;
         for slot in 0..n - 2 {
             let hot = self.hot_client(words[2 + slot]);
-            forced += self.wire_steps(words, slot, service, hot, visit);
+            forced += self.wire_steps(words, (slot, 0), service, hot, visit);
+            if hot.has_further {
+                forced += self.further_steps(words, slot, visit);
+            }
             if hot.acts {
                 forced += self.local_steps(words, slot, visit);
             }
@@ -86,67 +89,74 @@ impl Engine<'_> {
         client.victim && client.hit_while.is_none_or(|mark| key().is_none_or(|key| key.mark(mark).is_some()))
     }
 
-    /// What may happen between a client and the server.
+    /// What may happen between the server and the client's connection with the index `at`, which `hot` describes.
     #[inline]
-    fn wire_steps(
+    pub(super) fn wire_steps(
         &mut self,
         words: &Words,
-        slot: usize,
+        (slot, at): (usize, u8),
         service: HotService,
         hot: HotClient,
         visit: &mut impl FnMut(&mut Self, Step),
     ) -> usize {
         let calls_are_steps = self.world.setup.calls_are_steps;
-        let alive = hot.session != 0 && (service.alive >> (4 * slot)) as u8 & 15 == hot.session;
+        let is_newest = (service.alive >> (4 * slot)) as u8 & 15 == hot.session;
+        let alive = hot.session != 0 && (is_newest || hot.has_further && self.is_alive(words, slot, hot.session));
         let mut forced = 0;
         if hot.incoming {
             forced += 1;
-            visit(self, Step::new(StepKind::Deliver, slot, 0));
+            visit(self, Step::new(StepKind::Deliver, slot, 0).on(at));
         }
         let can_serve =
             hot.outgoing && hot.link == Link::Up && (!calls_are_steps || !hot.incoming && (hot.opens || alive));
-        if can_serve && (self.world.setup.followers == 0 || self.takes(words, slot)) {
+        if can_serve && (self.world.setup.followers == 0 || self.takes(words, slot, at)) {
             forced += 1;
-            let step = Step::new(StepKind::Serve, slot, 0);
-            match service.orders.then(|| self.closes(words, slot)).flatten() {
+            let step = Step::new(StepKind::Serve, slot, 0).on(at);
+            match service.orders.then(|| self.closes(words, slot, at)).flatten() {
                 Some(session) => self.each_order(words, step, End::Session(session), visit),
                 None => {
                     visit(self, step);
                     let most = self.world.automaton.orders_of_lists();
                     if most > 1 {
-                        let orders = orders(self.listed(words, slot)).min(most);
+                        let orders = orders(self.listed(words, slot, at)).min(most);
                         (1..orders).for_each(|order| visit(self, step.in_way(order)));
                     }
                 }
             }
         }
         if hot.link == Link::Down && !hot.incoming && !hot.gone {
-            forced += self.reconnect_steps(words, slot, visit);
+            forced += self.reconnect_steps(words, (slot, at), visit);
         }
         if calls_are_steps && hot.session != 0 && hot.link == Link::Up && !alive {
             forced += 1;
-            visit(self, Step::new(StepKind::Notice, slot, 0));
+            visit(self, Step::new(StepKind::Notice, slot, 0).on(at));
         }
         forced
     }
 
-    /// The session that the client's oldest request closes, if the leader takes it.
-    fn closes(&self, words: &Words, slot: usize) -> Option<OwnerId> {
-        let client = self.world.clients.get(words[2 + slot]);
-        let closes = client.server == LEADER && client.out[0] == Request::CloseSession;
-        closes.then(|| self.world.session_of(client, slot))
+    /// Whether the client's session with this index is alive.
+    #[cold]
+    fn is_alive(&self, words: &Words, slot: usize, index: u8) -> bool {
+        self.world.services.get(words[1]).zookeeper().is_alive(who(slot, index.into()))
     }
 
-    /// How many children the client's oldest request asks for, where they may come in more than one order.
-    fn listed(&self, words: &Words, slot: usize) -> usize {
-        let client = self.world.clients.get(words[2 + slot]);
-        let (Request::GetChildren { path, .. } | Request::GetChildren2 { path, .. }) = &client.out[0] else {
+    /// The session that the connection's oldest request closes, if the leader takes it.
+    fn closes(&self, words: &Words, slot: usize, at: u8) -> Option<OwnerId> {
+        let connection = self.world.clients.get(words[2 + slot]).connection(at);
+        let closes = connection.server == LEADER && connection.out[0] == Request::CloseSession;
+        closes.then(|| self.world.session_of(connection, slot))
+    }
+
+    /// How many children the connection's oldest request asks for, where they may come in more than one order.
+    fn listed(&self, words: &Words, slot: usize, at: u8) -> usize {
+        let connection = self.world.clients.get(words[2 + slot]).connection(at);
+        let (Request::GetChildren { path, .. } | Request::GetChildren2 { path, .. }) = &connection.out[0] else {
             return 0;
         };
         let mut path = *path;
         self.world.own_names(&mut path, slot, false);
         let ensemble = &self.world.services.get(words[1]).ensemble;
-        if self.world.setup.calls_are_steps { 0 } else { ensemble.at(client.server).children(path).len() }
+        if self.world.setup.calls_are_steps { 0 } else { ensemble.at(connection.server).children(path).len() }
     }
 
     /// Visits a step with which a session ends, and where somebody can tell in which order its nodes go, the other orders.
@@ -158,22 +168,28 @@ impl Engine<'_> {
         }
     }
 
-    /// Whether the client's server takes its oldest request now.
-    fn takes(&self, words: &Words, slot: usize) -> bool {
+    /// Whether the connection's server takes its oldest request now.
+    fn takes(&self, words: &Words, slot: usize, at: u8) -> bool {
         let client = self.world.clients.get(words[2 + slot]);
-        let session = self.world.requesting(client, slot);
-        self.world.services.get(words[1]).ensemble.takes(client.server, session, &client.out[0])
+        let (server, session) = (self.world.server_of(client, slot, at), self.world.requesting(client, slot, at));
+        self.world.services.get(words[1]).ensemble.takes(server, session, &client.connection(at).out[0])
     }
 
     /// How a library that is disconnected may go on.
-    fn reconnect_steps(&mut self, words: &Words, slot: usize, visit: &mut impl FnMut(&mut Self, Step)) -> usize {
+    fn reconnect_steps(
+        &mut self,
+        words: &Words,
+        (slot, at): (usize, u8),
+        visit: &mut impl FnMut(&mut Self, Step),
+    ) -> usize {
         let world = self.world;
         let mut forced = 1;
         // Where connections break at all, an attempt to connect may fail too, and with it what was called meanwhile.
-        let hot = self.hot_client(words[2 + slot]);
-        let fails = hot.outgoing && world.setup.budget.disconnects > 0 && self.may_be_hit(slot, words[2 + slot]);
+        let connection = world.clients.get(words[2 + slot]).connection(at);
+        let fails =
+            !connection.out.is_empty() && world.setup.budget.disconnects > 0 && self.may_be_hit(slot, words[2 + slot]);
         let mut reconnect = |engine: &mut Self, server: u8| {
-            let step = Step::new(StepKind::Reconnect, slot, server.into());
+            let step = Step::new(StepKind::Reconnect, slot, server.into()).on(at);
             visit(engine, step);
             if fails {
                 visit(engine, step.in_way(1));
@@ -182,8 +198,7 @@ impl Engine<'_> {
         if world.setup.followers == 0 {
             reconnect(self, LEADER);
         } else {
-            let client = world.clients.get(words[2 + slot]);
-            let servers = world.reachable(world.services.get(words[1]), client, slot);
+            let servers = world.reachable(world.services.get(words[1]), connection, slot);
             forced = servers.len();
             servers.iter().for_each(|&server| reconnect(self, server));
             // Asking and going away is a connection that breaks before it serves.
@@ -192,12 +207,12 @@ impl Engine<'_> {
                 && self.may_be_hit(slot, words[2 + slot])
             {
                 for server in servers.into_iter().filter(|s| *s != LEADER) {
-                    visit(self, Step::new(StepKind::Ask, slot, server.into()));
+                    visit(self, Step::new(StepKind::Ask, slot, server.into()).on(at));
                 }
             }
         }
         if world.setup.clients[slot].expires_locally {
-            visit(self, Step::new(StepKind::GiveUp, slot, 0));
+            visit(self, Step::new(StepKind::GiveUp, slot, 0).on(at));
         }
         forced
     }
@@ -243,9 +258,10 @@ impl Engine<'_> {
     fn each_loss(&mut self, words: &Words, n: usize, server: Option<u8>, visit: &mut impl FnMut(&mut Self, u16)) {
         let mut may = 0u16;
         for slot in 0..n - 2 {
-            let hot = self.hot_client(words[2 + slot]);
-            let here = server.is_none_or(|s| self.world.clients.get(words[2 + slot]).server == s);
-            may |= u16::from(hot.link == Link::Up && hot.incoming && !hot.over && here) << slot;
+            let client = self.world.clients.get(words[2 + slot]);
+            let mut here = client.connections().filter(|(_, it)| server.is_none_or(|server| it.server == server));
+            let may_lose = here.any(|(_, it)| it.link == Link::Up && !it.incoming.is_empty());
+            may |= u16::from(may_lose && !self.hot_client(words[2 + slot]).over) << slot;
         }
         // Every subset of the bits, from none to all.
         let mut lost = 0u16;
@@ -365,12 +381,12 @@ impl Engine<'_> {
     pub(super) fn take_now(&mut self, next: &mut Words, step: Step) -> u8 {
         let slot = step.slot as usize;
         match step.kind {
-            StepKind::Deliver => {
+            StepKind::Deliver if step.arg == 0 => {
                 next[2 + slot] = self.delivered(next[2 + slot]).0;
                 0
             }
             StepKind::Serve => {
-                let outcome = self.served(next[1], next[2 + slot], slot, step.way());
+                let outcome = self.served(next[1], next[2 + slot], step);
                 next[2 + slot] = outcome.client;
                 self.apply_outcome(outcome, next)
             }
@@ -386,13 +402,19 @@ impl Engine<'_> {
         }
     }
 
-    /// The server of the client goes, and with it the connection, and what is on its way to the client if it is among those
-    /// that lose it. A program that is over is left alone.
-    fn close(&mut self, next: &mut Words, slot: usize, lose: u16) {
-        let hot = self.hot_client(next[2 + slot]);
-        if hot.link == Link::Up && !hot.over {
+    /// A server goes (all of them, or that one), and with it its connections, and what is on its way to the clients in
+    /// `lose`. A program that is over is left alone.
+    fn close(&mut self, next: &mut Words, server: Option<u8>, lose: u16) {
+        let world = self.world;
+        for slot in 0..world.setup.clients.len() {
+            let (client, is_over) = (world.clients.get(next[2 + slot]), self.hot_client(next[2 + slot]).over);
             let how = if lose >> slot & 1 == 1 { Simple::Cut } else { Simple::Closed };
-            next[2 + slot] = self.simple(how, next[2 + slot], slot);
+            for (at, connection) in client.connections() {
+                let is_here = server.is_none_or(|server| world.server_of(client, slot, at) == server);
+                if is_here && connection.link == Link::Up && !is_over {
+                    next[2 + slot] = self.simple(how, next[2 + slot], (slot, at));
+                }
+            }
         }
     }
 
@@ -400,9 +422,10 @@ impl Engine<'_> {
         let slot = step.slot as usize;
         // The service's steps have another kind of place.
         let place = if step.kind.is_of_servers() { 0 } else { 2 + slot };
-        let cid = next[place];
+        let (cid, at) = (next[place], step.connection());
         match step.kind {
-            StepKind::Deliver | StepKind::Serve | StepKind::Local | StepKind::Call | StepKind::Answer => {
+            StepKind::Deliver => next[place] = self.delivered_on(cid, at),
+            StepKind::Serve | StepKind::Local | StepKind::Call | StepKind::Answer => {
                 unreachable!("taken above")
             }
             StepKind::NoAnswer | StepKind::Duplicate | StepKind::Ring | StepKind::Store | StepKind::StoreFault => {
@@ -413,7 +436,7 @@ impl Engine<'_> {
                 next[place] = self.local_step(cid, step.arg);
             }
             StepKind::Reconnect => {
-                let outcome = self.reconnected(next[1], cid, slot, step.arg as u8, step.way() > 0);
+                let outcome = self.reconnected(next[1], cid, step);
                 next[place] = outcome.client;
                 return self.apply_outcome(outcome, next);
             }
@@ -421,23 +444,25 @@ impl Engine<'_> {
                 let what = step.arrives();
                 next[place] = self.unpolled(cid).iter().find(|known| known.0 == what).expect("the step is enabled").1;
             }
-            StepKind::Notice => next[place] = self.simple(Simple::Notice, cid, slot),
+            StepKind::Notice => next[place] = self.simple(Simple::Notice, cid, (slot, at)),
             StepKind::Cut => {
                 Fault::Disconnect.spend(&mut next[0]);
-                next[place] = self.simple(Simple::Cut, cid, slot);
-                self.disconnect(next, slot, cid);
+                next[place] = self.simple(Simple::Cut, cid, (slot, at));
+                self.disconnect(next, cid, (slot, at));
             }
             StepKind::Crash => {
                 Fault::Crash.spend(&mut next[0]);
-                next[place] = self.simple(Simple::Crash, cid, slot);
-                self.disconnect(next, slot, cid);
+                next[place] = self.simple(Simple::Crash, cid, (slot, at));
+                for (at, _) in self.world.clients.get(cid).connections() {
+                    self.disconnect(next, cid, (slot, at));
+                }
                 if self.stores {
                     self.notice_death(next, slot);
                 }
             }
             StepKind::Restart => {
                 Fault::Restart.spend(&mut next[0]);
-                let started = self.simple(Simple::Restart, cid, slot);
+                let started = self.simple(Simple::Restart, cid, (slot, at));
                 next[place] = started;
                 let session = self.hot_client(started).session as usize;
                 if session != 0 {
@@ -457,36 +482,30 @@ impl Engine<'_> {
                     return 0;
                 }
                 let notified = self.ended(next[1], step, next);
-                if self.reductions.forget_gone && step.kind == StepKind::Expire {
-                    next[place] = self.simple(Simple::ForgetNames, next[place], slot);
+                if self.reductions.forget_gone && step.kind == StepKind::Expire && !self.hot_client(cid).has_further {
+                    next[place] = self.simple(Simple::ForgetNames, next[place], (slot, at));
                 }
                 return notified;
             }
             StepKind::Apply => return self.ended(next[1], step, next),
             StepKind::Write | StepKind::Receipt => self.written(next, step),
-            StepKind::GiveUp => next[place] = self.simple(Simple::GiveUp, cid, slot),
+            StepKind::GiveUp => next[place] = self.simple(Simple::GiveUp, cid, (slot, at)),
             StepKind::Ask => {
                 Fault::Disconnect.spend(&mut next[0]);
-                let session = self.world.session_of(self.world.clients.get(cid), slot);
+                let session = self.world.session_of(self.world.clients.get(cid).connection(at), slot);
                 self.change(next, |services| services.ensemble.ask_and_leave(step.arg as u8, session));
             }
             StepKind::Accept | StepKind::Commit => return self.replicated(next[1], step, next),
             StepKind::Elect => {
                 Fault::Election.spend(&mut next[0]);
                 self.change(next, |services| services.ensemble.elect());
-                for slot in 0..self.world.setup.clients.len() {
-                    self.close(next, slot, step.arg);
-                }
+                self.close(next, None, step.arg);
             }
             StepKind::Resync => {
                 Fault::Resync.spend(&mut next[0]);
                 let quirks = self.world.setup.quirks;
                 self.change(next, |services| services.ensemble.resync(step.slot, quirks));
-                for slot in 0..self.world.setup.clients.len() {
-                    if self.world.clients.get(next[2 + slot]).server == step.slot {
-                        self.close(next, slot, step.arg);
-                    }
-                }
+                self.close(next, Some(step.slot), step.arg);
             }
             StepKind::Sweep => {
                 Fault::Sweep.spend(&mut next[0]);

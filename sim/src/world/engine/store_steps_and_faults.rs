@@ -85,7 +85,7 @@ impl Engine<'_> {
     /// Whether the client still runs after an answer, with the same ZooKeeper connection. Properties can read both.
     pub(super) fn stays_as_connected(&mut self, before: u32, after: u32) -> bool {
         let (before, after) = (self.hot_client(before), self.hot_client(after));
-        !after.over && (before.session, before.link) == (after.session, after.link)
+        !after.over && !after.has_further && (before.session, before.link) == (after.session, after.link)
     }
 
     /// Whether an answer is all that the client has in flight, and neither a fault nor a new hash ring can precede it.
@@ -94,6 +94,7 @@ impl Engine<'_> {
         hot.one_answer
             && !hot.incoming
             && !hot.outgoing
+            && !hot.has_further
             && [Timeout, Crash, Disconnect, Election, Resync, Expiry].iter().all(|fault| fault.left_in(budget) == 0)
             && !self.world.setup.stores.iter().any(|server| server.ring_changes())
     }

@@ -3,19 +3,20 @@
 use smallvec::SmallVec;
 
 use super::super::arrival::Arrival;
-use super::super::client::{CRASHED, CallStatus, ClientState, Frame, Link};
-use super::cached_effects::Involves;
+use super::super::client::{CRASHED, CallStatus, ClientState};
+use super::super::connection::{Frame, Link};
 use super::store_steps_and_faults::FlightKind;
+use super::cached_effects::Involves;
 use super::{Engine, UNKNOWN, client_key};
 use crate::names::{OwnerId, slot_of, who};
 use crate::program::{Operation, Outcome, ProgramState, local_operations};
 use crate::world::intern::prefetch;
 use crate::world::zookeeper_effects::LATE;
 use crate::world::{FAILED, Fault, PANICKED, Step, StepKind};
-use crate::zookeeper::{Request, Response};
+use crate::zookeeper::{Reply, Request, Response};
 use overtake_stores::server::AnyEvent;
 
-/// What is needed of a client's value in every state.
+/// What is needed of a client's value in every state. Of its connections to ZooKeeper, it describes the first.
 #[derive(Clone, Copy, Debug)]
 pub(in crate::world) struct HotClient {
     /// Sequence numbers that occur, as bits.
@@ -24,8 +25,10 @@ pub(in crate::world) struct HotClient {
     pub(super) link: Link,
     /// Index of the library's session, 0 for none.
     pub(super) session: u8,
-    /// Index of the session whose opening is on its way to the client, 0 for none.
-    pub(super) opening: u8,
+    /// The indices of the sessions that the client has or is about to get, on any connection, as bits.
+    pub(super) owned: u16,
+    /// There are further connections.
+    pub(super) has_further: bool,
     known: bool,
     pub(super) incoming: bool,
     pub(super) outgoing: bool,
@@ -53,7 +56,34 @@ impl HotClient {
     /// Whether the session of that index is the client's, or about to be.
     #[inline]
     pub(super) fn has(&self, index: u16) -> bool {
-        u16::from(self.session) == index || self.opening != 0 && u16::from(self.opening) == index
+        self.owned >> index & 1 == 1
+    }
+
+    /// The same with the facts about this connection in place of those about the first, and with only its sessions.
+    pub(super) fn on(self, client: &ClientState, key: Option<&ProgramState>, at: u8) -> Self {
+        let connection = client.connection(at);
+        let opens = connection.out.first() == Some(&Request::OpenSession);
+        let opened = |frame: &Frame| match frame {
+            Frame::Reply(Reply { result: Ok(Response::Opened(session)), .. }) => Some((session % 16) as u8),
+            _ => None,
+        };
+        let waits_for_the_leader = || {
+            let asked = key.and_then(|key| key.first_request(at)).is_some_and(|it| *it.1 == Request::OpenSession);
+            asked && !opens && connection.link == Link::Up && connection.session == 0 && connection.incoming.is_empty()
+        };
+        // An answer that is on its way arrives although the connection is closed behind it.
+        let opening = connection.incoming.iter().find_map(opened);
+        let opening = opening.or_else(|| waits_for_the_leader().then_some(connection.latest));
+        let session = connection.session_index();
+        Self {
+            link: connection.link,
+            session,
+            owned: u16::from(session != 0) << session | opening.map_or(0, |index| 1 << index),
+            incoming: !connection.incoming.is_empty(),
+            outgoing: !connection.out.is_empty(),
+            opens,
+            ..self
+        }
     }
 }
 
@@ -140,7 +170,8 @@ const COLD_CLIENT: HotClient = HotClient {
     marks: 0,
     link: Link::Off,
     session: 0,
-    opening: 0,
+    owned: 0,
+    has_further: false,
     known: false,
     incoming: false,
     outgoing: false,
@@ -170,16 +201,6 @@ const COLD_SERVICE: HotService = HotService {
     ring: 0,
     nodes: 0,
 };
-
-/// The index of the session that the client's request has asked for and that the leader is still to be heard about; 0 for none.
-fn opens_by_the_leader(client: &ClientState, key: Option<&ProgramState>) -> u8 {
-    let asked = key.and_then(|key| match &key.ops[key.first_request()? as usize] {
-        Operation::Request(Request::OpenSession, _) => Some(client.sessions),
-        _ => None,
-    });
-    let waits = client.session == 0 && client.incoming.is_empty() && client.out.first() != Some(&Request::OpenSession);
-    asked.filter(|_| waits).unwrap_or(0)
-}
 
 impl Engine<'_> {
     #[inline]
@@ -231,18 +252,6 @@ impl Engine<'_> {
             })
         };
         let bits = self.mark_names.iter().enumerate();
-        let answered = |frame: &Frame| match frame {
-            Frame::Reply(reply) => match reply.result {
-                Ok(Response::Opened(session)) => Some((session % 16) as u8),
-                _ => None,
-            },
-            _ => None,
-        };
-        // An answer that is on its way arrives although the connection is closed behind it.
-        let opening = client.incoming.iter().find_map(answered).unwrap_or_else(|| match client.link {
-            Link::Up => opens_by_the_leader(client, key),
-            Link::Down | Link::Off => 0,
-        });
         let flights: SmallVec<[FlightKind; 2]> = (0..client.flights.len())
             .map(|at| match client.flights[at] {
                 CallStatus::Answered(_) => FlightKind::Answered,
@@ -253,15 +262,10 @@ impl Engine<'_> {
             .collect();
         let late_calls = client.late_calls.len() as u8;
         let hot = HotClient {
-            opening,
+            has_further: !client.further.is_empty(),
             seq: masks.seq,
             marks: bits.filter(|(_, n)| marked(n)).map(|(i, _)| 1 << i).sum(),
-            link: client.link,
-            session: (client.session % 16) as u8,
             known: true,
-            incoming: !client.incoming.is_empty(),
-            outgoing: !client.out.is_empty(),
-            opens: matches!(client.out.first(), Some(Request::OpenSession)),
             over: client.has_ended(&world.automaton),
             done: key.is_some_and(|key| key.ended),
             crashed: client.node == CRASHED,
@@ -271,7 +275,10 @@ impl Engine<'_> {
             one_answer: flights.len() == 1 && flights[0] == FlightKind::Answered,
             ring: key.map_or(0, |key| key.ring),
             unpolled: key.is_some_and(|key| key.unpolled.0),
+            ..COLD_CLIENT
         };
+        let owned = client.connections().fold(0, |owned, (at, _)| owned | hot.on(client, key, at).owned);
+        let hot = HotClient { owned, ..hot.on(client, key, 0) };
         let info = ClientInfo {
             zxid: masks.zxid,
             foreign,

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use super::overtaking::takes_a_turn;
 use super::timed_steps::{fired_timer, observer, reaches_client};
 use super::{Engine, Words};
 use crate::automaton::table::Launch;
@@ -41,7 +42,9 @@ impl Engine<'_> {
         }
         for (slot, own) in clock.clients.iter_mut().enumerate() {
             let client = world.clients.get(next[2 + slot]);
-            world.note_session(client, own);
+            world.note_sessions(client, own);
+            let is_busy = |at: &u8| client.connections().nth((*at).into()).is_some_and(|(_, it)| !it.is_quiet());
+            own.ahead.0 = own.ahead.0.filter(is_busy);
             note_late_calls(scene.clients[slot], client, step, scene.clock.now, own);
             own.sessions.retain(|(index, _)| services.zookeeper().is_alive(who(slot, (*index).into())));
             if client.key(&world.automaton).is_none_or(|key| key.ended) {
@@ -91,7 +94,8 @@ impl Engine<'_> {
             ClockEvent::Hold => {
                 let client = scene.clients[slot];
                 let node = self.world.automaton.unstarted(client.node);
-                let held = ClientState { node, out: Default::default(), flights: Vec::new(), ..client.clone() };
+                let mut held = ClientState { node, further: Vec::new(), flights: Vec::new(), ..client.clone() };
+                held.first.out.clear();
                 next[2 + slot] = self.world.clients.intern(held);
                 clock.clients[slot] =
                     ClientClock { phase: Phase::Unstarted, skew: clock.clients[slot].skew, ..Default::default() };
@@ -127,12 +131,11 @@ impl Engine<'_> {
         (own.phase, own.origin) = (Phase::Running, clock.now);
         let (wall_offset, reordering) = (clock.now as i64 + own.skew, own.reordering.take());
         let session = old.sessions + u8::from(!world.automaton.starts_connected(setup.program));
-        let client =
-            ClientState::launch(&world.automaton, setup.program, slot, (session, old.lives), old.server, |born| {
-                let start =
-                    world.automaton.launch(Launch { program: setup.program, slot, born, wall_offset, reordering });
-                (start.to, start.bind, start.sent)
-            });
+        let server = old.first.server;
+        let client = ClientState::launch(&world.automaton, setup.program, slot, (session, old.lives), server, |born| {
+            let start = world.automaton.launch(Launch { program: setup.program, slot, born, wall_offset, reordering });
+            (start.to, start.bind, start.sent)
+        });
         let (late, late_calls) = (old.late.clone(), old.late_calls.clone());
         let before =
             std::mem::replace(&mut next[2 + slot], world.clients.intern(ClientState { late, late_calls, ..client }));
@@ -141,9 +144,14 @@ impl Engine<'_> {
 
     fn take_untimed(&mut self, next: &mut Words, scene: &Scene<'_>, clock: &mut Clock, step: Step) -> u8 {
         clock.is_opening = false;
-        clock.overtakes += u8::from(self.overtakes(next, scene, step));
+        let overtakes = self.overtakes(next, scene, step);
+        clock.overtakes += u8::from(overtakes);
         let Some(slot) = step.client() else { return self.take_step(next, step) };
         let (world, is_quiet, own) = (self.world, clock.is_quiet, &mut clock.clients[slot]);
+        let at = step.connection();
+        if takes_a_turn(step) {
+            own.ahead.0 = Some(at).filter(|_| overtakes || own.ahead.0 == Some(at));
+        }
         if reaches_client(scene, TimedStep::Untimed(step)) {
             let node = observer(scene, slot, TimedStep::Untimed(step));
             if node != scene.clients[slot].node {
@@ -159,9 +167,13 @@ impl Engine<'_> {
         // A request that a pause has delayed renews the session when it arrives.
         if step.kind == StepKind::Serve
             && clock.has_paused
-            && let Some(renewal) = scene.time(slot).and_then(|time| time.renewal)
+            && let Some(renewal) = scene.time(slot).and(world.automaton.renewal(scene.clients[slot].node, at))
         {
-            own.renew_session((scene.clients[slot].session % 16) as u8, clock.now, clock.now + renewal.lifetime);
+            own.renew_session(
+                scene.clients[slot].connection(at).session_index(),
+                clock.now,
+                clock.now + renewal.lifetime,
+            );
         }
         let notified = self.take_step(next, step);
         if step.kind == StepKind::Restart {

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use super::overtaking::takes_a_turn;
 use super::{Engine, Words};
 use crate::names::{PER_CLIENT, who};
 use crate::program::{NodeId, Operation};
@@ -71,7 +72,16 @@ impl Engine<'_> {
         self.each_step(words, self.width, |_, step| untimed.push(step));
         for step in untimed {
             if Some(scene.clock.overtakes) == selection.overtakes && self.overtakes(words, &scene, step) {
-                world.cuts_mut().overtakes = true;
+                let mut cuts = world.cuts_mut();
+                cuts.overtakes = true;
+                match takes_a_turn(step) {
+                    true => {
+                        _ = cuts
+                            .overtakes_by_sessions
+                            .insert((scene.clients[usize::from(step.slot)].node, step.connection()))
+                    }
+                    false => cuts.overtakes_by_calls = true,
+                }
             } else {
                 all.offer(&scene, step);
             }

@@ -32,7 +32,8 @@ impl Engine<'_> {
         let client = world.clients.get(cid);
         let after = |what| client.clone().receives_unpolled(&world.automaton, world.setup.quirks, what);
         let arrivals: Vec<_> = client.arrivals(&world.automaton).collect();
-        let known: SmallVec<[(Arrival, u32); 1]> = match arrivals.len() + client.incoming.len().saturating_sub(1) {
+        let known: SmallVec<[(Arrival, u32); 1]> = match arrivals.len() + client.first.incoming.len().saturating_sub(1)
+        {
             0 | 1 => SmallVec::new(),
             _ => arrivals.into_iter().filter_map(|what| Some((what, world.clients.intern(after(what)?)))).collect(),
         };

@@ -3,7 +3,7 @@
 use smallvec::SmallVec;
 
 use super::{Ensemble, Sent};
-use crate::names::{Id, OwnerId, Text, VisitIds, slot_of};
+use crate::names::{Id, OwnerId, Text, VisitIds};
 use crate::zookeeper::{Reply, Request, Response, Write, ZooKeeper};
 
 /// A transaction, or a place in the order of transactions.
@@ -115,11 +115,11 @@ impl Commit {
         }
     }
 
-    pub(super) fn disconnect_slot(&mut self, slot: usize) {
+    pub(super) fn disconnect(&mut self, is_meant: impl Fn(OwnerId) -> bool) {
         if let Commit::Write { session, connected, .. }
         | Commit::Sync { session, connected }
         | Commit::Moved { session, connected } = self
-            && slot_of(*session) == slot
+            && is_meant(*session)
         {
             *connected = false;
         }
@@ -158,7 +158,7 @@ impl Ensemble {
                 events.retain(|e| e.session != session);
                 out.extend(events.into_iter().map(Sent::Event));
                 if connected {
-                    follower.disconnect_slot(slot_of(session));
+                    follower.disconnect(|other| other == session);
                     out.push(Sent::Closed(session));
                 }
             }

@@ -1,7 +1,7 @@
 //! A server that is not the leader.
 
 use super::commit::Sending;
-use crate::names::{Id, OwnerId, VisitIds, slot_of};
+use crate::names::{Id, OwnerId, VisitIds};
 use crate::zookeeper::{Request, ZooKeeper};
 
 /// A message in flight from a follower to the leader.
@@ -49,19 +49,17 @@ impl Follower {
         forwarded || self.behind.iter().any(|b| b.commit.answers() == Some(session))
     }
 
-    /// The connection of the client at the slot is gone: nobody waits for its answers, its watches are forgotten.
-    pub(super) fn disconnect_slot(&mut self, slot: usize) {
+    /// The connections of these sessions are gone: nobody waits for their answers, and their watches are forgotten.
+    pub(super) fn disconnect(&mut self, is_meant: impl Fn(OwnerId) -> bool) {
         for forwarded in &mut self.forwarded {
-            if let Forwarded::Write { session, connected, .. } = forwarded
-                && slot_of(*session) == slot
-            {
-                *connected = false;
+            if let Forwarded::Write { session, connected, .. } = forwarded {
+                *connected &= !is_meant(*session);
             }
         }
         for behind in &mut self.behind {
-            behind.commit.disconnect_slot(slot);
+            behind.commit.disconnect(&is_meant);
         }
-        self.zookeeper.disconnect_slot(slot);
+        self.zookeeper.disconnect_all(is_meant);
     }
 }
 

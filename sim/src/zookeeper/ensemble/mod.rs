@@ -21,7 +21,7 @@ pub use quirks::Quirks;
 
 use smallvec::SmallVec;
 
-use crate::names::{Id, OwnerId, Text, VisitIds, slot_of};
+use crate::names::{Id, OwnerId, Text, VisitIds};
 use crate::zookeeper::{Notification, Reply, Request, ZooKeeper};
 
 /// The index of the leader. Followers are numbered from 1.
@@ -167,7 +167,7 @@ impl Ensemble {
                             .behind
                             .push(Sending::aside(Commit::Moved { session, connected }));
                     } else if connected {
-                        self.followers[server as usize - 1].disconnect_slot(slot_of(session));
+                        self.followers[server as usize - 1].disconnect(|other| other == session);
                         out.push(Sent::Closed(session));
                     }
                     return None;

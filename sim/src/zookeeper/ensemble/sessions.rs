@@ -1,7 +1,7 @@
 //! Sessions of an ensemble: where they are, how they move, and how they end.
 
 use super::{Commit, Ensemble, Follower, Forwarded, LEADER, Sent};
-use crate::names::{OwnerId, Text};
+use crate::names::{OwnerId, Text, slot_of};
 #[cfg(doc)]
 use crate::zookeeper::ZooKeeper;
 use crate::zookeeper::{Refused, Request, WatchTable};
@@ -107,10 +107,16 @@ impl Ensemble {
         self.followers[server as usize - 1].forwarded.push(Forwarded::Revalidation { session });
     }
 
-    /// Drops the connection of the client at this slot, on whichever server has it.
+    /// Drops the connections of the client at this slot, on whichever servers have them.
     pub fn disconnect_slot(&mut self, slot: usize) {
         self.leader.disconnect_slot(slot);
-        self.followers.iter_mut().for_each(|f| f.disconnect_slot(slot));
+        self.followers.iter_mut().for_each(|f| f.disconnect(|session| slot_of(session) == slot));
+    }
+
+    /// Drops the connection of one session, on whichever server has it.
+    pub(crate) fn disconnect(&mut self, session: OwnerId) {
+        self.leader.disconnect(session);
+        self.followers.iter_mut().for_each(|f| f.disconnect(|other| other == session));
     }
 
     /// As [`ZooKeeper::set_order_of_ends`], at every server.

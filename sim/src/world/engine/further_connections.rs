@@ -1,0 +1,68 @@
+//! The steps of a client with several connections to ZooKeeper. Only production code has those, so none is memoised.
+
+use smallvec::SmallVec;
+
+use super::cached_effects::{CLOSED, Simple};
+use super::{Engine, HotClient, Words};
+use crate::world::{Fault, Link, Step, StepKind};
+
+impl Engine<'_> {
+    /// The facts about a client, with those about this connection in place of the first's.
+    pub(super) fn hot_connection(&mut self, cid: u32, at: u8) -> HotClient {
+        let client = self.world.clients.get(cid);
+        self.hot_client(cid).on(client, client.key(&self.world.automaton), at)
+    }
+
+    /// The steps between one connection and the servers, and how many of them are more than faults.
+    pub(super) fn steps_on(&mut self, words: &Words, slot: usize, at: u8) -> (SmallVec<[Step; 4]>, usize) {
+        let (service, hot) = (self.hot_service(words[1]), self.hot_connection(words[2 + slot], at));
+        let mut steps = SmallVec::new();
+        let forced = self.wire_steps(words, (slot, at), service, hot, &mut |_, step| steps.push(step));
+        (steps, forced)
+    }
+
+    /// Visits the steps and faults of the connections after the first; answers how many are more than faults.
+    #[cold]
+    #[inline(never)]
+    pub(super) fn further_steps(
+        &mut self,
+        words: &Words,
+        slot: usize,
+        visit: &mut impl FnMut(&mut Self, Step),
+    ) -> usize {
+        let (cid, mut all_forced) = (words[2 + slot], 0);
+        let may_break =
+            Fault::Disconnect.left(words[0]) > 0 && self.may_be_hit(slot, cid) && !self.hot_client(cid).over;
+        for (at, connection) in self.world.clients.get(cid).connections().skip(1) {
+            let (mut steps, forced) = self.steps_on(words, slot, at);
+            steps.extend((may_break && connection.link == Link::Up).then(|| Step::new(StepKind::Cut, slot, 0).on(at)));
+            steps.into_iter().for_each(|step| visit(self, step));
+            all_forced += forced;
+        }
+        all_forced
+    }
+
+    /// The client after the delivery of the oldest frame of a further connection.
+    #[cold]
+    pub(super) fn delivered_on(&mut self, cid: u32, at: u8) -> u32 {
+        self.stats.computed += 1;
+        let mut client = self.world.clients.get(cid).clone();
+        client.deliver(&self.world.automaton, at, self.world.setup.quirks);
+        self.world.clients.intern(client)
+    }
+
+    /// The client after a server has sent a frame to the session with this index, or has closed its connection.
+    #[cold]
+    pub(super) fn sent_to_session(&mut self, cid: u32, slot: usize, session: u8, frame: u32) -> u32 {
+        let world = self.world;
+        let client = world.clients.get(cid);
+        let mut open = client.connections().filter(|(_, connection)| connection.link == Link::Up).map(|(at, _)| at);
+        let Some(at) = open.find(|at| self.hot_connection(cid, *at).has(session.into())) else { return cid };
+        if frame == CLOSED {
+            return self.simple(Simple::Closed, cid, (slot, at));
+        }
+        let mut client = client.clone();
+        client.connection_mut(at).incoming.push(world.frames.get(frame).clone());
+        world.clients.intern(client)
+    }
+}
