@@ -168,7 +168,14 @@ impl Client {
                     let state = State::Open(*id);
                     let command = self.command.as_ref().filter(|_| link.address.kind.simulated() == &mongodb::KIND);
                     let expected = Expected { port: *port, replica_set: command.and_then(replica_set::expected_by) };
-                    self.connections.push(Connection { link, state, call: None, is_in_batch: false, session: None, expected });
+                    self.connections.push(Connection {
+                        link,
+                        state,
+                        call: None,
+                        is_in_batch: false,
+                        session: None,
+                        expected,
+                    });
                 }
                 Event::Data(id, bytes) => {
                     *sent.entry(*id).or_default() += self.open(*id).map_or(0, |it| it.link.hold(bytes, order));

@@ -31,9 +31,9 @@ use std::sync::{Arc, Mutex};
 
 use overtake_platform::Refusal;
 
+pub use client::CRASHED;
 #[doc(hidden)]
 pub use client::{AbandonedCall, CallStatus};
-pub use client::CRASHED;
 #[doc(hidden)]
 pub use clock::{Cuts, Selection, TimeBounds, seconds};
 #[doc(hidden)]

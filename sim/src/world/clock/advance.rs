@@ -100,7 +100,12 @@ impl Scene<'_> {
             let Some((time, cause)) = scene.next_instant(waits) else {
                 return (scene.clock.now > self.clock.now && !is_overtime).then_some(());
             };
-            if is_overtime && cause == Cause::Expiry || world.automaton.observed() > selection.max_observed {
+            if is_overtime && cause == Cause::Expiry {
+                return None;
+            }
+            // A run that the search cannot afford to follow is not at rest.
+            if world.automaton.observed() > selection.max_observed {
+                world.cuts_mut().cut_at(time);
                 return None;
             }
             drop(scene);
