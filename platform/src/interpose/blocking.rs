@@ -48,10 +48,11 @@ unsafe extern "C" fn clock_nanosleep(
     time: *const timespec,
     remaining: *mut timespec,
 ) -> c_int {
-    if is_hosted() && flags == 0 {
+    if is_hosted() {
+        let duration = |time: timespec| Duration::new(time.tv_sec.max(0) as u64, time.tv_nsec as u32);
+        let start = (flags & libc::TIMER_ABSTIME != 0).then(|| duration(super::clock::now(clock)));
         // SAFETY: the caller passes a valid time.
-        let time = unsafe { *time };
-        advance_clock(Duration::new(time.tv_sec as u64, time.tv_nsec as u32));
+        advance_clock(duration(unsafe { *time }).saturating_sub(start.unwrap_or_default()));
         return 0;
     }
     // SAFETY: the system call gets the caller's arguments.

@@ -5,7 +5,7 @@ use std::time::Duration;
 use crate::allocator::arena;
 use crate::environment::{self, EPOCH, Perturbation, SPINS, WALL_OFFSET};
 
-pub const HOOKS: &[*const ()] = &[clock_gettime as _, getpid as _];
+pub const HOOKS: &[*const ()] = &[clock_gettime as _, gettimeofday as _, time as _, getpid as _];
 
 const DAY: i64 = 24 * 60 * 60;
 /// From this variant on, seconds or minutes pass between two reads instead of days.
@@ -24,7 +24,39 @@ unsafe extern "C" fn clock_gettime(clock: libc::clockid_t, time: *mut libc::time
     0
 }
 
-fn now(clock: libc::clockid_t) -> libc::timespec {
+fn wall_clock() -> libc::timespec {
+    let mut time = libc::timespec { tv_sec: 0, tv_nsec: 0 };
+    // SAFETY: the pointer is valid for writes.
+    unsafe { clock_gettime(libc::CLOCK_REALTIME, &raw mut time) };
+    time
+}
+
+#[unsafe(no_mangle)]
+unsafe extern "C" fn gettimeofday(time: *mut libc::timeval, zone: *mut [libc::c_int; 2]) -> libc::c_int {
+    let libc::timespec { tv_sec, tv_nsec } = wall_clock();
+    // SAFETY: each pointer is null or valid for writes. The C library reports no time zone either.
+    unsafe {
+        if !time.is_null() {
+            time.write(libc::timeval { tv_sec, tv_usec: tv_nsec / 1000 });
+        }
+        if !zone.is_null() {
+            zone.write([0; 2]);
+        }
+    }
+    0
+}
+
+#[unsafe(no_mangle)]
+unsafe extern "C" fn time(time: *mut libc::time_t) -> libc::time_t {
+    let seconds = wall_clock().tv_sec;
+    if !time.is_null() {
+        // SAFETY: the caller passes a pointer that is valid for writes.
+        unsafe { time.write(seconds) };
+    }
+    seconds
+}
+
+pub(super) fn now(clock: libc::clockid_t) -> libc::timespec {
     let is_wall = matches!(clock, libc::CLOCK_REALTIME | libc::CLOCK_REALTIME_COARSE);
     environment::record(|usage| {
         usage.clock_reads = usage.clock_reads.saturating_add(1);

@@ -21,6 +21,10 @@ pub const HOOKS: &[*const ()] = &[
     #[cfg(host_hooks)]
     (send as _),
     #[cfg(host_hooks)]
+    (sendmsg as _),
+    #[cfg(host_hooks)]
+    (write as _),
+    #[cfg(host_hooks)]
     (writev as _),
 ];
 
@@ -158,6 +162,31 @@ fn forbidden_peer(socket: c_int) -> Option<Peer> {
 unsafe extern "C" fn send(socket: c_int, bytes: *const libc::c_void, count: usize, flags: c_int) -> libc::ssize_t {
     // SAFETY: the caller's contract is passed on.
     unsafe { sendto(socket, bytes, count, flags, std::ptr::null(), 0) }
+}
+
+#[cfg(host_hooks)]
+#[unsafe(no_mangle)]
+unsafe extern "C" fn sendmsg(socket: c_int, message: *const libc::msghdr, flags: c_int) -> libc::ssize_t {
+    // SAFETY: the caller passes a valid header, whose address is null or has the stated length.
+    let addressee = unsafe {
+        let header = message.as_ref().filter(|header| is_confined() && !header.msg_name.is_null());
+        header.map(|header| Peer::read(header.msg_name.cast(), header.msg_namelen))
+    };
+    match addressee.or_else(|| forbidden_peer(socket)) {
+        Some(peer) => peer.refuse() as libc::ssize_t,
+        // SAFETY: the system call gets the caller's arguments.
+        None => unsafe { libc::syscall(libc::SYS_sendmsg, socket, message, flags) as libc::ssize_t },
+    }
+}
+
+#[cfg(host_hooks)]
+#[unsafe(no_mangle)]
+unsafe extern "C" fn write(file: c_int, bytes: *const libc::c_void, count: usize) -> libc::ssize_t {
+    match forbidden_peer(file) {
+        Some(peer) => peer.refuse() as libc::ssize_t,
+        // SAFETY: the system call gets the caller's arguments.
+        None => unsafe { libc::syscall(libc::SYS_write, file, bytes, count) as libc::ssize_t },
+    }
 }
 
 #[cfg(host_hooks)]

@@ -48,5 +48,7 @@ hooks! {
     pthread_create(handle, attributes, start, argument) => thread, std::convert::identity;
     posix_spawn(pid, path, actions, attributes, argv, envp) => Refusal::starts_process, std::convert::identity;
     posix_spawnp(pid, file, actions, attributes, argv, envp) => Refusal::starts_process, std::convert::identity;
+    pidfd_spawn(fd, path, actions, attributes, argv, envp) => Refusal::starts_process, std::convert::identity;
+    pidfd_spawnp(fd, file, actions, attributes, argv, envp) => Refusal::starts_process, std::convert::identity;
     fork() => Refusal::starts_process, fail;
 }
