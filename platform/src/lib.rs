@@ -26,6 +26,7 @@ pub mod fork;
 #[cfg(glibc)]
 mod interpose;
 pub mod io;
+pub mod layout;
 pub mod memory;
 pub mod panics;
 pub mod refusal;

@@ -22,6 +22,7 @@ pub mod nr {
     pub const DUP2: usize = 33;
     pub const PAUSE: usize = 34;
     pub const NANOSLEEP: usize = 35;
+    pub const GETITIMER: usize = 36;
     pub const ALARM: usize = 37;
     pub const SETITIMER: usize = 38;
     pub const GETPID: usize = 39;
@@ -61,10 +62,13 @@ pub mod nr {
     pub const GETEGID: usize = 108;
     pub const SETPGID: usize = 109;
     pub const GETPPID: usize = 110;
+    pub const GETPGRP: usize = 111;
     pub const SETSID: usize = 112;
     pub const GETPGID: usize = 121;
+    pub const GETSID: usize = 124;
     pub const RT_SIGPENDING: usize = 127;
     pub const RT_SIGTIMEDWAIT: usize = 128;
+    pub const RT_SIGQUEUEINFO: usize = 129;
     pub const RT_SIGSUSPEND: usize = 130;
     pub const SIGALTSTACK: usize = 131;
     pub const GETPRIORITY: usize = 140;
@@ -82,7 +86,12 @@ pub mod nr {
     pub const SCHED_SETAFFINITY: usize = 203;
     pub const SCHED_GETAFFINITY: usize = 204;
     pub const GETDENTS64: usize = 217;
+    pub const SEMTIMEDOP: usize = 220;
     pub const TIMER_CREATE: usize = 222;
+    pub const TIMER_SETTIME: usize = 223;
+    pub const TIMER_GETTIME: usize = 224;
+    pub const TIMER_GETOVERRUN: usize = 225;
+    pub const TIMER_DELETE: usize = 226;
     pub const CLOCK_GETTIME: usize = 228;
     pub const CLOCK_NANOSLEEP: usize = 230;
     pub const EXIT_GROUP: usize = 231;
@@ -92,7 +101,6 @@ pub mod nr {
     pub const WAITID: usize = 247;
     pub const OPENAT: usize = 257;
     pub const NEWFSTATAT: usize = 262;
-    pub const STATX: usize = 332;
     pub const PSELECT6: usize = 270;
     pub const PPOLL: usize = 271;
     pub const SET_ROBUST_LIST: usize = 273;
@@ -104,8 +112,12 @@ pub mod nr {
     pub const EPOLL_CREATE1: usize = 291;
     pub const DUP3: usize = 292;
     pub const PIPE2: usize = 293;
+    pub const RT_TGSIGQUEUEINFO: usize = 297;
+    pub const PRLIMIT64: usize = 302;
     pub const GETRANDOM: usize = 318;
+    pub const STATX: usize = 332;
     pub const RSEQ: usize = 334;
+    pub const PIDFD_OPEN: usize = 434;
     pub const CLOSE_RANGE: usize = 436;
     pub const EPOLL_PWAIT2: usize = 441;
 }
@@ -116,23 +128,35 @@ pub mod error {
     pub const ENOENT: isize = -2;
     pub const ESRCH: isize = -3;
     pub const EINTR: isize = -4;
+    pub const ENXIO: isize = -6;
     pub const EBADF: isize = -9;
+    pub const ECHILD: isize = -10;
     pub const EAGAIN: isize = -11;
     pub const EACCES: isize = -13;
+    pub const EFAULT: isize = -14;
     pub const EEXIST: isize = -17;
+    pub const ENOTDIR: isize = -20;
     pub const EINVAL: isize = -22;
+    pub const EPIPE: isize = -32;
+    pub const EDEADLK: isize = -35;
     pub const ENOSYS: isize = -38;
+    pub const ENOMSG: isize = -42;
     pub const EAFNOSUPPORT: isize = -97;
+    pub const EADDRINUSE: isize = -98;
     pub const ENETUNREACH: isize = -101;
     pub const EISCONN: isize = -106;
-    pub const ENOTCONN: isize = -107;
     pub const ETIMEDOUT: isize = -110;
+    pub const ECONNREFUSED: isize = -111;
 }
 
 pub const SIGKILL: usize = 9;
+pub const SIGPIPE: usize = 13;
 pub const SIGALRM: usize = 14;
 pub const SIGCHLD: usize = 17;
 pub const SIGSYS: usize = 31;
+pub const SIG_IGN: u64 = 1;
+
+pub const TIMER_ABSTIME: usize = 1;
 
 pub const PR_SET_NAME: usize = 15;
 pub const PR_SET_SYSCALL_USER_DISPATCH: usize = 59;
@@ -141,6 +165,10 @@ pub const ARCH_SET_FS: usize = 0x1002;
 pub const CLONE_PARENT: usize = 0x8000;
 
 pub const AT_FDCWD: usize = -100isize as usize;
+pub const AT_SYMLINK_NOFOLLOW: usize = 0x100;
+pub const S_IFMT: u64 = 0o17_0000;
+pub const S_IFIFO: u64 = 0o1_0000;
+pub const S_IFSOCK: u64 = 0o14_0000;
 pub const O_ACCMODE: usize = 3;
 pub const O_WRONLY: usize = 1;
 pub const O_CREAT: usize = 0o100;
@@ -151,6 +179,7 @@ pub const O_NONBLOCK: usize = 0o4000;
 pub const O_CLOEXEC: usize = 0o200_0000;
 
 pub const POLLIN: u16 = 1;
+pub const POLLHUP: u16 = 0x10;
 pub const POLLRDHUP: u16 = 0x2000;
 
 pub const AF_UNIX: usize = 1;
@@ -159,6 +188,9 @@ pub const AF_INET6: usize = 10;
 pub const AF_NETLINK: usize = 16;
 pub const SOCK_STREAM: usize = 1;
 pub const SOL_SOCKET: usize = 1;
+pub const SO_TYPE: usize = 3;
+pub const SO_DOMAIN: usize = 39;
+pub const SHUT_WR: usize = 1;
 pub const MSG_PEEK: usize = 2;
 pub const MSG_DONTWAIT: usize = 0x40;
 pub const MSG_NOSIGNAL: usize = 0x4000;

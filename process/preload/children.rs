@@ -1,14 +1,15 @@
 //! Child processes and `exec`. A new process gets a channel of its own, and the checker lets one process run at a time.
 
-use crate::abi::error::EINTR;
-use crate::abi::{self, nr};
-use crate::control::{self, CHANNEL, LIFELINE};
+use crate::abi;
+use crate::abi::error::{ECHILD, EINTR, EINVAL};
+use crate::network::relay;
 use crate::raw::context::Call;
 use crate::raw::sys::{self, Fcntl};
 use crate::raw::{Global, UserPtr};
+use crate::reserved::{self, CHANNEL, LIFELINE};
 use crate::threads::{self, Ended};
-use crate::wire::{Frame, Tag};
-use crate::{futex, network, signals, snapshot};
+use crate::wire::{Frame, Obstacle, Tag};
+use crate::{control, futex, processes, signals, snapshot, spawn, timers};
 
 const PRELOAD: &[u8] = b"LD_PRELOAD=";
 const WNOHANG: usize = 1;
@@ -25,30 +26,32 @@ pub fn remember_preload(environment: UserPtr) {
 
 fn refuse_if_confined() {
     if control::is_confined() {
-        control::refuse(Tag::StartsProcess, []);
+        control::refuse(Obstacle::StartsProcess, []);
     }
 }
 
 /// `fork`, `vfork`, and `clone` of a process.
 pub fn fork(call: &mut Call<'_>) -> isize {
     refuse_if_confined();
-    let [own_end, checkers_end] = match snapshot::socket_pair(abi::SOCK_STREAM) {
-        Ok(ends) => ends,
-        Err(error) => return error,
+    let ([own_end, checkers_end], spawn) = match (snapshot::socket_pair(abi::SOCK_STREAM), spawn::prepare(call)) {
+        (Ok(ends), Ok(spawn)) => (ends, spawn),
+        _ => control::refuse(Obstacle::NoDescriptor, []),
     };
-    let child = call.forward_fork();
+    let mut child = call.forward_fork();
     if child > 0 {
-        control::send_with(&Frame::new(Tag::Forked, [child as u64]), Some(checkers_end));
+        control::send_with(&Frame::new(Tag::Forked, [child as u64, spawn.is_some().into()]), Some(checkers_end));
+        child = control::receive().0.words[0] as isize;
     }
     sys::close(checkers_end);
     if child != 0 {
         sys::close(own_end);
+        spawn.into_iter().for_each(spawn::wait);
         return child;
     }
-    control::reserve(own_end, CHANNEL);
-    network::disown();
+    reserved::place(own_end, CHANNEL);
+    spawn::enter_child(spawn);
     futex::clear();
-    signals::set_alarm(0, 0);
+    signals::clear();
     control::greet();
     0
 }
@@ -68,10 +71,10 @@ pub fn exec(call: &Call<'_>) -> isize {
     // `LD_PRELOAD` if the real and effective ids differ.
     let has_two_ids = (sys::getuid(), sys::getgid()) != (sys::geteuid(), sys::getegid());
     if has_two_ids || sys::access(&sys::text(&library[..]), R_OK) < 0 {
-        control::refuse(Tag::Unsupported, "a program that runs as another user");
+        control::refuse(Obstacle::OtherUser, []);
     }
-    network::drain();
-    control::send(&Frame::new(Tag::Exec, []).with_bytes(path.read_text()));
+    relay::drain();
+    control::send(&Frame::new(Tag::Exec, timers::inherited()).with_bytes(path.read_text()));
     control::receive();
 
     let mut variables = environment.read_texts();
@@ -92,23 +95,23 @@ pub fn exec(call: &Call<'_>) -> isize {
     error
 }
 
-/// `wait4` and `waitid`.
-pub fn wait(call: &Call<'_>) -> isize {
-    let ([first, second, third, fourth, ..], is_waitid) = (call.arguments(), call.number() == nr::WAITID);
-    let options = if is_waitid { fourth } else { third };
-    if options & WNOHANG != 0 {
-        return call.forward();
-    }
-    let attempt = || match is_waitid {
-        true => {
-            let info = call.pointer(2);
-            let result = sys::waitid(first, second, info, options | WNOHANG, call.pointer(4));
-            (result != 0 || !info.is_null() && info.at(16).read::<u32>() != 0).then_some(result)
-        }
-        false => Some(sys::wait4(first, call.pointer(1), options | WNOHANG, call.pointer(3))).filter(|it| *it != 0),
-    };
+/// The real ids of the processes that `wait4` means by this number, or -1 for any child.
+fn candidates(target: i32) -> Vec<usize> {
+    if target == -1 { vec![usize::MAX] } else { processes::select(target).iter().map(|it| it.real as usize).collect() }
+}
+
+/// Asks for each candidate until one has changed. Returns the first such answer, 0 if there is none yet, or an error.
+fn first_change(candidates: Vec<usize>, ask: impl FnMut(usize) -> isize) -> isize {
+    let mut answers = candidates.into_iter().map(ask).filter(|answer| *answer != ECHILD).peekable();
+    if answers.peek().is_none() { ECHILD } else { answers.find(|answer| *answer != 0).unwrap_or(0) }
+}
+
+/// Repeats an attempt while it returns 0, unless the options forbid waiting.
+fn wait(call: &Call<'_>, options: usize, mut attempt: impl FnMut() -> isize) -> isize {
     loop {
-        match threads::wait(None, call.signal_mask(), attempt) {
+        match threads::wait(None, call.signal_mask(), || {
+            Some(attempt()).filter(|it| *it != 0 || options & WNOHANG != 0)
+        }) {
             Ok(result) => return result,
             Err(Ended::Interrupted { restarts: true }) => {}
             Err(_) => return EINTR,
@@ -116,10 +119,46 @@ pub fn wait(call: &Call<'_>) -> isize {
     }
 }
 
+pub fn wait4(call: &Call<'_>) -> isize {
+    let [target, _, options, ..] = call.arguments();
+    let ask = |real| sys::wait4(real, call.pointer(1), options | WNOHANG, call.pointer(3));
+    match wait(call, options, || first_change(candidates(target as i32), ask)) {
+        real @ 1.. => processes::reaped(real as u32) as isize,
+        other => other,
+    }
+}
+
+pub fn waitid(call: &Call<'_>) -> isize {
+    const P_ALL: usize = 0;
+    const P_PID: usize = 1;
+    const P_PGID: usize = 2;
+    const P_PIDFD: usize = 3;
+    const WNOWAIT: usize = 0x0100_0000;
+    let ([kind, id, _, options, ..], mut info) = (call.arguments().map(|it| it as u32 as usize), [0; 32]);
+    let mut ask = |kind, id| match sys::waitid(kind, id, &mut info, options | WNOHANG, call.pointer(4)) {
+        0 => info[signals::SENDER] as isize,
+        error => error,
+    };
+    let real = wait(call, options, || match (kind, id as i32) {
+        (P_ALL | P_PIDFD, _) => ask(kind, id),
+        (P_PID, id @ 1..) => first_change(candidates(id), |real| ask(P_PID, real)),
+        (P_PGID, id @ (0 | 2..)) => first_change(candidates(-id), |real| ask(P_PID, real)),
+        _ => EINVAL,
+    });
+    if real > 0 {
+        let publish = if options & WNOWAIT == 0 { processes::reaped } else { processes::public_id };
+        info[signals::SENDER] = publish(real as u32);
+    }
+    if real >= 0 {
+        call.pointer(2).write(info);
+    }
+    real.min(0)
+}
+
 /// Whether the process has a child, even one that has exited.
 ///
 /// The kernel tells the checker of a child's exit just before it sends `SIGCHLD`. This call waits until it has.
 pub fn has_children() -> bool {
     const EXITED_WITHOUT_REAPING: usize = 0x0100_0004;
-    sys::wait_for_any(EXITED_WITHOUT_REAPING | WNOHANG) == 0
+    sys::waitid(0, 0, &mut [0; 32], EXITED_WITHOUT_REAPING | WNOHANG, UserPtr::NULL) == 0
 }

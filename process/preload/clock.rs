@@ -1,22 +1,26 @@
 //! The virtual clock. It counts milliseconds since the client's start, and only the checker advances it.
 
 use std::sync::atomic::Ordering::Relaxed;
-use std::sync::atomic::{AtomicBool, AtomicU32, AtomicU64};
+use std::sync::atomic::{AtomicBool, AtomicU64};
 
 use crate::raw::UserPtr;
 use crate::raw::context::Call;
-use crate::{signals, threads};
+use crate::{spin, threads, timers};
 
 pub const REALTIME: i32 = 0;
 pub const MONOTONIC: i32 = 1;
+pub const CPU: i32 = 2;
+const THREAD_CPU: i32 = 3;
 const REALTIME_COARSE: i32 = 5;
+const REALTIME_ALARM: i32 = 8;
+const BOOTTIME_ALARM: i32 = 9;
 const TAI: i32 = 11;
 
 const MILLISECOND: i128 = 1_000_000;
 /// A timeout computed in floating point may be this many nanoseconds too long.
 const ROUNDING_ERROR: i128 = 1_000;
-/// A thread that reads the clock this often without another system call is busy-waiting.
-const MAX_SPINS: u32 = 100_000;
+/// The milliseconds of CPU time with which a process starts.
+const CPU_AT_START: u64 = 1;
 
 /// Seconds and nanoseconds.
 pub type Timespec = [i64; 2];
@@ -24,9 +28,8 @@ pub type Timespec = [i64; 2];
 static NOW: AtomicU64 = AtomicU64::new(0);
 static WALL_AT_START: AtomicU64 = AtomicU64::new(0);
 static UPTIME_AT_START: AtomicU64 = AtomicU64::new(0);
-static SPINS: AtomicU32 = AtomicU32::new(0);
-/// How often the present busy wait has slept.
-static SPIN_SLEEPS: AtomicU64 = AtomicU64::new(0);
+/// Only a busy wait uses CPU time.
+static CPU_TIME: AtomicU64 = AtomicU64::new(0);
 
 static IS_HOUSEKEEPING: AtomicBool = AtomicBool::new(false);
 /// The JVM's own threads spin for some microseconds before they yield. Each of their reads adds one to their clock.
@@ -37,10 +40,15 @@ pub fn set_housekeeping(is_housekeeping: bool) {
     IS_HOUSEKEEPING.store(is_housekeeping, Relaxed);
 }
 
-/// The uptime follows from the seed, because Java seeds its generators with it.
+pub fn is_housekeeping() -> bool {
+    IS_HOUSEKEEPING.load(Relaxed)
+}
+
+/// The uptime follows from the client's seed, because Java seeds its generators with it.
 pub fn start(wall: u64, seed: u64) {
     WALL_AT_START.store(wall, Relaxed);
-    let _ = UPTIME_AT_START.compare_exchange(0, 1000 * (1000 + seed % 100_000), Relaxed, Relaxed);
+    UPTIME_AT_START.store(1000 * (1000 + seed % 100_000), Relaxed);
+    CPU_TIME.store(CPU_AT_START, Relaxed);
 }
 
 pub fn now() -> u64 {
@@ -49,20 +57,47 @@ pub fn now() -> u64 {
 
 pub fn advance_to(now: u64) {
     NOW.store(now, Relaxed);
-    signals::ring_alarm();
+    timers::ring();
 }
 
-fn origin(clock: i32) -> u64 {
-    if matches!(clock, REALTIME | REALTIME_COARSE | TAI) { &WALL_AT_START } else { &UPTIME_AT_START }.load(Relaxed)
+pub fn cpu_time() -> u64 {
+    CPU_TIME.load(Relaxed)
 }
 
-fn timespec(millis: u64) -> Timespec {
+pub fn use_cpu(millis: u64) {
+    CPU_TIME.fetch_add(millis, Relaxed);
+    timers::ring();
+}
+
+/// A negative id stands for the CPU time of some process or thread.
+pub fn is_cpu(clock: i32) -> bool {
+    matches!(clock, ..0 | CPU | THREAD_CPU)
+}
+
+pub fn exists(clock: i32) -> bool {
+    clock <= BOOTTIME_ALARM || clock == TAI
+}
+
+fn millis(clock: i32) -> u64 {
+    match clock {
+        _ if is_cpu(clock) => cpu_time(),
+        REALTIME | REALTIME_COARSE | REALTIME_ALARM | TAI => WALL_AT_START.load(Relaxed) + now(),
+        _ => UPTIME_AT_START.load(Relaxed) + now(),
+    }
+}
+
+pub fn timespec(millis: u64) -> Timespec {
     [(millis / 1000) as i64, (millis % 1000) as i64 * MILLISECOND as i64]
+}
+
+/// Seconds and microseconds.
+pub fn timeval(millis: u64) -> [i64; 2] {
+    [(millis / 1000) as i64, (millis % 1000) as i64 * 1000]
 }
 
 pub fn read(clock: i32) -> Timespec {
     let ahead = if IS_HOUSEKEEPING.load(Relaxed) { HOUSEKEEPING_MICROS.fetch_add(1, Relaxed) } else { 0 };
-    let micros = 1000 * (origin(clock) + now()) + ahead;
+    let micros = 1000 * millis(clock) + ahead;
     [(micros / 1_000_000) as i64, (micros % 1_000_000) as i64 * 1000]
 }
 
@@ -93,27 +128,11 @@ pub fn at(clock: i32, time: Timespec) -> u64 {
     after_nanos(nanos(time) - nanos(read(clock)))
 }
 
-/// Counts so many clock reads, and returns whether the thread is busy-waiting.
-pub fn is_spinning(reads: u32) -> bool {
-    SPINS.fetch_add(reads, Relaxed) >= MAX_SPINS
-}
-
-/// The end of the sleep that stands for the busy wait so far. The sleeps grow, so that a long wait needs few.
-pub fn end_of_spin() -> u64 {
-    SPINS.store(0, Relaxed);
-    now() + (SPIN_SLEEPS.fetch_add(1, Relaxed) + 1).pow(2)
-}
-
-pub fn reset_spins() {
-    SPINS.store(0, Relaxed);
-    SPIN_SLEEPS.store(0, Relaxed);
-}
-
 /// Sleeps, and stores the time that is left if a signal interrupts that.
 pub fn sleep(call: &Call<'_>, deadline: u64, remaining: UserPtr) -> isize {
     // The JVM backs off with short sleeps while it waits for other threads to reach a safepoint.
     if deadline <= now() + u64::from(IS_HOUSEKEEPING.load(Relaxed)) {
-        threads::yield_now(call.signal_mask());
+        spin::yield_now(call.signal_mask());
         return 0;
     }
     threads::wait(Some(deadline), call.signal_mask(), || None).unwrap_or_else(|ended| {

@@ -2,16 +2,12 @@
 
 use crate::abi;
 use crate::abi::error::EINTR;
+use crate::network::{bindings, names, relay};
 use crate::raw::sys::{self, Fcntl};
 use crate::raw::{Global, UserPtr, context};
-use crate::wire::{self, Frame, HEADER_LEN, NEVER, Tag};
-use crate::{children, clock, files, identity, network, signals, snapshot, threads};
-
-/// The descriptor of the channel to the checker. It and all higher ones in [`RESERVED`] belong to the library.
-pub const CHANNEL: usize = 766;
-/// A pipe that kills the client's processes when the checker's end closes.
-pub const LIFELINE: usize = 767;
-pub const RESERVED: std::ops::Range<usize> = CHANNEL..1024;
+use crate::reserved::{self, CHANNEL, LIFELINE};
+use crate::wire::{self, Frame, HEADER_LEN, NEVER, Obstacle, Tag};
+use crate::{children, clock, files, identity, signals, snapshot, threads, timers};
 
 static HAS_CONNECTED: Global<bool> = Global::new(false);
 static IS_CONFINED: Global<bool> = Global::new(false);
@@ -60,17 +56,13 @@ pub fn receive() -> (Frame, Option<usize>) {
 }
 
 /// Ends the check.
-pub fn refuse(tag: Tag, what: impl Into<Vec<u8>>) -> ! {
-    send(&Frame::new(tag, []).with_bytes(what));
-    sys::exit(1)
+pub fn refuse(obstacle: Obstacle, subject: impl Into<Vec<u8>>) -> ! {
+    end_with(&Frame::new(Tag::Refused, [obstacle as u64]).with_bytes(subject))
 }
 
-/// Moves a descriptor to its reserved number.
-pub fn reserve(descriptor: usize, number: usize) {
-    if sys::dup3(descriptor, number, 0) < 0 {
-        sys::exit(1);
-    }
-    sys::close(descriptor);
+pub fn end_with(frame: &Frame) -> ! {
+    send(frame);
+    sys::exit(1)
 }
 
 /// Takes control of a process that was just executed.
@@ -78,7 +70,7 @@ pub fn attach(environment: UserPtr) {
     let mask = signals::swap_mask(u64::MAX);
     // The checker passes the channel as standard input.
     if sys::fcntl(CHANNEL, Fcntl::GetCloseOnExec, 0) < 0 {
-        reserve(0, CHANNEL);
+        reserved::place(0, CHANNEL);
         sys::open(abi::AT_FDCWD, c"/dev/null", 0, 0);
     }
     children::remember_preload(environment);
@@ -90,15 +82,18 @@ pub fn attach(environment: UserPtr) {
 /// Introduces a new process to the checker, and waits for its first turn.
 pub fn greet() {
     if !sys::intercept() {
-        refuse(Tag::Unsupported, "a kernel without syscall user dispatch (Linux 5.11 or later has it)");
+        refuse(Obstacle::OldKernel, []);
     }
     send(&Frame::new(Tag::Hello, []));
-    let (Frame { words: [seed, wall, flags, device, stdout, stderr], .. }, lifeline) = receive();
+    let (Frame { words, bytes: ports, .. }, lifeline) = receive();
+    let [seed, wall, flags, device, stdout, stderr, id, first_seed, alarm, interval] = words;
     if let Some(lifeline) = lifeline {
         arm(lifeline);
     }
-    identity::seed(seed);
-    clock::start(wall, seed);
+    identity::start(seed, id as u32);
+    clock::start(wall, first_seed);
+    timers::start([alarm, interval]);
+    relay::start(&ports);
     files::capture(device, [stdout, stderr]);
     threads::keep_only_this_one();
     HAS_CONNECTED.with(|it| *it = flags & wire::HAS_CONNECTED != 0);
@@ -109,7 +104,7 @@ pub fn greet() {
 /// Asks the kernel to send `SIGKILL` to the process group when the pipe has no writer.
 fn arm(lifeline: usize) {
     const O_ASYNC: usize = 0o2_0000;
-    reserve(lifeline, LIFELINE);
+    reserved::place(lifeline, LIFELINE);
     sys::fcntl(LIFELINE, Fcntl::SetOwner, -sys::getpgid() as usize);
     sys::fcntl(LIFELINE, Fcntl::SetSignal, abi::SIGKILL);
     sys::fcntl(LIFELINE, Fcntl::SetFlags, O_ASYNC);
@@ -134,11 +129,13 @@ fn wait_for_turn() {
     loop {
         let (Frame { tag, words, bytes }, descriptor) = receive();
         match (tag, descriptor) {
-            (Tag::Data, _) => network::deliver(words[0], Some(bytes)),
-            (Tag::Close, _) => network::deliver(words[0], None),
-            (Tag::Copy, Some(channel)) => snapshot::copy(channel),
+            (Tag::Data, _) => relay::deliver(words[0], Some(bytes)),
+            (Tag::Close, _) => relay::deliver(words[0], None),
+            (Tag::Copy, Some(channel)) => snapshot::copy(channel, words[0]),
             (Tag::Resume, _) => {
-                network::flush();
+                names::set_namespace(words[2]);
+                bindings::load(&bytes);
+                relay::flush();
                 clock::advance_to(words[0]);
                 children::has_children();
                 return threads::begin_turn(words[1] != 0);

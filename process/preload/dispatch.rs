@@ -2,15 +2,19 @@
 
 use crate::abi::error::{EINVAL, ENOSYS};
 use crate::abi::{self, nr};
+use crate::network::{self, hosts};
 use crate::raw::context::Call;
 use crate::raw::sys::{self, Lock};
 use crate::raw::{Global, Plain, UserPtr};
-use crate::wire::{IS_NEWEST_FIRST, Tag};
-use crate::{children, clock, control, files, futex, identity, network, polling, signals, snapshot, syscalls, threads};
+use crate::wire::{IS_NEWEST_FIRST, Obstacle};
+use crate::{
+    children, clock, control, files, futex, identity, polling, processes, signals, snapshot, spawn, spin, syscalls,
+    threads, timers,
+};
 
 const CLONE_THREAD: usize = 0x1_0000;
-const TIMER_ABSTIME: usize = 1;
-const ITIMER_REAL: usize = 0;
+const MAP_TYPE: usize = 0xF;
+const MAP_DROPPABLE: usize = 8;
 const MADV_DONTFORK: usize = 10;
 const MADV_WIPEONFORK: usize = 18;
 const F_SETLK: usize = 6;
@@ -26,72 +30,77 @@ pub fn handle(call: &mut Call<'_>) -> isize {
         return threads::is_newest_first().into();
     }
     threads::note_progress();
-    let (number, [first, second, third, ..]) = (call.number(), call.arguments());
+    let (number, result) = (call.number(), execute(call));
+    spin::note_call(call, number, result);
+    result
+}
+
+fn execute(call: &mut Call<'_>) -> isize {
+    let (number, [first, second, third, fourth, ..]) = (call.number(), call.arguments());
     let previous = RECENT.with(|recent| std::mem::replace(recent, [recent[1], number]));
-    if !may_be_busy_waiting(number, first) {
-        clock::reset_spins();
-    }
     match number {
-        nr::READ | nr::READV | nr::RECVFROM | nr::RECVMSG => files::read(call),
+        nr::READ | nr::READV => files::read(call),
         nr::WRITE | nr::WRITEV => files::write(call),
         nr::OPEN | nr::MKDIR => files::open(call, 0),
         nr::OPENAT => files::open(call, 1),
         // It could block on anything but files. Callers then fall back to `write`.
         nr::SENDFILE if files::identify(first).0 != files::Kind::File => EINVAL,
         nr::CLOSE => files::close(call, first),
-        nr::DUP2 | nr::DUP3 => files::close(call, second),
+        nr::DUP2 | nr::DUP3 => files::replace(call, second),
         nr::CLOSE_RANGE => files::close_range(call),
         nr::FLOCK => files::lock(first, second),
         nr::FCNTL if matches!(second, F_SETLK | F_SETLKW) => files::lock_range(call, Lock::OfProcess),
         nr::FCNTL if matches!(second, F_OFD_SETLK | F_OFD_SETLKW) => files::lock_range(call, Lock::OfOpenFile),
 
         nr::SOCKET => network::socket(call),
-        nr::CONNECT => network::connect(call),
+        nr::BIND | nr::CONNECT => network::attach(call),
+        nr::LISTEN => network::listen(first),
+        nr::ACCEPT | nr::ACCEPT4 => network::accept(call),
         nr::SENDTO | nr::SENDMSG => network::send(call),
-        nr::BIND | nr::LISTEN => network::bind(call),
-        nr::ACCEPT | nr::ACCEPT4 => files::accept(call),
+        nr::RECVFROM | nr::RECVMSG => network::receive(call),
+        nr::SHUTDOWN => network::shutdown(call),
         nr::GETSOCKNAME | nr::GETPEERNAME => network::name(call),
-        nr::SETSOCKOPT | nr::GETSOCKOPT => network::option(call),
-        network::RESOLVE => network::resolve(call.pointer(0)),
+        nr::SETSOCKOPT | nr::GETSOCKOPT => network::options::handle(call),
+        hosts::RESOLVE => hosts::resolve(call.pointer(0), call.pointer(1)),
 
         nr::POLL | nr::PPOLL => polling::poll(call),
         nr::SELECT | nr::PSELECT6 => polling::select(call),
         nr::EPOLL_WAIT | nr::EPOLL_PWAIT | nr::EPOLL_PWAIT2 => polling::epoll(call),
         nr::FUTEX => futex::handle(call),
 
-        nr::CLOCK_GETTIME => {
-            if clock::is_spinning(1) {
-                threads::yield_now(call.signal_mask());
-            }
-            stored(call.pointer(1), clock::read(first as i32))
-        }
+        nr::CLOCK_GETTIME | nr::CLOCK_NANOSLEEP if !clock::exists(first as i32) => EINVAL,
+        nr::CLOCK_GETTIME => stored(call.pointer(1), read_clock(call, first as i32)),
         nr::GETTIMEOFDAY => {
-            let [seconds, nanos] = clock::read(clock::REALTIME);
+            let [seconds, nanos] = read_clock(call, clock::REALTIME);
             stored(call.pointer(0), [seconds, nanos / 1000])
         }
         nr::TIME => {
-            let [seconds, _] = clock::read(clock::REALTIME);
+            let [seconds, _] = read_clock(call, clock::REALTIME);
             stored(call.pointer(0), seconds) + seconds as isize
         }
         nr::NANOSLEEP => clock::sleep(call, clock::after(call.pointer(0).read()), call.pointer(1)),
-        nr::CLOCK_NANOSLEEP if second & TIMER_ABSTIME != 0 => {
+        nr::CLOCK_NANOSLEEP if second & abi::TIMER_ABSTIME != 0 => {
             clock::sleep(call, clock::at(first as i32, call.pointer(2).read()), UserPtr::NULL)
         }
         nr::CLOCK_NANOSLEEP => clock::sleep(call, clock::after(call.pointer(2).read()), call.pointer(3)),
-        nr::ALARM => signals::set_alarm(1000 * u64::from(first as u32), 0).0.div_ceil(1000) as isize,
-        nr::SETITIMER if first == ITIMER_REAL => signals::setitimer(call.pointer(1), call.pointer(2)),
-        nr::TIMER_CREATE => control::refuse(Tag::Unsupported, "a timer from `timer_create`"),
+        nr::ALARM => timers::alarm(first as u32),
+        nr::GETITIMER => timers::interval_timer(first, None, call.pointer(1)),
+        nr::SETITIMER => {
+            timers::interval_timer(first, Some(call.pointer(1).read_optional().unwrap_or_default()), call.pointer(2))
+        }
+        nr::TIMER_CREATE => timers::create(call),
+        nr::TIMER_SETTIME | nr::TIMER_GETTIME | nr::TIMER_GETOVERRUN | nr::TIMER_DELETE => timers::access(call),
         // The crate `polling`, which `async-io` uses, starts with these calls. It falls back to the timeout of `epoll`.
         nr::TIMERFD_CREATE if previous == [nr::EPOLL_CREATE1, nr::EVENTFD2] => ENOSYS,
-        nr::TIMERFD_CREATE => control::refuse(Tag::Unsupported, "a timer from `timerfd_create`"),
+        nr::TIMERFD_CREATE => control::refuse(Obstacle::TimerDescriptor, []),
 
         nr::GETRANDOM => identity::fill_random(call.pointer(0), second),
         nr::GETPID => identity::process_id() as isize,
-        nr::GETPPID => identity::PARENT_ID,
         nr::GETTID => threads::public_id(),
 
         nr::CLONE if first & CLONE_THREAD != 0 => threads::spawn(call),
         nr::EXIT => threads::exit(first),
+        nr::SET_ROBUST_LIST => threads::set_robust_list(call),
         nr::SCHED_YIELD => clock::sleep(call, clock::now(), UserPtr::NULL),
         nr::PRCTL if first == abi::PR_SET_NAME => {
             threads::set_name(&call.pointer(1).read::<[u8; 16]>());
@@ -104,24 +113,35 @@ pub fn handle(call: &mut Call<'_>) -> isize {
         nr::SCHED_GETSCHEDULER => sys::sched_getscheduler(),
         nr::GETPRIORITY => sys::getpriority(),
         // These would apply to the kernel thread, and so to all threads.
-        nr::RSEQ | nr::SET_ROBUST_LIST | nr::SCHED_SETAFFINITY => 0,
+        nr::RSEQ | nr::SCHED_SETAFFINITY => 0,
         nr::SCHED_SETPARAM | nr::SCHED_SETSCHEDULER | nr::SETPRIORITY => 0,
 
         nr::CLONE | nr::FORK | nr::VFORK => children::fork(call),
         nr::EXECVE => children::exec(call),
-        nr::WAIT4 | nr::WAITID => children::wait(call),
-        // The lifeline kills one process group.
-        nr::SETPGID => 0,
-        nr::SETSID => identity::process_id() as isize,
+        nr::WAIT4 => children::wait4(call),
+        nr::WAITID => children::waitid(call),
+        nr::EXIT_GROUP => {
+            spawn::report();
+            sys::exit(first)
+        }
+        nr::GETPPID => processes::parent(),
+        nr::GETPGRP => processes::membership(0, |it| it.group),
+        nr::GETPGID => processes::membership(first as u32, |it| it.group),
+        nr::GETSID => processes::membership(first as u32, |it| it.session),
+        nr::SETPGID => processes::set_group(first as u32, second as i32),
+        nr::SETSID => processes::new_session(),
 
         nr::RT_SIGACTION => signals::sigaction(call),
         nr::RT_SIGPROCMASK => signals::sigprocmask(call),
         nr::RT_SIGSUSPEND => signals::suspend(call.pointer(0).read()),
         nr::PAUSE => signals::suspend(call.signal_mask()),
         nr::RT_SIGTIMEDWAIT => signals::timed_wait(call),
-        nr::KILL => signals::kill(call),
-        nr::TKILL => signals::kill_thread(first, second),
-        nr::TGKILL => signals::kill_thread(second, third),
+        nr::KILL => processes::kill(first as i32, second as u32 as usize),
+        nr::RT_SIGQUEUEINFO => signals::queue(call),
+        nr::TKILL => signals::kill_thread(first, second, UserPtr::NULL),
+        nr::TGKILL => signals::kill_thread(second, third, UserPtr::NULL),
+        nr::RT_TGSIGQUEUEINFO => signals::kill_thread(second, third, call.pointer(3)),
+        signals::PREPARE_HANDLER => signals::prepare_handler(call.pointer(0)),
         nr::RT_SIGRETURN => {
             call.resume_at_sigreturn();
             0
@@ -133,6 +153,8 @@ pub fn handle(call: &mut Call<'_>) -> isize {
         }
 
         nr::SOCKETPAIR => snapshot::note_socket_pair(call),
+        // glibc asks for such memory to draw random bytes in the vDSO, and otherwise makes system calls.
+        nr::MMAP if fourth & MAP_TYPE == MAP_DROPPABLE => EINVAL,
         nr::MMAP => snapshot::note_mapping(call),
         // A copy of the process needs all of its memory.
         nr::MADVISE if third == MADV_DONTFORK => 0,
@@ -142,14 +164,11 @@ pub fn handle(call: &mut Call<'_>) -> isize {
     }
 }
 
-/// Whether the call can be part of a loop that waits without blocking.
-fn may_be_busy_waiting(number: usize, descriptor: usize) -> bool {
-    // An event loop wakes itself through an `eventfd`.
-    let is_wake_up = matches!(number, nr::READ | nr::WRITE) && files::identify(descriptor).0 == files::Kind::Anonymous;
-    let polls = [nr::POLL, nr::PPOLL, nr::SELECT, nr::PSELECT6, nr::EPOLL_WAIT, nr::EPOLL_PWAIT, nr::EPOLL_PWAIT2];
-    is_wake_up
-        || polls.contains(&number)
-        || matches!(number, nr::SCHED_YIELD | nr::CLOCK_GETTIME | nr::NANOSLEEP | nr::CLOCK_NANOSLEEP)
+fn read_clock(call: &Call<'_>, id: i32) -> clock::Timespec {
+    if spin::note_clock_read() {
+        spin::yield_now(call.signal_mask());
+    }
+    clock::read(id)
 }
 
 fn stored(address: UserPtr, value: impl Plain) -> isize {

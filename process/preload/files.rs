@@ -2,15 +2,14 @@
 
 use std::ffi::CString;
 
-use crate::abi::error::{EACCES, EAGAIN, EBADF, EINTR};
+use crate::abi::error::{EACCES, EAGAIN, EBADF, EINTR, EPIPE};
 use crate::abi::{self, nr};
-use crate::control::{self, RESERVED};
 use crate::raw::context::Call;
 use crate::raw::sys::{self, Fcntl, Lock};
 use crate::raw::{Global, UserPtr};
 use crate::threads::{self, Ended};
-use crate::wire::{Frame, Tag};
-use crate::{clock, identity, network, paths};
+use crate::wire::{Frame, Obstacle, Tag};
+use crate::{clock, control, identity, network, paths, reserved, signals};
 
 /// Files in which a runtime shares state with other processes. It works without them.
 const SHARED_STATE: [&[u8]; 2] = [b"hsperfdata_", b"/var/lib/libuuid/"];
@@ -33,7 +32,7 @@ pub fn has_temporary_files() -> bool {
 /// Clients share their runs, so a file lock would not exclude another client.
 pub fn refuse_held_lock() {
     if LOCKED.with(|locked| !locked.is_empty()) {
-        control::refuse(Tag::Unsupported, "a file lock that is held while the client waits");
+        control::refuse(Obstacle::HeldFileLock, []);
     }
 }
 
@@ -62,10 +61,10 @@ pub fn identify(descriptor: usize) -> (Kind, u64) {
     sys::fstat(descriptor, &mut stat);
     let [device, inode, _, mode, _, special, ..] = stat;
     let (captured_device, inodes) = CAPTURED.with(|it| *it);
-    let kind = match mode & 0o17_0000 {
+    let kind = match mode & abi::S_IFMT {
         0 => Kind::Anonymous,
-        0o1_0000 => Kind::Pipe,
-        0o14_0000 => Kind::Socket,
+        abi::S_IFIFO => Kind::Pipe,
+        abi::S_IFSOCK => Kind::Socket,
         0o2_0000 if matches!(special, 0x108 | 0x109) => Kind::Random,
         _ if device == captured_device && inodes.contains(&inode) => Kind::Captured { is_error: inode == inodes[1] },
         _ => Kind::File,
@@ -79,18 +78,15 @@ pub fn open(call: &Call<'_>, at: usize) -> isize {
     if SHARED_STATE.iter().any(|name| path.windows(name.len()).any(|part| part == *name)) {
         return EACCES;
     }
-    let own = || format!("/proc/{}/", identity::process_id());
-    let rest = path.starts_with(b"/proc/").then(|| path.strip_prefix(own().as_bytes())).flatten();
-    let make = || match rest.filter(|_| call.number() != nr::MKDIR) {
-        Some(rest) => sys::open(abi::AT_FDCWD, &sys::text([b"/proc/self/", rest].concat()), arguments[at + 1], 0),
-        None => call.forward(),
-    };
+    if call.number() != nr::MKDIR {
+        refuse_named_pipe(if at == 0 { abi::AT_FDCWD } else { arguments[0] }, &path, arguments[at + 1]);
+    }
     let name = match call.number() {
         nr::MKDIR => "mkdir",
         nr::OPEN => "open",
         _ => "openat",
     };
-    let result = paths::watch(name, call, make);
+    let result = paths::watch(name, call);
     let contains = |part: &[u8]| path.windows(part.len()).any(|it| it == part);
     let is_new = result >= 0 && (call.number() == nr::MKDIR || arguments[at + 1] & abi::O_EXCL != 0);
     // A cache is meant to stay.
@@ -98,6 +94,19 @@ pub fn open(call: &Call<'_>, at: usize) -> isize {
         TEMPORARY.with(|paths| paths.push(sys::text(&path[..])));
     }
     result
+}
+
+/// Opening one end of a named pipe would block the whole process until somebody opens the other.
+fn refuse_named_pipe(directory: usize, path: &[u8], flags: usize) {
+    const O_RDWR: usize = 2;
+    const O_DIRECTORY_OR_PATH: usize = 0o1020_0000;
+    // `/dev/fd` and `/proc` lead to unnamed pipes.
+    let may_block = flags & (O_RDWR | abi::O_NONBLOCK | abi::O_EXCL | O_DIRECTORY_OR_PATH) == 0
+        && ![&b"/dev/fd/"[..], b"/dev/std", b"/proc/"].iter().any(|prefix| path.starts_with(prefix));
+    let mut stat = [0; 18];
+    if may_block && sys::stat(directory, &sys::text(path), &mut stat, 0) == 0 && stat[3] & abi::S_IFMT == abi::S_IFIFO {
+        control::refuse(Obstacle::NamedPipe, path);
+    }
 }
 
 /// The address and length of each buffer of a read or write.
@@ -117,16 +126,19 @@ fn gather(call: &Call<'_>) -> Vec<u8> {
     buffers(call).into_iter().flat_map(|(address, len)| address.read_bytes(len)).collect()
 }
 
+fn message_flags(call: &Call<'_>) -> usize {
+    match call.number() {
+        nr::RECVFROM | nr::SENDTO => call.arguments()[3],
+        nr::RECVMSG | nr::SENDMSG => call.arguments()[2],
+        _ => 0,
+    }
+}
+
 /// Repeats an operation without blocking, and waits between attempts if the client's call would have blocked.
 fn blocking(call: &Call<'_>, timeout_option: usize, mut operation: impl FnMut() -> isize) -> isize {
-    let [descriptor, _, third, fourth, ..] = call.arguments();
+    let descriptor = call.arguments()[0];
     let flags = sys::fcntl(descriptor, Fcntl::GetFlags, 0) as usize;
-    let message_flags = match call.number() {
-        nr::RECVFROM | nr::SENDTO => fourth,
-        nr::RECVMSG | nr::SENDMSG => third,
-        _ => 0,
-    };
-    if flags & abi::O_NONBLOCK != 0 || message_flags & abi::MSG_DONTWAIT != 0 {
+    if flags & abi::O_NONBLOCK != 0 || message_flags(call) & abi::MSG_DONTWAIT != 0 {
         return operation();
     }
     let mut timeout = [0; 2];
@@ -148,6 +160,7 @@ fn blocking(call: &Call<'_>, timeout_option: usize, mut operation: impl FnMut() 
     }
 }
 
+const MSG_WAITALL: usize = 0x100;
 const SO_RCVTIMEO: usize = 20;
 const SO_SNDTIMEO: usize = 21;
 
@@ -155,13 +168,39 @@ pub fn read(call: &Call<'_>) -> isize {
     match identify(call.arguments()[0]).0 {
         Kind::Random => buffers(call).into_iter().map(|(address, len)| identity::fill_random(address, len)).sum(),
         Kind::File | Kind::Captured { .. } => call.forward(),
-        _ => blocking(call, SO_RCVTIMEO, || call.forward()),
+        Kind::Anonymous if call.number() == nr::READ => {
+            let result = receiving(call, || call.forward());
+            signals::publish_senders(call.arguments()[0], call.pointer(1), result);
+            result
+        }
+        Kind::Socket if message_flags(call) & (MSG_WAITALL | abi::MSG_PEEK) == MSG_WAITALL => read_all(call),
+        _ => receiving(call, || call.forward()),
     }
 }
 
-/// Nothing ever connects to a client.
-pub fn accept(call: &Call<'_>) -> isize {
-    blocking(call, SO_RCVTIMEO, || EAGAIN)
+/// Waits as a read on the call's descriptor does.
+pub fn receiving(call: &Call<'_>, operation: impl FnMut() -> isize) -> isize {
+    blocking(call, SO_RCVTIMEO, operation)
+}
+
+/// Fills the buffers from a stream, unless it ends or the wait does.
+fn read_all(call: &Call<'_>) -> isize {
+    let (socket, first) = (call.arguments()[0], receiving(call, || call.forward()));
+    if first <= 0 || sys::socket_option(socket, abi::SO_TYPE) != Ok(abi::SOCK_STREAM) {
+        return first;
+    }
+    let (mut filled, mut start) = (first as usize, 0);
+    for (address, len) in buffers(call) {
+        while filled < start + len {
+            let mut rest = vec![0; start + len - filled];
+            threads::note_progress();
+            let more @ 1.. = receiving(call, || sys::recv(socket, &mut rest, 0)) else { return filled as isize };
+            address.at(filled - start).write_bytes(&rest[..more as usize]);
+            filled += more as usize;
+        }
+        start += len;
+    }
+    filled as isize
 }
 
 pub fn write(call: &Call<'_>) -> isize {
@@ -176,11 +215,14 @@ pub fn write(call: &Call<'_>) -> isize {
         kind => {
             let mut written = blocking(call, SO_SNDTIMEO, || call.forward());
             let len = buffers(call).iter().map(|(_, len)| *len as isize).sum();
+            if written == EPIPE && network::forgives_write(descriptor) {
+                return len;
+            }
             // A blocking write returns only when all bytes are written.
             let bytes = if (1..len).contains(&written) { gather(call) } else { Vec::new() };
             loop {
                 if kind == Kind::Socket {
-                    network::drain();
+                    network::relay::drain();
                 }
                 let Some(rest) = bytes.get(written as usize..).filter(|rest| !rest.is_empty()) else { return written };
                 threads::note_progress();
@@ -193,17 +235,30 @@ pub fn write(call: &Call<'_>) -> isize {
     }
 }
 
-/// A call that closes or replaces this descriptor.
+/// A call that closes this descriptor.
 pub fn close(call: &Call<'_>, descriptor: usize) -> isize {
     LOCKED.with(|locked| locked.retain(|held| *held != descriptor));
-    if RESERVED.contains(&(descriptor as u32 as usize)) { EBADF } else { call.forward() }
+    if reserved::contains(descriptor as u32 as usize) { EBADF } else { call.forward() }
+}
+
+/// A call that makes this descriptor refer to something else.
+pub fn replace(call: &Call<'_>, descriptor: usize) -> isize {
+    if reserved::contains(descriptor as u32 as usize) {
+        control::refuse(Obstacle::ReservedDescriptor, (descriptor as u32).to_string());
+    }
+    close(call, descriptor)
 }
 
 pub fn close_range(call: &Call<'_>) -> isize {
     let [first, last, flags, ..] = call.arguments().map(|argument| argument as u32 as usize);
-    let parts = [(first, last.min(RESERVED.start - 1)), (first.max(RESERVED.end), last)];
-    let parts = parts.into_iter().filter(|(first, last)| first <= last);
-    parts.map(|(first, last)| sys::close_range(first, last, flags)).min().unwrap_or(0)
+    let (mut start, mut result) = (first, 0);
+    for end in reserved::all().into_iter().filter(|it| (first..=last).contains(it)).chain([last + 1]) {
+        if start < end {
+            result = result.min(sys::close_range(start, end - 1, flags));
+        }
+        start = end + 1;
+    }
+    result
 }
 
 /// `flock`.
@@ -223,7 +278,7 @@ pub fn lock_range(call: &Call<'_>, lock: Lock) -> isize {
 /// A file lock is taken without waiting. Another run of the client may hold it, so a conflict says nothing.
 fn note_lock(descriptor: usize, result: isize, is_exclusive: impl FnOnce() -> bool) -> isize {
     match result {
-        EAGAIN | EACCES => control::refuse(Tag::Unsupported, "a file lock that another process holds"),
+        EAGAIN | EACCES => control::refuse(Obstacle::ContendedFileLock, []),
         0 => LOCKED.with(|locked| {
             locked.retain(|held| *held != descriptor);
             locked.extend(is_exclusive().then_some(descriptor));

@@ -21,10 +21,15 @@ mod identity;
 mod network;
 mod paths;
 mod polling;
+mod processes;
 mod raw;
+mod reserved;
 mod signals;
 mod snapshot;
+mod spawn;
+mod spin;
 mod syscalls;
 mod threads;
+mod timers;
 #[path = "../src/wire.rs"]
 mod wire;

@@ -1,14 +1,14 @@
 //! Tells the checker which paths the client looks up, creates and removes. A confined client may change none.
 
 use crate::abi::error::{EEXIST, EINVAL, ENOENT};
-use crate::abi::{self, AT_FDCWD};
-use crate::control;
+use crate::abi::{self, AT_FDCWD, AT_SYMLINK_NOFOLLOW};
+use crate::network::unix;
 use crate::raw::context::Call;
 use crate::raw::sys;
-use crate::wire::{Access, Frame, Tag, Usage};
+use crate::wire::{Access, Frame, Obstacle, Tag, Usage};
+use crate::{control, processes};
 
 const PATH_MAX: usize = 4096;
-const AT_SYMLINK_NOFOLLOW: usize = 0x100;
 /// A confined client may write to these, as it may on a thread.
 const NO_FILES: [&[u8]; 3] = [b"/dev/null", b"/dev/stdout", b"/dev/stderr"];
 
@@ -31,6 +31,8 @@ struct Target {
     intent: Intent,
     directory: usize,
     path: Vec<u8>,
+    /// The argument that points to the path.
+    index: usize,
 }
 
 fn of_open(flags: usize) -> Intent {
@@ -47,7 +49,7 @@ fn targets(name: &str, call: &Call<'_>) -> Vec<Target> {
     const RENAME_NOREPLACE: usize = 1;
     const RENAME_EXCHANGE: usize = 2;
     let arguments = call.arguments();
-    let plain = |intent, index| Target { intent, directory: AT_FDCWD, path: call.pointer(index).read_text() };
+    let plain = |intent, index| Target { intent, directory: AT_FDCWD, path: call.pointer(index).read_text(), index };
     let at = |intent, index: usize| Target { directory: arguments[index - 1], ..plain(intent, index) };
     match name {
         "stat" | "lstat" | "access" | "readlink" => vec![plain(Test, 0)],
@@ -71,13 +73,7 @@ fn targets(name: &str, call: &Call<'_>) -> Vec<Target> {
         "fchmodat" | "fchmodat2" | "fchownat" | "futimesat" | "utimensat" => vec![at(Write, 1)],
         // These need no descriptor that is open for writing.
         "fchmod" | "fchown" | "fsetxattr" | "fremovexattr" => {
-            vec![Target { intent: Write, directory: arguments[0], path: Vec::new() }]
-        }
-        "bind" => {
-            let address = call.pointer(1).read_bytes(arguments[2] as u32 as usize);
-            let path = address.strip_prefix(&(abi::AF_UNIX as u16).to_ne_bytes()).map(sys::text);
-            let path = path.filter(|path| !path.is_empty());
-            path.map(|path| Target { intent: Claim, directory: AT_FDCWD, path: path.into() }).into_iter().collect()
+            vec![Target { intent: Write, directory: arguments[0], path: Vec::new(), index: 0 }]
         }
         _ => Vec::new(),
     }
@@ -104,7 +100,7 @@ fn effect(name: &str, call: &Call<'_>) -> Effect {
         "open" => open(call.arguments()[1]),
         "openat" => open(call.arguments()[2]),
         "creat" | "truncate" => open(abi::O_WRONLY),
-        "mkdir" | "mkdirat" | "mknod" | "mknodat" | "symlink" | "symlinkat" | "bind" => {
+        "mkdir" | "mkdirat" | "mknod" | "mknodat" | "symlink" | "symlinkat" => {
             Effect { makes: true, ..Effect::default() }
         }
         "unlink" | "unlinkat" | "rename" | "renameat" | "renameat2" => Effect { destroys: true, ..Effect::default() },
@@ -165,16 +161,21 @@ impl Target {
 }
 
 /// Makes the call with this name, and reports the paths that it concerns.
-pub fn watch(name: &str, call: &Call<'_>, make: impl FnOnce() -> isize) -> isize {
+pub fn watch(name: &str, call: &Call<'_>) -> isize {
     let targets = targets(name, call);
+    if let Some(socket) = targets.iter().find_map(|target| unix::find(target.directory, &target.path)) {
+        return unix::use_path(name, call, socket);
+    }
     let changes = |it: &&Target| !matches!(it.intent, Intent::Test | Intent::Read) && !NO_FILES.contains(&&it.path[..]);
     if let Some(target) = targets.iter().find(changes).filter(|_| control::is_confined()) {
-        control::refuse(Tag::ChangesFile, target.absolute());
+        control::refuse(Obstacle::ChangesFile, target.absolute());
     }
     let existed = targets.iter().any(|target| target.intent == Intent::Create && target.exists());
     let effect = effect(name, call);
     targets.last().filter(|_| effect.destroys).inspect(|target| target.report(Usage::Destroyed, &effect));
-    let result = make();
+    let real_path = targets.first().and_then(|target| Some((target.index, processes::real_path(&target.path)?)));
+    let result =
+        real_path.map_or_else(|| call.forward(), |(index, path)| call.forward_with_path(index, &sys::text(path)));
     if let Some(target) = targets.last().filter(|_| result >= 0) {
         match target.access(existed, result) {
             Some(Access::Created | Access::Claimed) if effect.makes => target.report(Usage::Made, &effect),

@@ -3,7 +3,7 @@
 use crate::abi::nr;
 use crate::raw::context::Call;
 use crate::raw::{UserPtr, sys};
-use crate::{clock, threads};
+use crate::{clock, spin, threads};
 
 /// The events among those wanted that a descriptor has now.
 pub fn ready(descriptor: usize, events: u16) -> u16 {
@@ -25,9 +25,21 @@ fn wait(call: &Call<'_>, deadline: Option<u64>, mask: UserPtr, mut count: impl F
     let mask = mask.read_optional().unwrap_or(call.signal_mask());
     // An event loop that never blocks must not starve the threads that it waits for.
     if threads::has_polled_often() {
-        threads::yield_now(mask);
+        spin::yield_now(mask);
     }
     threads::wait(deadline, mask, || Some(count()).filter(|count| *count != 0)).unwrap_or_else(|it| it.or_timed_out(0))
+}
+
+/// Stores the time that is left after a wait, if the call takes its timeout by address.
+fn counting_down(call: &Call<'_>, timeout: UserPtr, deadline: Option<u64>, wait: impl FnOnce() -> isize) -> isize {
+    let (start, result) = (clock::now(), wait());
+    let left = deadline.filter(|_| clock::now() > start).map(|deadline| deadline.saturating_sub(clock::now()));
+    match (call.number(), left) {
+        (nr::SELECT, Some(left)) => timeout.write(clock::timeval(left)),
+        (nr::PSELECT6 | nr::PPOLL, Some(left)) => timeout.write(clock::timespec(left)),
+        _ => {}
+    }
+    result
 }
 
 pub fn poll(call: &Call<'_>) -> isize {
@@ -36,7 +48,9 @@ pub fn poll(call: &Call<'_>) -> isize {
         nr::POLL => (after_millis(timeout), UserPtr::NULL),
         _ => (after_timespec(call.pointer(2)), call.pointer(3)),
     };
-    wait(call, deadline, mask, || sys::poll_now(call.pointer(0), len))
+    counting_down(call, call.pointer(2), deadline, || {
+        wait(call, deadline, mask, || sys::poll_now(call.pointer(0), len))
+    })
 }
 
 pub fn epoll(call: &Call<'_>) -> isize {
@@ -58,8 +72,9 @@ pub fn select(call: &Call<'_>) -> isize {
     let len = (count as i32).max(0) as usize;
     let given = sets.into_iter().filter(|set| !set.is_null());
     let wanted: Vec<_> = given.map(|set| (set, set.read_bytes(8 * len.div_ceil(64)))).collect();
-    wait(call, deadline, mask, || {
+    let count = || {
         wanted.iter().for_each(|(set, bits)| set.write_bytes(bits));
         sys::select_now(count, sets)
-    })
+    };
+    counting_down(call, timeout, deadline, || wait(call, deadline, mask, count))
 }

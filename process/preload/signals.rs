@@ -1,16 +1,39 @@
 //! Signals. They are blocked while the handler runs, so they arrive only when a thread resumes or waits.
 //!
-//! The client can neither block nor handle `SIGSYS`.
+//! The kernel knows one thread. A signal for one of the client's threads is therefore pending there only while that
+//! thread runs. The client can neither block nor handle `SIGSYS`.
 
-use crate::abi;
 use crate::abi::error::{EAGAIN, EINVAL, ESRCH};
-use crate::raw::context::Call;
-use crate::raw::sys::{self, Action};
+use crate::raw::context::{self, Call};
+use crate::raw::sys::{self, Action, SignalInfo};
 use crate::raw::{Global, UserPtr};
-use crate::{clock, identity, threads};
+use crate::wire::Obstacle;
+use crate::{abi, clock, control, identity, processes, threads};
 
-/// The deadline and the interval of `SIGALRM`.
-static ALARM: Global<Option<(u64, u64)>> = Global::new(None);
+/// A system call of the library's own: prepares the information for a handler, and returns the handler's address.
+pub const PREPARE_HANDLER: usize = 0x4F58;
+
+const FIRST_REAL_TIME: u32 = 32;
+const SI_USER: i32 = 0;
+const SI_TKILL: i32 = -6;
+const SI_TIMER: i32 = -2;
+/// The indices in a [`SignalInfo`] of its code and of the process that it is from or about.
+const CODE: usize = 2;
+pub const SENDER: usize = 4;
+
+/// A signal that is raised when its thread runs.
+struct Posted {
+    thread: u32,
+    info: SignalInfo,
+    /// If not, it is for the process, and any other thread may take it.
+    is_directed: bool,
+}
+
+static POSTED: Global<Vec<Posted>> = Global::new(Vec::new());
+/// The directed signals that were raised for the running thread.
+static RAISED: Global<u64> = Global::new(0);
+/// The client's handler for `SIGCHLD`, if it takes the child's id.
+static CHILD_HANDLER: Global<u64> = Global::new(0);
 
 pub const fn bit(signal: usize) -> u64 {
     1 << (signal - 1)
@@ -18,6 +41,17 @@ pub const fn bit(signal: usize) -> u64 {
 
 fn each(set: u64) -> impl Iterator<Item = usize> {
     (1..=64).filter(move |signal| set & bit(*signal) != 0)
+}
+
+pub fn info(signal: usize, code: i32, fields: [u32; 4]) -> SignalInfo {
+    let mut info = [0; 32];
+    (info[0], info[CODE]) = (signal as u32, code as u32);
+    info[SENDER..SENDER + 4].copy_from_slice(&fields);
+    info
+}
+
+fn from_self(signal: usize, code: i32) -> SignalInfo {
+    info(signal, code, [identity::process_id(), sys::getuid() as u32, 0, 0])
 }
 
 /// Sets the kernel's mask, and returns the previous one.
@@ -42,11 +76,56 @@ pub fn sigprocmask(call: &mut Call<'_>) -> isize {
 }
 
 pub fn sigaction(call: &Call<'_>) -> isize {
-    if call.arguments()[0] == abi::SIGSYS {
-        call.pointer(2).write(Action::default());
+    const SA_SIGINFO: u64 = 4;
+    let (signal, previous) = (call.arguments()[0] as u32 as usize, call.pointer(2));
+    if signal == abi::SIGSYS {
+        previous.write(Action::default());
         return 0;
     }
-    call.forward_action(bit(abi::SIGSYS))
+    let (mut action, earlier) = (call.pointer(1).read_optional::<Action>(), CHILD_HANDLER.with(|it| *it));
+    if let Some([handler, flags, _, mask]) = &mut action {
+        *mask &= !bit(abi::SIGSYS);
+        if signal == abi::SIGCHLD && *flags & SA_SIGINFO != 0 && *handler > abi::SIG_IGN {
+            CHILD_HANDLER.with(|it| *it = std::mem::replace(handler, context::relaying_handler()));
+        }
+    }
+    let result = call.forward_action(action);
+    if result == 0 && previous.read_optional() == Some(context::relaying_handler()) {
+        previous.write(earlier);
+    }
+    result
+}
+
+pub fn prepare_handler(info: UserPtr) -> isize {
+    publish_sender(info);
+    CHILD_HANDLER.with(|it| *it as isize)
+}
+
+fn has_sender(signal: u32, code: u32) -> bool {
+    signal as usize == abi::SIGCHLD || code as i32 <= SI_USER && code as i32 != SI_TIMER
+}
+
+/// Replaces the real process id in a `siginfo_t`.
+fn publish_sender(address: UserPtr) {
+    if let Some(info) = address.read_optional::<SignalInfo>().filter(|info| has_sender(info[0], info[CODE])) {
+        address.at(4 * SENDER).write(processes::public_id(info[SENDER]));
+    }
+}
+
+/// Does the same for the bytes that were read from a descriptor, if it is a `signalfd`.
+pub fn publish_senders(descriptor: usize, buffer: UserPtr, len: isize) {
+    const RECORD: usize = 128;
+    const TARGET: &[u8] = b"anon_inode:[signalfd]";
+    let mut target = [0; TARGET.len()];
+    if len >= RECORD as isize {
+        sys::readlink(&sys::text(format!("/proc/self/fd/{descriptor}")), &mut target);
+    }
+    for record in (0..len as usize).step_by(RECORD).take_while(|_| target == TARGET).map(|at| buffer.at(at)) {
+        let [signal, error, code, sender] = record.read();
+        if has_sender(signal, code) {
+            record.write([signal, error, code, processes::public_id(sender)]);
+        }
+    }
 }
 
 pub fn pending() -> u64 {
@@ -58,7 +137,6 @@ pub fn pending() -> u64 {
 /// Runs the handlers of the pending signals outside the mask. If there are any, returns whether the call restarts.
 pub fn deliver(mask: u64) -> Option<bool> {
     const SA_RESTART: u64 = 0x1000_0000;
-    const SIG_IGN: u64 = 1;
     let pending = pending();
     if pending & !mask == 0 {
         return None;
@@ -68,47 +146,109 @@ pub fn deliver(mask: u64) -> Option<bool> {
         sys::signal_action(signal, &mut action);
         action
     });
-    let handled = actions.filter(|[handler, ..]| *handler > SIG_IGN);
+    let handled = actions.filter(|[handler, ..]| *handler > abi::SIG_IGN);
     let restarts = handled.map(|[_, flags, ..]| flags & SA_RESTART != 0).reduce(|one, other| one && other);
     swap_mask(mask & !bit(abi::SIGSYS));
     swap_mask(u64::MAX);
     restarts
 }
 
-/// Sends a signal to this process. Like the kernel, it prefers the main thread.
-fn raise(signal: usize) -> isize {
-    let main = identity::process_id() as usize;
-    if threads::find(main).is_some() {
-        kill_thread(main, signal)
-    } else {
-        kill_thread(threads::current() as usize, signal)
+/// Fails for a signal that does not exist, and refuses one that would stop a process in the middle of a turn.
+pub fn check(signal: usize) -> Result<(), isize> {
+    const STOPS: std::ops::RangeInclusive<usize> = 19..=22;
+    if STOPS.contains(&signal) {
+        control::refuse(Obstacle::Stop, []);
+    }
+    if signal > 64 { Err(EINVAL) } else { Ok(()) }
+}
+
+/// Sends a signal to a thread, or else to this process. Like the kernel, that prefers the main thread.
+pub fn post(thread: Option<u32>, info: SignalInfo) {
+    let main = || threads::find(identity::process_id() as usize).unwrap_or_else(threads::first);
+    let new = Posted { thread: thread.unwrap_or_else(main), info, is_directed: thread.is_some() };
+    let is_queued = info[0] >= FIRST_REAL_TIME && info[CODE] as i32 != SI_TIMER;
+    match info[0] as usize {
+        0 => return,
+        abi::SIGKILL => _ = sys::raise(&info),
+        _ => POSTED.with(|all| {
+            if is_queued || !all.iter().any(|it| (it.thread, it.info) == (new.thread, info)) {
+                all.push(new);
+            }
+        }),
+    }
+    if threads::is_running() {
+        raise_posted();
     }
 }
 
-pub fn raise_all(set: u64) {
-    if set != 0 {
-        each(set).for_each(|signal| _ = sys::tkill(sys::gettid() as usize, signal));
+/// Sends a signal to this process.
+pub fn raise(signal: usize) {
+    post(None, from_self(signal, SI_USER));
+}
+
+/// Makes the running thread's signals pending.
+pub fn raise_posted() {
+    let own: Vec<_> = POSTED.with(|all| all.extract_if(.., |it| it.thread == threads::current()).collect());
+    for Posted { info, is_directed, .. } in own {
+        sys::raise(&info);
+        match is_directed {
+            true => RAISED.with(|raised| *raised |= bit(info[0] as usize)),
+            false => threads::note_progress(),
+        }
     }
 }
 
-/// The real process group holds all copies of this client, so a signal for a group goes to its leader alone.
-pub fn kill(call: &Call<'_>) -> isize {
-    let [target, signal, ..] = call.arguments();
-    let (target, group) = ((target as i32).unsigned_abs(), sys::getpgid() as u32);
-    let is_own = [0, identity::process_id()].contains(&target)
-        || (call.arguments()[0] as i32) < 0 && [1, group].contains(&target);
-    if is_own { raise(signal) } else { sys::kill(target as usize, signal) }
+/// Takes back the directed signals that the running thread blocks, before another thread runs.
+pub fn withdraw() {
+    for signal in each(RAISED.with(std::mem::take)) {
+        let taken: Vec<_> = std::iter::from_fn(|| take(signal)).collect();
+        for info in taken {
+            match info[CODE] as i32 {
+                ..SI_USER => {
+                    POSTED.with(|all| all.push(Posted { thread: threads::current(), info, is_directed: true }))
+                }
+                _ => _ = sys::raise(&info),
+            }
+        }
+    }
 }
 
-pub fn kill_thread(id: usize, signal: usize) -> isize {
-    match threads::find(id) {
-        None => return ESRCH,
-        Some(_) if signal > 64 => return EINVAL,
-        Some(_) if signal == 0 => {}
-        Some(id) if id == threads::current() && threads::is_running() => raise_all(bit(signal)),
-        Some(id) => threads::post(id, signal),
+/// Takes a pending signal without handling it.
+pub fn take(signal: usize) -> Option<SignalInfo> {
+    let mut info = [0; 32];
+    (sys::take_signal(bit(signal), &mut info) > 0).then_some(info)
+}
+
+/// Forgets the signals, which a forked child does not inherit.
+pub fn clear() {
+    POSTED.with(Vec::clear);
+    RAISED.with(|raised| *raised = 0);
+}
+
+/// `tkill` and `tgkill`, and `rt_tgsigqueueinfo` if there is information.
+pub fn kill_thread(id: usize, signal: usize, info: UserPtr) -> isize {
+    let (Some(thread), signal) = (threads::find(id), signal as u32 as usize) else { return ESRCH };
+    check(signal).map(|()| post(Some(thread), given(signal, info))).err().unwrap_or(0)
+}
+
+fn given(signal: usize, address: UserPtr) -> SignalInfo {
+    let mut info = address.read_optional().unwrap_or_else(|| from_self(signal, SI_TKILL));
+    info[0] = signal as u32;
+    info
+}
+
+/// `rt_sigqueueinfo`.
+pub fn queue(call: &Call<'_>) -> isize {
+    let [target, signal, ..] = call.arguments().map(|argument| argument as u32);
+    match check(signal as usize) {
+        Err(error) => error,
+        Ok(()) if signal as usize == abi::SIGKILL && target as i32 > 0 => processes::kill(target as i32, abi::SIGKILL),
+        Ok(()) if target != identity::process_id() => processes::forward(call),
+        Ok(()) => {
+            post(None, given(signal as usize, call.pointer(2)));
+            0
+        }
     }
-    0
 }
 
 pub fn suspend(mask: u64) -> isize {
@@ -116,34 +256,13 @@ pub fn suspend(mask: u64) -> isize {
 }
 
 pub fn timed_wait(call: &Call<'_>) -> isize {
-    let ([set, info, timeout], size) = ([0, 1, 2].map(|index| call.pointer(index)), call.arguments()[3]);
-    let attempt = || Some(sys::take_signal(set, info, size)).filter(|it| *it != EAGAIN);
+    let ([set, address, timeout], mut info) = ([0, 1, 2].map(|index| call.pointer(index)), [0; 32]);
+    let attempt = || Some(sys::take_signal(set.read(), &mut info)).filter(|it| *it != EAGAIN);
     let deadline = timeout.read_optional().map(clock::after);
-    threads::wait(deadline, call.signal_mask(), attempt).unwrap_or_else(|ended| ended.or_timed_out(EAGAIN))
-}
-
-pub fn alarm() -> Option<u64> {
-    ALARM.with(|alarm| alarm.map(|(deadline, _)| deadline))
-}
-
-/// Sets the alarm, or cancels it for a delay of 0. Returns the previous delay and interval. All are milliseconds.
-pub fn set_alarm(delay: u64, interval: u64) -> (u64, u64) {
-    let new = (delay > 0).then(|| (clock::now() + delay, interval));
-    let previous = ALARM.with(|alarm| std::mem::replace(alarm, new));
-    previous.map_or((0, 0), |(deadline, interval)| (deadline - clock::now(), interval))
-}
-
-pub fn setitimer(value: UserPtr, previous: UserPtr) -> isize {
-    let times: [[i64; 2]; 2] = value.read_optional().unwrap_or_default();
-    let [interval, delay] = times.map(|time| clock::after_timeval(time) - clock::now());
-    let (delay, interval) = set_alarm(delay, interval);
-    previous.write([interval, delay].map(|millis| [millis / 1000, millis % 1000 * 1000]));
-    0
-}
-
-pub fn ring_alarm() {
-    if let Some((_, interval)) = ALARM.with(|alarm| alarm.take_if(|(deadline, _)| *deadline <= clock::now())) {
-        set_alarm(interval, interval);
-        raise(abi::SIGALRM);
+    let result = threads::wait(deadline, call.signal_mask(), attempt).unwrap_or_else(|it| it.or_timed_out(EAGAIN));
+    if result > 0 {
+        address.write(info);
+        publish_sender(address);
     }
+    result
 }

@@ -4,12 +4,14 @@
 //! replaces each with a new one in the same state.
 
 use crate::abi;
-use crate::control::{self, CHANNEL, LIFELINE};
+use crate::network::names::{self, Name};
+use crate::network::{bindings, options};
 use crate::raw::Global;
 use crate::raw::context::Call;
 use crate::raw::sys::{self, Fcntl};
+use crate::reserved::{self, CHANNEL, LIFELINE};
 use crate::wire::{Frame, Tag};
-use crate::{children, files, network, polling, signals};
+use crate::{children, control, files, polling, signals};
 
 /// A pipe or socket with more unread bytes cannot be copied.
 const MAX_UNREAD: usize = 64 << 10;
@@ -44,11 +46,6 @@ pub fn note_socket_pair(call: &Call<'_>) -> isize {
     result
 }
 
-/// A socket that the client has shut down, and whose far end is closed.
-pub fn note_lone_socket(inode: u64) {
-    PAIRS.with(|pairs| pairs.push([inode, 0]));
-}
-
 /// The client's `mmap`.
 pub fn note_mapping(call: &Call<'_>) -> isize {
     const PROT_WRITE: usize = 2;
@@ -64,7 +61,7 @@ pub fn note_shared_memory() {
 }
 
 /// Creates a copy that talks over the given channel. It becomes a child of the checker.
-pub fn copy(channel: usize) {
+pub fn copy(channel: usize, namespace: u64) {
     // A copy would have neither the children nor the signals, and would share the memory and the files.
     let can_copy = !(children::has_children()
         || signals::pending() != 0
@@ -75,7 +72,8 @@ pub fn copy(channel: usize) {
         sys::close(channel);
         return control::send(&Frame::new(Tag::Copied, [copy.max(0) as u64]));
     }
-    control::reserve(channel, CHANNEL);
+    reserved::place(channel, CHANNEL);
+    names::set_namespace(namespace);
     let is_complete = sys::intercept() && replace_descriptors().is_some();
     control::send(&Frame::new(Tag::Copied, [is_complete.into()]));
 }
@@ -154,13 +152,11 @@ fn redirect(descriptors: &[Descriptor], new: usize) -> Option<()> {
 
 fn replace_descriptors() -> Option<()> {
     let mut all = descriptors()?;
-    for inodes in network::pairs() {
-        network::replace(inodes[0], replace_sockets(&mut all, inodes)?[0]);
-    }
     let mut pairs = PAIRS.with(std::mem::take);
     pairs.retain(|inodes| all.iter().any(|it| it.inode("socket").is_some_and(|inode| inodes.contains(&inode))));
-    let pairs = pairs.into_iter().map(|inodes| replace_sockets(&mut all, inodes)).collect::<Option<_>>()?;
+    let pairs = pairs.into_iter().map(|inodes| replace_pair(&mut all, inodes)).collect::<Option<_>>()?;
     PAIRS.with(|it| *it = pairs);
+    replace_named_sockets(take(&mut all, |descriptor| descriptor.inode("socket").is_some()))?;
 
     // An epoll instance refers to the other objects, so it comes last.
     all.sort_by_key(|descriptor| descriptor.target != "anon_inode:[eventpoll]");
@@ -187,26 +183,80 @@ fn replace_descriptors() -> Option<()> {
     Some(())
 }
 
+/// The descriptors of the socket with this inode.
+fn take_socket(all: &mut Vec<Descriptor>, inode: Option<u64>) -> Vec<Descriptor> {
+    take(all, |descriptor| inode.is_some() && descriptor.inode("socket") == inode)
+}
+
 /// Replaces both ends of a socket pair, and returns the new inodes.
-fn replace_sockets(all: &mut Vec<Descriptor>, inodes: [u64; 2]) -> Option<[u64; 2]> {
-    const SHUT_RD: usize = 0;
+fn replace_pair(all: &mut Vec<Descriptor>, inodes: [u64; 2]) -> Option<[u64; 2]> {
+    let old = inodes.map(|inode| take_socket(all, Some(inode)));
+    replace_connection(old, socket_pair(abi::SOCK_STREAM).ok()?)
+}
+
+/// Replaces the sockets that are no part of a pair. Connections come first, because each borrows its listener's name.
+fn replace_named_sockets(mut all: Vec<Descriptor>) -> Option<()> {
+    let names = |descriptor: &Descriptor| [Name::of(descriptor.number), Name::of_peer(descriptor.number)];
+    let mut connected = take(&mut all, |descriptor| Name::of_peer(descriptor.number).is_some());
+    while let Some(first) = connected.first() {
+        let ([own, peer], inode, number) = (names(first), first.inode("socket"), first.number);
+        (sys::socket_option(number, abi::SO_TYPE) == Ok(abi::SOCK_STREAM)).then_some(())?;
+        let other = connected.iter().find(|other| names(other) == [peer, own]).and_then(|it| it.inode("socket"));
+        // An end that is neither here nor closed has not been accepted yet, or is being sent.
+        (other.is_some() || polling::ready(number, 0) & abi::POLLHUP != 0).then_some(())?;
+        let (mut old, mut names) = ([inode, other].map(|inode| take_socket(&mut connected, inode)), [own?, peer?]);
+        if matches!(names[0], Name::Bound(index) if bindings::get(index).listens) {
+            old.reverse();
+            names.reverse();
+        }
+        let near = checked(sys::socket(abi::SOCK_STREAM))?;
+        checked(names[0].bind(near))?;
+        replace_connection(old, [near, checked(names[1].link(near))?])?;
+    }
+    while let Some(first) = all.first() {
+        let (inode, number) = (first.inode("socket"), first.number);
+        replace_unconnected(number, &take_socket(&mut all, inode))?;
+    }
+    Some(())
+}
+
+fn replace_unconnected(old: usize, descriptors: &[Descriptor]) -> Option<()> {
+    const SO_ACCEPTCONN: usize = 30;
+    let has_peer = sys::peer_name(old, &mut [0; 128], &mut 128) == 0;
+    let has_input = polling::ready(old, abi::POLLIN) & abi::POLLIN != 0;
+    (sys::socket_option(old, abi::SO_DOMAIN) == Ok(abi::AF_UNIX) && !has_peer && !has_input).then_some(())?;
+    let new = checked(sys::socket(sys::socket_option(old, abi::SO_TYPE).ok()?))?;
+    checked(Name::of(old).map_or(0, |name| name.bind(new)))?;
+    if sys::socket_option(old, SO_ACCEPTCONN) == Ok(1) {
+        checked(sys::listen(new, names::BACKLOG))?;
+    }
+    copy_options(old, new);
+    redirect(descriptors, new)
+}
+
+fn copy_options(old: usize, new: usize) {
     const TIMEOUTS: [usize; 2] = [20, 21];
-    let old = inodes.map(|inode| take(all, |descriptor| descriptor.inode("socket") == Some(inode)));
-    let new = socket_pair(abi::SOCK_STREAM | abi::O_NONBLOCK).ok()?;
+    for option in TIMEOUTS {
+        let mut timeout = [0; 2];
+        sys::get_timeout(old, option, &mut timeout);
+        sys::set_timeout(new, option, &timeout);
+    }
+    options::replace(files::identify(old).1, files::identify(new).1);
+}
+
+/// Replaces the descriptors of both ends of a connection, and returns the new inodes. A closed end has none.
+fn replace_connection(old: [Vec<Descriptor>; 2], new: [usize; 2]) -> Option<[u64; 2]> {
+    const SHUT_RD: usize = 0;
     let mut unread = vec![0u8; MAX_UNREAD];
     for (side, end) in old.iter().enumerate().filter_map(|(side, ends)| Some((side, ends.first()?.number))) {
         if let len @ 1.. = sys::recv(end, &mut unread, abi::MSG_PEEK | abi::MSG_DONTWAIT) {
-            let written = sys::write(new[1 - side], &unread[..len as usize]);
+            let written = sys::send(new[1 - side], &unread[..len as usize], abi::MSG_DONTWAIT);
             (written == len && (len as usize) < MAX_UNREAD).then_some(())?;
         }
         if polling::ready(end, abi::POLLRDHUP) & abi::POLLRDHUP != 0 {
             sys::shutdown(new[side], SHUT_RD);
         }
-        for option in TIMEOUTS {
-            let mut timeout = [0; 2];
-            sys::get_timeout(end, option, &mut timeout);
-            sys::set_timeout(new[side], option, &timeout);
-        }
+        copy_options(end, new[side]);
     }
     let inodes = new.map(|end| files::identify(end).1);
     redirect(&old[0], new[0])?;

@@ -1,15 +1,16 @@
 //! The names of the system calls, and what happens to one that the library does not emulate.
 
-use crate::abi::error::{ENOSYS, EPERM};
+use crate::abi::error::{EAGAIN, ENOMSG, ENOSYS, EPERM};
 use crate::raw::context::Call;
-use crate::raw::{Global, UserPtr};
-use crate::wire::Tag;
-use crate::{clock, control, paths, snapshot};
+use crate::raw::{Global, UserPtr, sys};
+use crate::wire::Obstacle;
+use crate::{clock, control, paths, processes, snapshot, threads};
 
 /// The calls from number 0 on. A name may have a prefix:
 ///
 /// - `?` could block or bypass the emulation, and fails as on a kernel without it, so that libraries fall back;
 /// - `-` changes the machine or another process, and fails as it does without privileges;
+/// - `@` takes a process id first, which is translated;
 /// - `&` is System V IPC, which works on private objects;
 /// - `!` is refused, because clients would share state through it.
 const LOW: &str = "\
@@ -24,7 +25,7 @@ const LOW: &str = "\
     setresuid getresuid setresgid getresgid getpgid setfsuid setfsgid getsid capget capset rt_sigpending \
     rt_sigtimedwait rt_sigqueueinfo rt_sigsuspend sigaltstack utime mknod ?uselib personality ustat statfs fstatfs \
     sysfs getpriority setpriority sched_setparam sched_getparam sched_setscheduler sched_getscheduler \
-    sched_get_priority_max sched_get_priority_min sched_rr_get_interval mlock munlock mlockall munlockall -vhangup \
+    sched_get_priority_max sched_get_priority_min @sched_rr_get_interval mlock munlock mlockall munlockall -vhangup \
     modify_ldt -pivot_root ?_sysctl prctl arch_prctl -adjtimex setrlimit -chroot sync -acct -settimeofday -mount \
     -umount2 -swapon -swapoff -reboot -sethostname -setdomainname -iopl -ioperm ?create_module -init_module \
     -delete_module ?get_kernel_syms ?query_module -quotactl ?nfsservctl ?getpmsg ?putpmsg ?afs_syscall ?tuxcall \
@@ -36,20 +37,20 @@ const LOW: &str = "\
     clock_gettime clock_getres clock_nanosleep exit_group epoll_wait epoll_ctl tgkill utimes ?vserver mbind \
     set_mempolicy get_mempolicy !mq_open !mq_unlink ?mq_timedsend ?mq_timedreceive ?mq_notify ?mq_getsetattr \
     -kexec_load waitid ?add_key ?request_key ?keyctl ioprio_set ioprio_get inotify_init inotify_add_watch \
-    inotify_rm_watch migrate_pages openat mkdirat mknodat fchownat futimesat newfstatat unlinkat renameat linkat \
-    symlinkat readlinkat fchmodat faccessat pselect6 ppoll -unshare set_robust_list get_robust_list ?splice ?tee \
-    sync_file_range ?vmsplice move_pages utimensat epoll_pwait signalfd timerfd_create eventfd fallocate \
+    inotify_rm_watch @migrate_pages openat mkdirat mknodat fchownat futimesat newfstatat unlinkat renameat linkat \
+    symlinkat readlinkat fchmodat faccessat pselect6 ppoll -unshare set_robust_list @get_robust_list ?splice ?tee \
+    sync_file_range ?vmsplice @move_pages utimensat epoll_pwait signalfd timerfd_create eventfd fallocate \
     timerfd_settime timerfd_gettime accept4 signalfd4 eventfd2 epoll_create1 dup3 pipe2 inotify_init1 preadv pwritev \
-    rt_tgsigqueueinfo ?perf_event_open ?recvmmsg -fanotify_init -fanotify_mark prlimit64 name_to_handle_at \
-    -open_by_handle_at -clock_adjtime syncfs ?sendmmsg -setns getcpu process_vm_readv -process_vm_writev kcmp \
-    -finit_module sched_setattr sched_getattr renameat2 ?seccomp getrandom memfd_create -kexec_file_load ?bpf \
+    rt_tgsigqueueinfo ?perf_event_open ?recvmmsg -fanotify_init -fanotify_mark @prlimit64 name_to_handle_at \
+    -open_by_handle_at -clock_adjtime syncfs ?sendmmsg -setns getcpu @process_vm_readv -process_vm_writev kcmp \
+    -finit_module @sched_setattr @sched_getattr renameat2 ?seccomp getrandom memfd_create -kexec_file_load ?bpf \
     ?execveat ?userfaultfd membarrier mlock2 copy_file_range ?preadv2 ?pwritev2 pkey_mprotect pkey_alloc pkey_free \
     statx ?io_pgetevents rseq";
 
 /// The calls from [`FIRST_HIGH`] on.
 const HIGH: &str = "\
-    pidfd_send_signal ?io_uring_setup ?io_uring_enter ?io_uring_register -open_tree -move_mount -fsopen -fsconfig \
-    -fsmount -fspick pidfd_open ?clone3 close_range ?openat2 -pidfd_getfd faccessat2 -process_madvise epoll_pwait2 \
+    ?pidfd_send_signal ?io_uring_setup ?io_uring_enter ?io_uring_register -open_tree -move_mount -fsopen -fsconfig \
+    -fsmount -fspick @pidfd_open ?clone3 close_range ?openat2 -pidfd_getfd faccessat2 -process_madvise epoll_pwait2 \
     -mount_setattr -quotactl_fd ?landlock_create_ruleset ?landlock_add_rule ?landlock_restrict_self memfd_secret \
     -process_mrelease ?futex_waitv set_mempolicy_home_node cachestat fchmodat2 ?map_shadow_stack ?futex_wake \
     ?futex_wait ?futex_requeue statmount listmount lsm_get_self_attr ?lsm_set_self_attr lsm_list_modules mseal";
@@ -70,6 +71,30 @@ fn name(number: usize) -> Option<&'static str> {
     })
 }
 
+/// Whether the call leaves everything outside the calling thread as it is.
+pub fn is_query(number: usize) -> bool {
+    const OTHERS: [&str; 16] = [
+        "stat",
+        "fstat",
+        "lstat",
+        "newfstatat",
+        "statx",
+        "access",
+        "faccessat",
+        "faccessat2",
+        "readlink",
+        "readlinkat",
+        "rt_sigprocmask",
+        "rt_sigpending",
+        "waitid",
+        "times",
+        "uname",
+        "sysinfo",
+    ];
+    let changes = |name| matches!(name, "getrandom" | "getdents" | "getdents64");
+    name(number).is_some_and(|name| name.starts_with("get") && !changes(name) || OTHERS.contains(&name))
+}
+
 /// Passes a call to the kernel if that is known to be harmless.
 pub fn forward(call: &Call<'_>) -> isize {
     let Some(name) = name(call.number()) else { return ENOSYS };
@@ -78,14 +103,15 @@ pub fn forward(call: &Call<'_>) -> isize {
         ("-", "adjtimex") => adjust_clock(call.pointer(0)),
         ("-", "clock_adjtime") => adjust_clock(call.pointer(1)),
         ("-", _) => EPERM,
+        ("@", _) => processes::forward(call),
         ("&", name) => system_v(name, call),
         ("!", name) => refuse(name),
-        _ => paths::watch(name, call, || call.forward()),
+        _ => paths::watch(name, call),
     }
 }
 
 fn refuse(name: &str) -> ! {
-    control::refuse(Tag::Unsupported, format!("the system call `{name}` on an object that clients can share"))
+    control::refuse(Obstacle::SharedObject, name)
 }
 
 /// Answers a query with the simulated clock, which is synchronised and cannot be adjusted.
@@ -117,7 +143,29 @@ fn system_v(name: &'static str, call: &Call<'_>) -> isize {
         "get" => refuse(name),
         "dt" => call.forward(),
         "ctl" if INFO.contains(if kind == "sem" { &third } else { &second }) => call.forward(),
-        _ if first < 0 || PRIVATE.with(|private| private.contains(&(kind, first))) => call.forward(),
+        _ if first < 0 || PRIVATE.with(|private| private.contains(&(kind, first))) => forward_waiting(name, call),
         _ => refuse(name),
     }
+}
+
+/// Forwards a call on a System V object so that only the calling thread waits.
+fn forward_waiting(name: &str, call: &Call<'_>) -> isize {
+    const IPC_NOWAIT: usize = 0o4000;
+    let arguments = call.arguments();
+    let timeout = if name == "semtimedop" { call.pointer(3).read_optional() } else { None };
+    let flags_at = if name == "msgrcv" { 4 } else { 3 };
+    let is_message = matches!(name, "msgsnd" | "msgrcv");
+    let attempt = || match name {
+        "semop" | "semtimedop" => sys::semop_now(arguments[0], call.pointer(1), arguments[2]),
+        _ if is_message => call.forward_with(flags_at, arguments[flags_at] | IPC_NOWAIT),
+        _ => call.forward(),
+    };
+    // A semaphore's operation is its number, the change and flags.
+    let operations = || (0..arguments[2] as u32 as usize).map(|at| call.pointer(1).at(6 * at).read::<[u16; 3]>());
+    let may_wait = || match is_message {
+        true => arguments[flags_at] & IPC_NOWAIT == 0,
+        false => name.starts_with("sem") && operations().all(|[.., flags]| usize::from(flags) & IPC_NOWAIT == 0),
+    };
+    let attempt = || Some(attempt()).filter(|result| !matches!(*result, EAGAIN | ENOMSG) || !may_wait());
+    threads::wait(timeout.map(clock::after), call.signal_mask(), attempt).unwrap_or_else(|it| it.or_timed_out(EAGAIN))
 }

@@ -4,12 +4,14 @@
 //! which is after each system call of another thread and at the start of each turn. Threads take turns round-robin.
 
 use crate::abi::error::EINTR;
+use crate::network::relay;
 use crate::raw::context::{Call, Suspended};
 use crate::raw::{Global, UserPtr, sys};
-use crate::{clock, control, futex, identity, network, signals};
+use crate::wire::{FIRST_PROCESS_ID, PROCESS_IDS};
+use crate::{clock, control, futex, identity, signals, spin, timers};
 
 /// Above every real thread id, so that an id in a copy of the process never meets a real one.
-const FIRST_ID: u32 = 6_000_000;
+const FIRST_ID: u32 = FIRST_PROCESS_ID + PROCESS_IDS;
 
 /// The JVM's own threads. Their periodic timers do not concern the program, so time never passes just for them.
 const HOUSEKEEPING: [&[u8]; 10] = [
@@ -35,8 +37,8 @@ struct Thread {
     /// The epoch in which the thread last found that it cannot go on.
     blocked_in: u64,
     deadline: Option<u64>,
-    /// Signals from other threads.
-    signals: u64,
+    /// The head of the list of the robust mutexes that it holds.
+    robust_list: UserPtr,
     is_housekeeping: bool,
     /// Its calls of `poll` and the like since it last blocked.
     polls: u32,
@@ -84,7 +86,7 @@ impl Scheduler {
 
     fn deadline(&self) -> Option<u64> {
         let counted = self.threads.iter().filter(|thread| !thread.is_housekeeping);
-        counted.filter_map(|thread| thread.deadline).chain(signals::alarm()).min()
+        counted.filter_map(|thread| thread.deadline).chain(timers::deadline()).min()
     }
 }
 
@@ -115,6 +117,11 @@ pub fn current() -> u32 {
     SCHEDULER.with(|it| it.current)
 }
 
+/// The oldest thread.
+pub fn first() -> u32 {
+    SCHEDULER.with(|it| it.threads.first().map_or(it.current, |thread| thread.id))
+}
+
 /// Whether the current thread is running. Between turns, it only holds the stack on which the library waits.
 pub fn is_running() -> bool {
     SCHEDULER.with(|it| it.epoch != it.idle_in)
@@ -139,9 +146,10 @@ pub fn set_name(name: &[u8]) {
     clock::set_housekeeping(is_housekeeping);
 }
 
-/// Queues a signal until the thread runs.
-pub fn post(id: u32, signal: usize) {
-    SCHEDULER.with(|it| it.thread(id).into_iter().for_each(|thread| thread.signals |= signals::bit(signal)));
+/// The kernel looks after the main thread's list when the process ends.
+pub fn set_robust_list(call: &Call<'_>) -> isize {
+    SCHEDULER.with(|it| it.running().robust_list = call.pointer(0));
+    if current() < FIRST_ID { call.forward() } else { 0 }
 }
 
 /// `clone` with `CLONE_THREAD`.
@@ -162,6 +170,7 @@ pub fn spawn(call: &Call<'_>) -> isize {
 }
 
 pub fn exit(code: usize) -> ! {
+    futex::abandon(SCHEDULER.with(|it| it.running().robust_list));
     let (exit_futex, is_last) = SCHEDULER.with(|it| {
         let (exit_futex, current) = (it.running().exit_futex, it.current);
         it.threads.retain(|thread| thread.id != current);
@@ -186,15 +195,10 @@ pub fn has_polled_often() -> bool {
     })
 }
 
-/// Lets the other threads run. A thread that does so over and over is waiting for time to pass, and sleeps instead.
-pub fn yield_now(mask: u64) {
-    const COST_IN_CLOCK_READS: u32 = 50;
-    if clock::is_spinning(COST_IN_CLOCK_READS) {
-        let _ = wait(Some(clock::end_of_spin()), mask, || None::<()>);
-    } else {
-        SCHEDULER.with(|it| it.running().blocked_in = 0);
-        schedule();
-    }
+/// Lets the other threads run.
+pub fn yield_now() {
+    SCHEDULER.with(|it| it.running().blocked_in = 0);
+    schedule();
 }
 
 /// Why a wait ended without a result.
@@ -216,30 +220,38 @@ impl Ended {
 
 /// Blocks the running thread until `attempt` succeeds. Signals outside `mask` interrupt it.
 pub fn wait<T>(deadline: Option<u64>, mask: u64, mut attempt: impl FnMut() -> Option<T>) -> Result<T, Ended> {
-    loop {
+    // A thread that has only just started may have signals.
+    signals::raise_posted();
+    let turn = SCHEDULER.with(|it| it.turn_began_in);
+    let result = loop {
         if let Some(result) = attempt() {
-            return Ok(result);
+            break Ok(result);
         }
         if let Some(restarts) = signals::deliver(mask) {
-            return Err(Ended::Interrupted { restarts });
+            break Err(Ended::Interrupted { restarts });
         }
         if deadline.is_some_and(|deadline| deadline <= clock::now()) {
-            return Err(Ended::TimedOut);
+            break Err(Ended::TimedOut);
         }
         SCHEDULER.with(|it| (it.running().blocked_in, it.running().deadline) = (it.epoch, deadline));
         schedule();
         SCHEDULER.with(|it| (it.running().deadline, it.running().polls) = (None, 0));
+    };
+    if SCHEDULER.with(|it| it.turn_began_in) != turn {
+        spin::note_rest();
     }
+    result
 }
 
 /// Runs other threads, and waits for the checker if there are none, until it is this thread's turn again.
 fn schedule() {
+    signals::withdraw();
     let mut after = Some(current());
     let id = loop {
         if let Some(next) = SCHEDULER.with(|it| it.next(after).map(|next| next.id)) {
             break next;
         }
-        if network::drain() | network::flush() {
+        if relay::drain() | relay::flush() {
             note_progress();
             continue;
         }
@@ -257,5 +269,5 @@ fn schedule() {
         // A thread that has exited is not kept.
         next.resume(|own| SCHEDULER.with(|it| _ = it.thread(previous).map(|thread| thread.suspended = Some(own))));
     }
-    signals::raise_all(SCHEDULER.with(|it| std::mem::take(&mut it.running().signals)));
+    signals::raise_posted();
 }

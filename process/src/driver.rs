@@ -65,7 +65,9 @@ impl Driver {
         // Every runtime seeds a generator.
         environment::record(|usage| (usage.entropy, usage.random_numbers) = (true, true));
         let (seed, wall_clock, has_rivals) = (setup.seed, setup.wall_clock, setup.has_rivals);
-        let launch = Launch { seed, wall_clock, addresses: addresses(&ctx), has_rivals };
+        let network = Network::new(&ctx);
+        let ports = network.ports().into_iter().chain(cache.command.closure.as_ref().map(|_| STEP_PORT)).collect();
+        let launch = Launch { seed, wall_clock, addresses: addresses(&ctx), ports, has_rivals };
         let tape = sandbox::outside(|| Tape::start(&cache.command, &launch));
         let directory = sandbox::outside(|| cache.command.directory.canonicalize()).unwrap_or_default();
         let directory = directory.parent().map_or("\0".into(), |_| format!("{}/", directory.display()));
@@ -186,10 +188,6 @@ impl Driver {
     }
 
     fn open(&mut self, id: ConnectionId, port: u16) {
-        if !self.network.ports().contains(&port) {
-            Network::refuse_known_port(port);
-            refusals::unreachable(&format!("port {port} of localhost")).raise();
-        }
         let pair = UnixStream::pair().and_then(|(near, far)| {
             near.set_nonblocking(true)?;
             far.set_nonblocking(true)?;

@@ -2,7 +2,7 @@
 
 /// A frame starts with its tag, its words and the length of its bytes.
 pub const HEADER_LEN: usize = 8 * (WORDS + 2);
-const WORDS: usize = 6;
+const WORDS: usize = 10;
 
 /// A deadline that never comes.
 pub const NEVER: u64 = u64::MAX;
@@ -14,6 +14,126 @@ pub const IS_NEWEST_FIRST: usize = 0x4F57;
 pub const HAS_CONNECTED: u64 = 1;
 /// A flag of `Welcome`: the client must neither change files nor start processes.
 pub const IS_CONFINED: u64 = 2;
+
+/// Above every real process id.
+pub const FIRST_PROCESS_ID: u32 = 5_000_000;
+/// How many ids there are for processes. Those of threads follow.
+pub const PROCESS_IDS: u32 = 1_000_000;
+/// The parent of a client's first process.
+pub const LAUNCHER_ID: u32 = FIRST_PROCESS_ID - 1;
+/// The parent of an orphan.
+pub const INIT_ID: u32 = 1;
+
+/// The limit on open files that a process needs, because the library's own descriptors have high numbers.
+pub const MIN_DESCRIPTORS: u64 = 1024;
+
+/// SplitMix64 (Steele, Lea and Flood, 2014).
+pub fn split_mix(state: &mut u64) -> u64 {
+    *state = state.wrapping_add(0x9E37_79B9_7F4A_7C15);
+    let word = (*state ^ *state >> 30).wrapping_mul(0xBF58_476D_1CE4_E5B9);
+    let word = (word ^ word >> 27).wrapping_mul(0x94D0_49BB_1331_11EB);
+    word ^ word >> 31
+}
+
+/// Defines an enum that is sent as a word.
+macro_rules! word {
+    ($(#[$doc:meta])* pub enum $name:ident { $($(#[$variant_doc:meta])* $variant:ident,)* }) => {
+        $(#[$doc])*
+        #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+        pub enum $name { $($(#[$variant_doc])* $variant,)* }
+
+        impl $name {
+            #[allow(dead_code, reason = "only the receiving side calls it")]
+            pub fn from_word(word: u64) -> Option<Self> {
+                [$(Self::$variant),*].into_iter().find(|it| *it as u64 == word)
+            }
+        }
+    };
+}
+
+word! {
+    /// Why a process cannot go on. The frame's bytes are the subject, where one is named.
+    pub enum Obstacle {
+        /// Nothing listens on a port of this host, whose number is the next word.
+        Port,
+        /// This address is not on the loopback interface.
+        RemoteAddress,
+        /// A datagram was addressed to this.
+        Datagram,
+        /// It was about to ask this name server.
+        NameServer,
+        /// This Unix socket is not the client's own.
+        UnixSocket,
+        /// It was about to give another name to this Unix socket of its own.
+        MovedSocket,
+        /// It was about to wait for the other end of this named pipe.
+        NamedPipe,
+        /// The kernel has no syscall user dispatch.
+        OldKernel,
+        OtherUser,
+        TimerDescriptor,
+        HeldFileLock,
+        ContendedFileLock,
+        /// This system call concerns an object that other clients can reach.
+        SharedObject,
+        /// It was about to stop a process with a signal.
+        Stop,
+        /// It was about to replace this descriptor of the library.
+        ReservedDescriptor,
+        /// The limit on open files leaves no descriptor for the library.
+        NoDescriptor,
+        /// It is confined, and was about to change this path.
+        ChangesFile,
+        /// It is confined, and was about to fork or to execute a program.
+        StartsProcess,
+    }
+}
+
+word! {
+    /// What a process has done to an [`Entry`].
+    pub enum Change {
+        Nothing,
+        /// It has given it another group or session.
+        Moved,
+        Killed,
+        Reaped,
+    }
+}
+
+word! {
+    pub enum Life {
+        Running,
+        Zombie,
+        Gone,
+    }
+}
+
+/// One of a client's processes. All ids but `real` are those that the client sees.
+#[derive(Clone, Copy)]
+pub struct Entry {
+    pub id: u32,
+    pub real: u32,
+    pub parent: u32,
+    pub group: u32,
+    pub session: u32,
+    pub life: Life,
+}
+
+#[allow(dead_code, reason = "each side uses one direction")]
+impl Entry {
+    pub const LEN: usize = 24;
+
+    pub fn encode(&self) -> impl Iterator<Item = u8> + use<> {
+        let words = [self.id, self.real, self.parent, self.group, self.session, self.life as u32];
+        words.into_iter().flat_map(u32::to_le_bytes)
+    }
+
+    pub fn decode(bytes: &[u8]) -> Option<Self> {
+        let word = |at: usize| u32::from_le_bytes(std::array::from_fn(|byte| bytes[4 * at + byte]));
+        let [id, real, parent, group, session, life] = std::array::from_fn(word);
+        Some(Self { id, real, parent, group, session, life: Life::from_word(life.into())? })
+    }
+}
 
 /// What a system call has done with a path, or found out about it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -46,70 +166,50 @@ pub enum Usage {
     Destroyed,
 }
 
-/// The kind of a frame. Its words are listed in order.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Tag {
-    /// From a process that was just executed or forked.
-    Hello,
-    /// The reply: seed, wall clock at the client's start in milliseconds, flags, and the device and inodes of
-    /// standard output and error. The first process also gets the lifeline's descriptor.
-    Welcome,
-    /// To a process: milliseconds since the client's start, and whether the newest thread runs first.
-    Resume,
-    /// From a process that waits for `Resume`: its next deadline, whether it has run since the last one, and whether it
-    /// stopped only to be copied.
-    Idle,
-    /// From a process: connection and port.
-    Open,
-    /// Either way: connection, with the bytes.
-    Data,
-    /// Either way: connection.
-    Close,
-    /// From a process: whether it is standard error, with the bytes.
-    Output,
-    /// From a process: the id of its new child, with the descriptor of that child's channel.
-    Forked,
-    /// From a process, with the path of the program that it wants to execute. The checker returns the frame to agree.
-    Exec,
-    /// To an idle process, with the descriptor of a channel for its copy.
-    Copy,
-    /// The reply: the id of the copy, or 0. The copy sends the same with whether it is complete.
-    Copied,
-    /// From a process, with an address or name that it must not reach.
-    Unreachable,
-    /// From a process, with the name of something that is not simulated.
-    Unsupported,
-    /// From a process: an [`Access`], with the absolute path.
-    Path,
-    /// From a process: a [`Usage`], and the inode and the birth time in nanoseconds of the file.
-    File,
-    /// From a confined process, with the path that it was about to change.
-    ChangesFile,
-    /// From a confined process that was about to fork or to execute a program.
-    StartsProcess,
-}
-
-impl Tag {
-    const ALL: [Self; 18] = [
-        Self::Hello,
-        Self::Welcome,
-        Self::Resume,
-        Self::Idle,
-        Self::Open,
-        Self::Data,
-        Self::Close,
-        Self::Output,
-        Self::Forked,
-        Self::Exec,
-        Self::Copy,
-        Self::Copied,
-        Self::Unreachable,
-        Self::Unsupported,
-        Self::Path,
-        Self::File,
-        Self::ChangesFile,
-        Self::StartsProcess,
-    ];
+word! {
+    /// The kind of a frame. Its words are listed in order.
+    pub enum Tag {
+        /// From a process that was just executed or forked.
+        Hello,
+        /// The reply: seed, wall clock at the client's start in milliseconds, flags, the device and inodes of standard
+        /// output and error, process id, the seed of the client's first process, and the alarm as in `Exec`. The bytes
+        /// are the servers' ports. The first process also gets the lifeline's descriptor.
+        Welcome,
+        /// To a process: milliseconds since the client's start, whether the newest thread runs first, and a number that
+        /// no other running client has. The bytes are the last `Bindings`.
+        Resume,
+        /// From a process that waits for `Resume`: its next deadline, whether it has run since the last one, and
+        /// whether it stopped only to be copied.
+        Idle,
+        /// From a process: connection and port, with the host's name unless that is `localhost`.
+        Open,
+        /// Either way: connection, with the bytes.
+        Data,
+        /// Either way: connection.
+        Close,
+        /// From a process: whether it is standard error, with the bytes.
+        Output,
+        /// From a process: the real id of its new child, and whether it waits for that child's `exec`, with the
+        /// descriptor of the child's channel. The reply has the id that the client sees.
+        Forked,
+        /// From a process: the deadline and the interval of its alarm, with the path of the program that it wants to
+        /// execute. The checker returns the frame to agree.
+        Exec,
+        /// From a process: a [`Change`], id, group and session. The reply has every [`Entry`].
+        Processes,
+        /// From a process, with the addresses that the client has bound. The checker only passes them on.
+        Bindings,
+        /// To an idle process: the last word of `Resume` for its copy, with the descriptor of the copy's channel.
+        Copy,
+        /// The reply: the id of the copy, or 0. The copy sends the same with whether it is complete.
+        Copied,
+        /// From a process: an [`Obstacle`].
+        Refused,
+        /// From a process: an [`Access`], with the absolute path.
+        Path,
+        /// From a process: a [`Usage`], and the inode and the birth time in nanoseconds of the file.
+        File,
+    }
 }
 
 #[derive(Debug)]
@@ -140,7 +240,7 @@ impl Frame {
     /// The frame with this header. The caller reads its bytes into the buffer.
     pub fn decode(header: &[u8; HEADER_LEN]) -> Option<Self> {
         let word = |at: usize| u64::from_le_bytes(std::array::from_fn(|byte| header[8 * at + byte]));
-        let tag = Tag::ALL.into_iter().find(|tag| *tag as u64 == word(0))?;
+        let tag = Tag::from_word(word(0))?;
         Some(Self { tag, words: std::array::from_fn(|at| word(at + 1)), bytes: vec![0; word(WORDS + 1) as usize] })
     }
 }

@@ -56,12 +56,11 @@ impl Network {
         Self { replica_set, ..self }
     }
 
-    /// Ends the check if this port, which leads to no server, is known to need more than another flag.
+    /// The refusal for a port that leads to no server, if it is known to need more than another flag.
     #[doc(hidden)]
-    pub fn refuse_known_port(port: u16) {
-        if SENTINEL_PORTS.contains(&port) {
-            Unsupported::redis_topology(format!("Redis Sentinel, whose port {port} the client has tried")).end_check();
-        }
+    pub fn refusal_of_port(port: u16) -> Option<Refusal> {
+        let sentinel = || Unsupported::redis_topology(format!("Redis Sentinel, whose port {port} the client has tried"));
+        SENTINEL_PORTS.contains(&port).then(|| sentinel().into())
     }
 
     /// Ends the check if the client, which has just failed, could never have used one of its servers.

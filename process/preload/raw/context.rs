@@ -1,6 +1,7 @@
 //! The signal frame of a system call, and switching between the stacks of threads.
 
 use std::arch::{asm, global_asm};
+use std::ffi::CStr;
 
 use super::sys::Action;
 use super::{UserPtr, gate};
@@ -19,6 +20,11 @@ const RIP: usize = REGISTERS + 16;
 const FLOATING_POINT: usize = REGISTERS + 23;
 const SIGNAL_MASK: usize = 37;
 const SS_DISABLE: usize = 2;
+
+/// The size of the floating-point state without extensions, and where in it the kernel describes those.
+const LEGACY_STATE: usize = 512;
+const SOFTWARE_BYTES: usize = 464;
+const HAS_EXTENDED_STATE: u32 = 0x4650_5853;
 
 /// A system call of the client. The thread resumes in this state when the handler returns.
 pub struct Call<'a>(&'a mut Words);
@@ -43,12 +49,28 @@ impl Call<'_> {
         unsafe { gate::call(self.number(), self.arguments()) }
     }
 
-    /// Passes `rt_sigaction` to the kernel. The handler will not block these signals.
-    pub fn forward_action(&self, unblocked: u64) -> isize {
+    /// Passes the call to the kernel with another integer at this index.
+    pub fn forward_with(&self, index: usize, integer: usize) -> isize {
+        let mut arguments = self.arguments();
+        arguments[index] = integer;
+        // SAFETY: as in `forward`, and the call defines this argument as an integer or as a path that outlives it.
+        unsafe { gate::call(self.number(), arguments) }
+    }
+
+    /// Passes the call to the kernel with another path at this index.
+    pub fn forward_with_path(&self, index: usize, path: &CStr) -> isize {
+        self.forward_with(index, gate::input(path))
+    }
+
+    /// The caller's stack pointer.
+    pub fn stack(&self) -> UserPtr {
+        UserPtr(self.0[RSP])
+    }
+
+    /// Passes `rt_sigaction` to the kernel, with the client's action as the library has amended it.
+    pub fn forward_action(&self, action: Option<Action>) -> isize {
         assert_eq!(self.number(), nr::RT_SIGACTION);
         let [signal, _, previous, size, ..] = self.arguments();
-        let mut action: Option<Action> = self.pointer(1).read_optional();
-        action.iter_mut().for_each(|action| action[3] &= !unblocked);
         // SAFETY: these are the client's arguments, with a copy of its action.
         unsafe { gate::call(nr::RT_SIGACTION, [signal, action.as_ref().map_or(0, gate::input), previous, size]) }
     }
@@ -93,9 +115,15 @@ impl Call<'_> {
         assert_eq!(self.number(), nr::CLONE);
         let [_, stack, _, _, thread_pointer, _] = self.arguments();
         let mut frame = *self.0;
-        (frame[RAX], frame[RSP], frame[FLOATING_POINT]) = (0, stack, 0);
+        // The thread inherits the floating-point state, which includes the rounding mode.
+        let state = UserPtr(frame[FLOATING_POINT]);
+        let [magic, extended_len] = state.at(SOFTWARE_BYTES).read::<[u32; 2]>();
+        let state = state.read_bytes(if magic == HAS_EXTENDED_STATE { extended_len as usize } else { LEGACY_STATE });
+        let state_address = (stack - RED_ZONE - state.len()) & !63;
+        UserPtr(state_address).write_bytes(&state);
+        (frame[RAX], frame[RSP], frame[FLOATING_POINT]) = (0, stack, state_address);
         frame[ALTERNATE_STACK..REGISTERS].copy_from_slice(&[0, SS_DISABLE, 0]);
-        let address = (stack - RED_ZONE - size_of::<Words>()) & !15;
+        let address = (state_address - size_of::<Words>()) & !15;
         UserPtr(address).write(frame);
         // The saved stack pointer, and then what `overtake_switch` pops: six registers and a return address.
         let slot = address - 8 * 8;
@@ -108,6 +136,22 @@ extern "C" fn on_sigsys(_: i32, _: usize, context: *mut Words) {
     // SAFETY: the kernel passes the signal frame, which nothing else refers to until the handler returns.
     let mut call = Call(unsafe { &mut *context });
     call.0[RAX] = crate::dispatch::handle(&mut call) as usize;
+}
+
+type Handler = unsafe extern "C" fn(i32, usize, usize);
+
+extern "C" fn relay(signal: i32, info: usize, context: usize) {
+    // SAFETY: the kernel passes the information, and the result is the handler that the client has installed for this
+    // signal with `SA_SIGINFO`.
+    unsafe {
+        let handler = gate::trap(crate::signals::PREPARE_HANDLER, [info, 0]);
+        std::mem::transmute::<isize, Handler>(handler)(signal, info, context);
+    }
+}
+
+/// A handler that calls the client's own, after the library has translated the process id in its argument.
+pub fn relaying_handler() -> u64 {
+    relay as *const () as u64
 }
 
 /// Installs the handler, which runs with all signals blocked.

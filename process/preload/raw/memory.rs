@@ -39,7 +39,17 @@ impl UserPtr {
 
     /// The field or element at this offset in bytes.
     pub fn at(self, offset: usize) -> Self {
-        Self(self.0 + offset)
+        Self(self.0.wrapping_add(offset))
+    }
+
+    /// The address without the flags in its lowest bits.
+    pub fn aligned(self, alignment: usize) -> Self {
+        Self(self.0 & !(alignment - 1))
+    }
+
+    /// The bytes up to the next multiple.
+    pub fn distance_to_multiple(self, of: usize) -> usize {
+        self.0.next_multiple_of(of) - self.0
     }
 
     pub fn read<T: Plain>(self) -> T {

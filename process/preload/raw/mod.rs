@@ -10,6 +10,7 @@ mod exports;
 mod gate;
 mod heap;
 mod memory;
+mod resolver;
 pub mod sys;
 
 use std::cell::RefCell;

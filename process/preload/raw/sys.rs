@@ -42,6 +42,9 @@ pub enum Lock {
 /// Handler, flags, restorer and mask.
 pub type Action = [u64; 4];
 
+/// The words of a `siginfo_t`.
+pub type SignalInfo = [u32; 32];
+
 const NO_TIME: &[i64; 2] = &[0; 2];
 const SIG_SETMASK: usize = 2;
 const EPOLL_CTL_ADD: usize = 1;
@@ -71,6 +74,19 @@ calls! {
     fn eventfd(flags: usize) = EVENTFD2(0, flags);
 
     fn socketpair(kind: usize, ends: &mut [u32; 2]) = SOCKETPAIR(abi::AF_UNIX, kind, 0, output(ends));
+    /// A new Unix socket.
+    fn socket(kind: usize) = SOCKET(abi::AF_UNIX, kind, 0);
+    fn bind(socket: usize, address: &[u8]) = BIND(socket, input(address), address.len());
+    fn connect(socket: usize, address: &[u8]) = CONNECT(socket, input(address), address.len());
+    fn listen(socket: usize, backlog: usize) = LISTEN(socket, backlog);
+    fn accept(socket: usize, flags: usize) = ACCEPT4(socket, 0, 0, flags);
+    /// No address is longer than the buffer.
+    fn socket_name(socket: usize, address: &mut [u8; 128], len: &mut u32) =
+        GETSOCKNAME(socket, output(address), output(len));
+    fn peer_name(socket: usize, address: &mut [u8; 128], len: &mut u32) =
+        GETPEERNAME(socket, output(address), output(len));
+    fn get_integer(socket: usize, option: usize, value: &mut u32) =
+        GETSOCKOPT(socket, abi::SOL_SOCKET, option, output(value), output(&mut 4u32));
     fn send(socket: usize, bytes: &[u8], flags: usize) = SENDTO(socket, input(bytes), bytes.len(), flags);
     fn recv(socket: usize, buffer: &mut [u8], flags: usize) = RECVFROM(socket, output(buffer), buffer.len(), flags);
     fn shutdown(socket: usize, half: usize) = SHUTDOWN(socket, half);
@@ -80,6 +96,7 @@ calls! {
         SETSOCKOPT(socket, abi::SOL_SOCKET, option, input(timeout), 16);
 
     fn poll_one(entry: &mut [u16; 4]) = POLL(output(entry), 1, 0);
+    fn poll_forever(entry: &mut [u16; 4]) = POLL(output(entry), 1, usize::MAX);
     fn poll_now(entries: UserPtr, len: usize) = POLL(entries.0, len, 0);
     fn select_now(count: usize, sets: [UserPtr; 3]) =
         PSELECT6(count, sets[0].0, sets[1].0, sets[2].0, output(&mut [0i64; 2]), 0);
@@ -92,19 +109,26 @@ calls! {
     fn set_signal_mask(mask: u64, previous: &mut u64) = RT_SIGPROCMASK(SIG_SETMASK, input(&mask), output(previous), 8);
     fn pending_signals(set: &mut u64) = RT_SIGPENDING(output(set), 8);
     fn signal_action(signal: usize, action: &mut Action) = RT_SIGACTION(signal, 0, output(action), 8);
-    fn take_signal(set: UserPtr, info: UserPtr, size: usize) = RT_SIGTIMEDWAIT(set.0, info.0, input(NO_TIME), size);
+    fn take_signal(set: u64, info: &mut SignalInfo) = RT_SIGTIMEDWAIT(input(&set), output(info), input(NO_TIME), 8);
     fn kill(process: usize, signal: usize) = KILL(process, signal);
-    fn tkill(thread: usize, signal: usize) = TKILL(thread, signal);
+    /// Sends a signal to the only kernel thread.
+    fn raise(info: &SignalInfo) = RT_TGSIGQUEUEINFO(getpid() as usize, gettid() as usize, info[0] as usize, input(info));
+    /// Fails with `EFAULT` or else with `EINVAL`, because the kernel reads the set before it looks at the command.
+    fn read_as_mask(address: UserPtr) = RT_SIGPROCMASK(usize::MAX, address.0, 0, 8);
 
     fn wait4(process: usize, status: UserPtr, options: usize, usage: UserPtr) =
         WAIT4(process, status.0, options, usage.0);
-    fn waitid(kind: usize, id: usize, info: UserPtr, options: usize, usage: UserPtr) =
-        WAITID(kind, id, info.0, options, usage.0);
-    fn wait_for_any(options: usize) = WAITID(0, 0, output(&mut [0u64; 16]), options, 0);
+    fn waitid(kind: usize, id: usize, info: &mut SignalInfo, options: usize, usage: UserPtr) =
+        WAITID(kind, id, output(info), options, usage.0);
+    fn pidfd_open(process: usize) = PIDFD_OPEN(process, 0);
     /// Forks. The new process is a child of this one's parent.
     fn fork_sibling() = CLONE(abi::CLONE_PARENT | abi::SIGCHLD);
 
     fn uname(system: &mut [u8; 6 * 65]) = UNAME(output(system));
+    fn get_limit(resource: usize, limits: &mut [u64; 2]) = PRLIMIT64(0, resource, 0, output(limits));
+    fn set_limit(resource: usize, limits: &[u64; 2]) = PRLIMIT64(0, resource, input(limits), 0);
+    fn semop_now(id: usize, operations: UserPtr, len: usize) = SEMTIMEDOP(id, operations.0, len, input(NO_TIME));
+    fn getpid() = GETPID();
     fn gettid() = GETTID();
     fn getpgid() = GETPGID(0);
     fn getuid() = GETUID();
@@ -114,6 +138,20 @@ calls! {
     fn getpriority() = GETPRIORITY(0, 0);
     fn sched_getparam(parameters: UserPtr) = SCHED_GETPARAM(0, parameters.0);
     fn sched_getscheduler() = SCHED_GETSCHEDULER(0);
+}
+
+/// An option at the level of the socket.
+pub fn socket_option(socket: usize, option: usize) -> Result<usize, isize> {
+    let mut value = 0;
+    match get_integer(socket, option, &mut value) {
+        0 => Ok(value as usize),
+        error => Err(error),
+    }
+}
+
+/// Whether the word at this address can be read.
+pub fn is_readable(address: UserPtr) -> bool {
+    read_as_mask(address) != abi::error::EFAULT
 }
 
 /// The bytes as a C string, up to the first zero.

@@ -39,6 +39,11 @@ impl Channel {
         Ok((Self::new(near)?, far))
     }
 
+    /// A number that no other open channel on this machine has.
+    pub fn inode(&self) -> io::Result<u64> {
+        Ok(rustix::fs::fstat(&self.0)?.st_ino)
+    }
+
     /// Sends a frame. If the process has exited, the next `receive` says so.
     pub fn send(&self, frame: &Frame, mut descriptor: Option<BorrowedFd<'_>>) {
         let encoded = frame.encode();

@@ -25,7 +25,7 @@ impl Child {
         command.process_group(0);
         // The personality belongs to a thread, and children inherit it.
         let spawn = move || {
-            super::layout::fix_addresses();
+            overtake_platform::layout::fix_addresses();
             command.spawn().map(|child| Self::adopt(Pid::from_child(&child)))
         };
         std::thread::Builder::new().spawn(spawn)?.join().expect("spawning does not panic")
@@ -81,6 +81,13 @@ pub fn reap_dying() {
 
 fn read(id: Pid, file: &str) -> String {
     std::fs::read_to_string(format!("/proc/{id}/{file}")).unwrap_or_default()
+}
+
+/// Whether the process ignores `SIGCHLD`, so that the kernel reaps its children.
+pub fn ignores_children(id: Pid) -> bool {
+    let status = read(id, "status");
+    let ignored = status.split_once("SigIgn:").and_then(|(_, rest)| rest.split_whitespace().next());
+    ignored.and_then(|set| u64::from_str_radix(set, 16).ok()).is_some_and(|set| set >> (libc::SIGCHLD - 1) & 1 != 0)
 }
 
 pub fn cpu_time(id: Pid) -> Duration {

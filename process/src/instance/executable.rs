@@ -21,6 +21,11 @@ const MAX_INTERPRETERS: usize = 5;
 /// The dynamic loader that the ABI prescribes.
 const USUAL_LOADER: &str = "/lib64/ld-linux-x86-64.so.2";
 
+const FOR_LINKING: &str = "use a program that links glibc dynamically, as Python, Node, Java and Rust do by default";
+const FOR_PRIVILEGES: &str = "run the command without that program, or with a copy that has no privileges";
+const FOR_TYPESCRIPT: &str = "tsx and other loaders of TypeScript start esbuild; compile first (`npx tsc`) and check \
+    the JavaScript, or let Node strip the types (`node job.ts` from 22.18, with `--experimental-strip-types` from 22.6)";
+
 /// Finds a program as a shell would.
 pub fn find(program: &OsStr, directory: &Path, search_path: &OsStr) -> Result<PathBuf, Refusal> {
     let (candidates, place) = match program.as_bytes().contains(&b'/') {
@@ -40,8 +45,8 @@ pub fn find(program: &OsStr, directory: &Path, search_path: &OsStr) -> Result<Pa
 pub fn inspect(program: &Path, directory: &Path) -> Result<PathBuf, Refusal> {
     let mut path = program.to_owned();
     for _ in 0..MAX_INTERPRETERS {
-        let refuse = |what: &str| {
-            let help = "use a program that links glibc dynamically, as Python, Node, Java and Rust do by default";
+        let refuse = |what: &str, help: &str| {
+            let help = if path.ends_with("esbuild") { FOR_TYPESCRIPT } else { help };
             cannot_run(format!("{} {what}, so its clock and sockets cannot be controlled", path.display()), help)
         };
         let mut start = Vec::new();
@@ -51,7 +56,7 @@ pub fn inspect(program: &Path, directory: &Path) -> Result<PathBuf, Refusal> {
             Ok(file) => file,
             // `exec` will fail.
             Err(error) if error.kind() != std::io::ErrorKind::PermissionDenied => break,
-            Err(_) => return Err(refuse("is not readable")),
+            Err(_) => return Err(refuse("is not readable", "make it readable, as with `chmod +r`")),
         };
         if let Some(line) = start.strip_prefix(b"#!") {
             if has_stray_return(line) {
@@ -61,11 +66,11 @@ pub fn inspect(program: &Path, directory: &Path) -> Result<PathBuf, Refusal> {
             let interpreter = line.split(u8::is_ascii_whitespace).find(|word| !word.is_empty()).unwrap_or_default();
             path = OsStr::from_bytes(interpreter).into();
         } else if file.metadata().is_ok_and(|it| it.permissions().mode() & 0o6000 != 0) {
-            return Err(refuse("sets its user or group id"));
+            return Err(refuse("sets its user or group id", FOR_PRIVILEGES));
         } else if rustix::fs::fgetxattr(&file, "security.capability", &mut [0u8; 64][..]).is_ok() {
-            return Err(refuse("has file capabilities"));
+            return Err(refuse("has file capabilities", FOR_PRIVILEGES));
         } else if start.starts_with(b"\x7fELF") {
-            return loader(file).unwrap_or(Err("is not a 64-bit program")).map_err(refuse);
+            return loader(file).unwrap_or(Err("is not a 64-bit program")).map_err(|what| refuse(what, FOR_LINKING));
         } else {
             break;
         }

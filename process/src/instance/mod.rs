@@ -4,13 +4,13 @@ mod channel;
 mod child;
 mod executable;
 mod fork;
-mod layout;
 pub mod paths;
 mod patience;
 mod probe;
 pub mod provenance;
 pub mod refusals;
 mod start;
+mod table;
 
 use std::collections::BTreeMap;
 use std::ffi::OsStr;
@@ -32,9 +32,10 @@ pub use self::patience::Limits;
 use self::patience::Patience;
 pub use self::start::Launch;
 use self::start::{Lineage, Started, Unwelcomed};
+use self::table::Table;
 use crate::output::Lines;
 use crate::turn::{ConnectionId, Event, Reaction, Rest, Turn};
-use crate::wire::{Frame, HAS_CONNECTED, IS_CONFINED, NEVER, Tag};
+use crate::wire::{Frame, HAS_CONNECTED, IS_CONFINED, Life, NEVER, Obstacle, Tag};
 use crate::{Command, Role};
 
 /// The most bytes that a client may send to the servers in one turn, and that it may print.
@@ -42,6 +43,8 @@ const MAX_TURN_BYTES: usize = 256 << 20;
 
 struct Process {
     id: Pid,
+    /// Its index in the table.
+    entry: usize,
     channel: Channel,
     /// Becomes readable when a descendant has exited. The first process has none.
     exit: Option<OwnedFd>,
@@ -53,6 +56,10 @@ struct State {
     /// It waits for `Resume`. A new process waits for `Welcome` instead.
     is_idle: bool,
     deadline: Option<u64>,
+    /// The deadline and the interval of the alarm that its next program inherits.
+    alarm: [u64; 2],
+    /// How often it will greet before its parent goes on: after the fork of `posix_spawn`, and after the `exec`.
+    awaited_greetings: u8,
     /// Its open connections, by its own numbers for them.
     connections: BTreeMap<u64, ConnectionId>,
 }
@@ -62,12 +69,18 @@ struct State {
 struct Progress {
     lines: Lines,
     paths: Paths,
+    table: Table,
+    /// The addresses that the client has bound, as the library has encoded them.
+    bindings: Vec<u8>,
+    /// The first host name under which it has reached each port.
+    hosts: BTreeMap<u16, String>,
     greetings: u64,
     connections: ConnectionId,
     has_connected: bool,
     cannot_be_copied: bool,
     /// It is no setup or check, whose files count as the user's.
     is_client: bool,
+    is_closure: bool,
 }
 
 pub struct Instance {
@@ -77,6 +90,8 @@ pub struct Instance {
     /// The oldest comes first.
     processes: Vec<Process>,
     progress: Progress,
+    /// Keeps the client's sockets apart from those of every other run.
+    namespace: u64,
     lineage: Arc<Lineage>,
     unwelcomed: Option<Unwelcomed>,
     /// The last measurement of its memory, and how often that was used.
@@ -86,8 +101,12 @@ pub struct Instance {
 
 /// How one process has ended its part of a turn.
 enum Stop {
-    Idle { has_run: bool },
+    Idle {
+        has_run: bool,
+    },
     Started,
+    /// It has executed a program, and its parent goes on first.
+    Spawned,
     Exited,
 }
 
@@ -98,11 +117,15 @@ fn process_id(word: u64) -> Option<Pid> {
 impl Instance {
     pub fn start(command: &Command, launch: &Launch) -> Result<Self, Refusal> {
         let Started { child, channel, lineage, unwelcomed } = start::start(command, launch)?;
-        let processes = vec![Process { id: child.id(), channel, exit: None, state: State::default() }];
+        let namespace = channel.inode().map_err(|error| refusals::system("start a client", &error))?;
+        let processes = vec![Process { id: child.id(), entry: 0, channel, exit: None, state: State::default() }];
+        let table = Table::new(child.id(), launch.seed_of(1));
+        let (is_client, is_closure) = (command.role == Role::Client, command.closure.is_some());
         Ok(Self {
             child,
             processes,
-            progress: Progress { is_client: command.role == Role::Client, ..Progress::default() },
+            progress: Progress { table, is_client, is_closure, ..Progress::default() },
+            namespace,
             lineage: lineage.into(),
             unwelcomed: Some(unwelcomed),
             limits: Limits::new(Allowance::default(), command.memory),
@@ -143,16 +166,20 @@ impl Instance {
             }
         };
         let (channel, far_end) = Channel::pair().ok()?;
-        original.channel.send(&Frame::new(Tag::Copy, []), Some(far_end.as_fd()));
+        let namespace = channel.inode().ok()?;
+        original.channel.send(&Frame::new(Tag::Copy, [namespace]), Some(far_end.as_fd()));
         drop(far_end);
         let child = Child::adopt(process_id(reply(&original.channel)?)?);
         reply(&channel)?;
         self.progress.cannot_be_copied = false;
-        let processes = vec![Process { id: child.id(), channel, exit: None, state: original.state.clone() }];
+        let processes = vec![Process { id: child.id(), entry: 0, channel, exit: None, state: original.state.clone() }];
+        let mut progress = self.progress.clone();
+        progress.table.replace_first(child.id());
         Some(Self {
             child,
             processes,
-            progress: self.progress.clone(),
+            progress,
+            namespace,
             lineage: self.lineage.clone(),
             unwelcomed: None,
             limits: self.limits.clone(),
@@ -172,8 +199,10 @@ impl Instance {
             match self.run(at, turn, &mut reaction, &mut patience)? {
                 Stop::Idle { has_run } => (at, settled) = (at + 1, if has_run { 1 } else { settled + 1 }),
                 Stop::Started => return Ok(reaction),
+                Stop::Spawned => (at, settled) = (at + 1, 0),
                 Stop::Exited => {
-                    let Process { exit, state, .. } = self.processes.remove(at);
+                    let Process { entry, exit, state, .. } = self.processes.remove(at);
+                    self.progress.table.exit(entry);
                     reaction.events.extend(state.connections.into_values().map(Event::Close));
                     // Its other descriptors may close after its channel.
                     match exit {
@@ -218,9 +247,12 @@ impl Instance {
         reaction: &mut Reaction,
         patience: &mut Patience,
     ) -> Result<Stop, Refusal> {
-        let resume = Frame::new(Tag::Resume, [turn.now, turn.is_newest_first.into()]);
+        // Another process has killed it, perhaps in the middle of its greeting.
+        if self.progress.table.get(self.processes[at].entry).life != Life::Running {
+            return Ok(Stop::Exited);
+        }
         if self.processes[at].state.is_idle {
-            self.processes[at].channel.send(&resume, None);
+            self.resume(at, turn);
         }
         let (mut sent, mut printed) = (0, 0);
         loop {
@@ -241,18 +273,19 @@ impl Instance {
                 }
                 Tag::Hello => {
                     reaction.events.extend(std::mem::take(&mut state.connections).into_values().map(Event::Close));
-                    let Lineage { launch, is_confined, streams: [device, stdout, stderr], .. } = &*self.lineage;
-                    self.progress.greetings += 1;
-                    let seed =
-                        launch.seed.wrapping_mul(0x2545_F491_4F6C_DD1D).rotate_left(29) ^ self.progress.greetings;
-                    let flags = (u64::from(self.progress.has_connected) * HAS_CONNECTED)
-                        | (u64::from(*is_confined) * IS_CONFINED);
-                    let words = [seed, launch.wall_clock, flags, *device, *stdout, *stderr];
-                    let first = self.unwelcomed.take();
-                    channel.send(&Frame::new(Tag::Welcome, words), first.as_ref().map(|it| it.lifeline.as_fd()));
-                    channel.send(&resume, None);
+                    self.welcome(at);
+                    let state = &mut self.processes[at].state;
+                    if state.awaited_greetings > 0 {
+                        state.awaited_greetings -= 1;
+                        if state.awaited_greetings == 0 {
+                            state.is_idle = true;
+                            return Ok(Stop::Spawned);
+                        }
+                    }
+                    self.resume(at, turn);
                 }
                 Tag::Open => {
+                    self.progress.note_host(&String::from_utf8_lossy(&bytes), words[1] as u16)?;
                     state.connections.insert(words[0], self.progress.connections);
                     reaction.events.push(Event::Open(self.progress.connections, words[1] as u16));
                     self.progress.connections += 1;
@@ -286,15 +319,22 @@ impl Instance {
                     let own = Path::new("/proc").join(id.to_string());
                     let path = path.strip_prefix("/proc/self").map_or(path.into(), |rest| own.join(rest));
                     executable::inspect(&path, &own.join("cwd"))?;
+                    state.alarm = [words[0], words[1]];
                     channel.send(&Frame::new(Tag::Exec, []), None);
                 }
-                Tag::Forked => {
-                    self.adopt(words[0], descriptor).map_err(|error| refusals::system("follow a fork", &error))?
+                Tag::Forked => self
+                    .adopt(at, words[0], words[1] != 0, descriptor)
+                    .map_err(|error| refusals::system("follow a fork", &error))?,
+                Tag::Processes => {
+                    let table = self.progress.table.answer([words[0], words[1], words[2], words[3]]);
+                    channel.send(&Frame::new(Tag::Processes, []).with_bytes(table), None);
                 }
-                Tag::Unreachable => return Err(refusals::unreachable(&String::from_utf8_lossy(&bytes))),
-                Tag::Unsupported => return Err(refusals::unsupported(&String::from_utf8_lossy(&bytes))),
-                Tag::ChangesFile => return Err(Refusal::changes_file(&String::from_utf8_lossy(&bytes))),
-                Tag::StartsProcess => return Err(Refusal::starts_process()),
+                Tag::Bindings => self.progress.bindings = bytes,
+                Tag::Refused => {
+                    let obstacle = Obstacle::from_word(words[0]).expect("both sides are built together");
+                    let subject = String::from_utf8_lossy(&bytes);
+                    return Err(refusals::obstacle(obstacle, &subject, words[1] as u16, self.progress.is_closure));
+                }
                 Tag::Welcome | Tag::Resume | Tag::Copy | Tag::Copied => {
                     return Err(Refusal::internal(format!("a client sent the frame {tag:?}")));
                 }
@@ -302,10 +342,46 @@ impl Instance {
         }
     }
 
-    fn adopt(&mut self, id: u64, channel: Option<OwnedFd>) -> std::io::Result<()> {
+    fn welcome(&mut self, at: usize) {
+        let (Process { entry, channel, state, .. }, progress) = (&self.processes[at], &mut self.progress);
+        let Lineage { launch, is_confined, streams: [device, stdout, stderr], .. } = &*self.lineage;
+        progress.greetings += 1;
+        let (seed, first_seed) = (launch.seed_of(progress.greetings), launch.seed_of(1));
+        let flags = (u64::from(progress.has_connected) * HAS_CONNECTED) | (u64::from(*is_confined) * IS_CONFINED);
+        let (id, [alarm, interval]) = (progress.table.get(*entry).id.into(), state.alarm);
+        let words = [seed, launch.wall_clock, flags, *device, *stdout, *stderr, id, first_seed, alarm, interval];
+        let ports: Vec<_> = launch.ports.iter().flat_map(|port| port.to_le_bytes()).collect();
+        let first = self.unwelcomed.take();
+        channel.send(&Frame::new(Tag::Welcome, words).with_bytes(ports), first.as_ref().map(|it| it.lifeline.as_fd()));
+    }
+
+    fn resume(&self, at: usize, turn: &Turn) {
+        let frame = Frame::new(Tag::Resume, [turn.now, turn.is_newest_first.into(), self.namespace]);
+        self.processes[at].channel.send(&frame.with_bytes(&self.progress.bindings[..]), None);
+    }
+
+    fn adopt(&mut self, parent: usize, id: u64, is_awaited: bool, channel: Option<OwnedFd>) -> std::io::Result<()> {
         let (id, channel) = process_id(id).zip(channel).ok_or(std::io::ErrorKind::InvalidData)?;
-        let exit = Some(pidfd_open(id, PidfdFlags::empty())?);
-        self.processes.push(Process { id, channel: Channel::new(channel)?, exit, state: State::default() });
+        let (exit, channel) = (Some(pidfd_open(id, PidfdFlags::empty())?), Channel::new(channel)?);
+        let (parent, table) = (&self.processes[parent], &mut self.progress.table);
+        let entry = table.fork(parent.entry, id);
+        parent.channel.send(&Frame::new(Tag::Forked, [table.get(entry).id.into()]), None);
+        let state = State { awaited_greetings: if is_awaited { 2 } else { 0 }, ..State::default() };
+        self.processes.push(Process { id, entry, channel, exit, state });
         Ok(())
+    }
+}
+
+impl Progress {
+    /// Every host name leads to the same servers. That is wrong if two names stand for independent ones.
+    fn note_host(&mut self, host: &str, port: u16) -> Result<(), Refusal> {
+        if host.is_empty() {
+            return Ok(());
+        }
+        let first = self.hosts.entry(port).or_insert_with(|| host.into());
+        match refusals::server_at(port).filter(|(entry, _)| first != host && entry.endpoint().instances.is_some()) {
+            Some((entry, _)) => Err(refusals::two_hosts([first, host], port, entry, self.is_closure)),
+            None => Ok(()),
+        }
     }
 }

@@ -2,21 +2,131 @@
 
 use std::fmt::Display;
 
+use overtake_host::registry::{self, Entry};
 use overtake_platform::Refusal;
+use overtake_platform::advice::{Setting, Source};
+use overtake_platform::layout;
 use overtake_platform::refusal::Cause;
 
-pub fn unreachable(what: &str) -> Refusal {
-    Refusal::new(
-        Cause::Unsupported,
-        "connection outside the simulation",
-        format!("the client tried to reach {what}, which is not a simulated server; nothing was sent"),
-        "add the server, as in `--redis`, and connect to its usual port on localhost or to the address in `REDIS_URL`, \
-         `MONGODB_URI`, `ZOOKEEPER` or `MEMCACHED`",
+use crate::wire::{MIN_DESCRIPTORS, Obstacle};
+
+/// The refusal for what the library has reported.
+pub fn obstacle(obstacle: Obstacle, subject: &str, port: u16, is_closure: bool) -> Refusal {
+    let unsupported = |what: &str, help| Refusal::unsupported(format!("{what} is not supported in a process"), help);
+    let for_locks = "keep the lock on a server, as with `SET key token NX`, or give each process a file of its own";
+    match obstacle {
+        Obstacle::Port => closed_port(subject, port, is_closure),
+        Obstacle::RemoteAddress => {
+            unreachable(subject, "address a simulated server as `localhost`, and replace any other service with a stub")
+        }
+        Obstacle::Datagram => {
+            unreachable(subject, "datagrams are not simulated; turn off what sends them, such as metrics or syslog")
+        }
+        Obstacle::NameServer => unreachable(
+            &format!("the name server {subject}"),
+            "DNS is not simulated; write `localhost` for the host, and `mongodb://` for `mongodb+srv://`",
+        ),
+        Obstacle::UnixSocket => unreachable(
+            &format!("the Unix socket {subject}"),
+            "reach a simulated server over TCP on `localhost`, and replace any other service with a stub",
+        ),
+        Obstacle::MovedSocket => {
+            unsupported(&format!("another name for the Unix socket {subject}"), "bind the socket to its final path")
+        }
+        Obstacle::NamedPipe => unsupported(
+            &format!("waiting for the other end of the named pipe {subject}"),
+            "use an unnamed pipe or a Unix socket",
+        ),
+        Obstacle::OldKernel => {
+            unsupported("a kernel without syscall user dispatch", "run the check on Linux 5.11 or later")
+        }
+        Obstacle::OtherUser => {
+            unsupported("a program that runs as another user", "run the whole command as one user, without `su`")
+        }
+        Obstacle::TimerDescriptor => unsupported(
+            "a timer from `timerfd_create`",
+            "wait with a sleep, or with the timeout of `poll`, `select` or `epoll_wait`",
+        ),
+        Obstacle::HeldFileLock => unsupported("a file lock that is held while the client waits", for_locks),
+        Obstacle::ContendedFileLock => unsupported("a file lock that another process holds", for_locks),
+        Obstacle::SharedObject => unsupported(
+            &format!("the system call `{subject}` on an object that clients can share"),
+            "keep shared state on a server, or create the object with `IPC_PRIVATE`",
+        ),
+        Obstacle::Stop => {
+            let source = if is_closure { Source::Rust } else { Source::Flags };
+            let help = format!("let the search pause clients, with {}", source.set(Setting::Fault("pauses"), 1));
+            Refusal::unsupported("a signal that stops a process is not supported", help)
+        }
+        Obstacle::ReservedDescriptor => unsupported(
+            &format!("replacing descriptor {subject}, which the checker uses,"),
+            "choose a number below 766",
+        ),
+        Obstacle::NoDescriptor => Refusal::limit(
+            "a client's limit on open files leaves no descriptor for the checker",
+            format!("close connections, or raise the limit (`ulimit -Hn`); it must be at least {MIN_DESCRIPTORS}"),
+        ),
+        Obstacle::ChangesFile => Refusal::changes_file(subject),
+        Obstacle::StartsProcess => Refusal::starts_process(),
+    }
+}
+
+fn unreachable(what: &str, help: &str) -> Refusal {
+    let evidence = format!("the client tried to reach {what}, which is not a simulated server; nothing was sent");
+    Refusal::new(Cause::Unsupported, "connection outside the simulation", evidence, help)
+}
+
+/// The kind of server that a scenario could have on this port, and how many of them that takes.
+pub fn server_at(port: u16) -> Option<(&'static Entry, usize)> {
+    registry::entries().find_map(|entry| {
+        let most = if entry.endpoint().instances.is_some() { entry.endpoint().advertised.len() } else { 1 };
+        let index = (0..=u8::MAX).take(most).position(|it| entry.endpoint().ports(it).any(|known| known == port));
+        Some((entry, index? + 1))
+    })
+}
+
+/// How a scenario gets so many servers of a kind. A command does not know where its scenario was written.
+fn adding(entry: &Entry, count: usize, is_closure: bool) -> String {
+    let name = |source: Source| match count {
+        1 => source.name(Setting::Server(entry.kind.name)),
+        _ => source.set(Setting::ServerCount(entry.kind.name), count),
+    };
+    match (is_closure, count) {
+        (true, 1) => entry.kind.builder.trim_end_matches(',').into(),
+        (true, _) => format!("{count} servers in the scenario"),
+        (false, _) => format!("{} (in a file, {})", name(Source::Flags), name(Source::File)),
+    }
+}
+
+pub fn closed_port(host: &str, port: u16, is_closure: bool) -> Refusal {
+    if let Some(refusal) = overtake_host::Network::refusal_of_port(port) {
+        return refusal;
+    }
+    let help = match server_at(port) {
+        Some((entry, count)) => format!("add {} with {}", entry.kind.title, adding(entry, count, is_closure)),
+        None => "a simulated server has its usual port; replace any other service with a stub, which the client may \
+                 serve itself on `localhost`"
+            .into(),
+    };
+    unreachable(&format!("port {port} of {host}"), &help)
+}
+
+/// Two servers would silently become one.
+pub fn two_hosts([first, second]: [&str; 2], port: u16, entry: &Entry, is_closure: bool) -> Refusal {
+    let (title, usual) = (entry.kind.title, entry.endpoint().default_port);
+    Refusal::unsupported(
+        format!("the client uses port {port} of both {first} and {second}, which would be the same {title}"),
+        format!(
+            "use one name for one server; for two, use the ports {usual} and {} and {}",
+            usual + 1,
+            adding(entry, 2, is_closure)
+        ),
     )
 }
 
-pub fn unsupported(what: &str) -> Refusal {
-    Refusal::unsupported(format!("{what} is not supported in a command"), "check a program that does without it")
+pub fn too_few_descriptors(limit: u64) -> Refusal {
+    let evidence = format!("a client needs a limit of {MIN_DESCRIPTORS} open files, and the hard limit is {limit}");
+    Refusal::limit(evidence, "raise it (`ulimit -Hn`)")
 }
 
 pub fn system(action: &str, error: &dyn Display) -> Refusal {
@@ -54,7 +164,7 @@ pub fn too_much_output(limit: usize) -> Refusal {
 pub fn not_preloaded(how: &str, errors: &[u8]) -> Refusal {
     let mut evidence = format!("the library that controls a client {how}, so no client was run");
     String::from_utf8_lossy(errors).lines().for_each(|line| evidence.extend(["\n> ", line]));
-    let help = "make the checker's executable readable and not setuid, mount `/proc`, and allow 1024 open files";
+    let help = "make the checker's executable readable and not setuid, and mount `/proc`";
     Refusal::new(Cause::Platform, "library cannot be preloaded", evidence, help)
 }
 
@@ -64,7 +174,7 @@ pub fn fork_hangs() -> Refusal {
 }
 
 pub fn not_deterministic(transcripts: String) -> Refusal {
-    let help = "keep state only on the servers: a file that one run changes must not affect another";
+    let help = layout::help_for_differing_runs();
     Refusal::new(Cause::Unsupported, "process is not deterministic", transcripts, help)
 }
 

@@ -11,6 +11,7 @@ use std::sync::OnceLock;
 use overtake_platform::Refusal;
 use rustix::fs::{MemfdFlags, memfd_create};
 use rustix::pipe::{PipeFlags, pipe_with};
+use rustix::process::{Resource, getrlimit};
 
 use overtake_host::registry;
 
@@ -18,6 +19,7 @@ use super::channel::Channel;
 use super::child::Child;
 use super::{executable, fork, probe, refusals};
 use crate::Command;
+use crate::wire::MIN_DESCRIPTORS;
 
 const LIBRARY: &[u8] = include_bytes!(concat!(env!("OUT_DIR"), "/preload.so"));
 const PROBE: &[u8] = include_bytes!(concat!(env!("OUT_DIR"), "/probe"));
@@ -32,8 +34,17 @@ pub struct Launch {
     /// Milliseconds since 1970.
     pub wall_clock: u64,
     pub addresses: Vec<(&'static str, String)>,
+    /// The loopback ports that lead to the checker.
+    pub ports: Vec<u16>,
     /// Whether another client may use the same files. Runs without one are not reviewed, so they must not be shared.
     pub has_rivals: bool,
+}
+
+impl Launch {
+    /// The seed of the process that greets as this one in order, counted from 1.
+    pub(super) fn seed_of(&self, greeting: u64) -> u64 {
+        self.seed.wrapping_mul(0x2545_F491_4F6C_DD1D).rotate_left(29) ^ greeting
+    }
 }
 
 /// What a process shares with its copies.
@@ -92,6 +103,10 @@ fn embedded(cell: &OnceLock<File>, contents: &[u8]) -> io::Result<String> {
 }
 
 pub fn start(command: &Command, launch: &Launch) -> Result<Started, Refusal> {
+    // The library raises the soft limit.
+    if let Some(limit) = getrlimit(Resource::Nofile).maximum.filter(|limit| *limit < MIN_DESCRIPTORS) {
+        return Err(refusals::too_few_descriptors(limit));
+    }
     let prepare = || -> io::Result<_> {
         let (stdout, stderr) = (memory_file("overtake-stdout")?, memory_file("overtake-stderr")?);
         let inodes = [stdout.metadata()?.dev(), stdout.metadata()?.ino(), stderr.metadata()?.ino()];

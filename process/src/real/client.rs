@@ -163,7 +163,7 @@ impl Client {
             let order = self.writes;
             match event {
                 Event::Open(id, port) => {
-                    let unreachable = || refusals::unreachable(&format!("port {port} of localhost"));
+                    let unreachable = || refusals::closed_port("localhost", *port, false);
                     let link = stage.servers.behind(*port).ok_or_else(unreachable)?.link();
                     let state = State::Open(*id);
                     let command = self.command.as_ref().filter(|_| link.address.kind.simulated() == &mongodb::KIND);

@@ -139,8 +139,7 @@ impl ProgramError {
                 source.pick(
                     "move statics, thread-locals and shared channels into the client's closure; clients may share \
                      state only through the servers",
-                    "keep state only on the servers, and let no file, memory address or process outside the client \
-                     decide what it sends",
+                    overtake_platform::layout::help_for_differing_runs(),
                 ),
             ),
             Self::DependsOnSurroundings { program, observation, clock: true, first, second } => Diagnostic::new(

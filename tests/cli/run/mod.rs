@@ -8,6 +8,7 @@ mod config;
 mod errors;
 mod fail_closed;
 mod files;
+mod kernel;
 mod new_server;
 mod passes;
 mod real;
