@@ -1,4 +1,4 @@
-//! Process ids, groups and sessions. The checker keeps one table of them for the client, and no other process is visible.
+//! Process ids, groups and sessions. The checker keeps one table of them for the client, which sees no other process.
 //!
 //! The real process group holds all copies of the client, so that the lifeline can kill them.
 

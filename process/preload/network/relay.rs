@@ -58,7 +58,7 @@ pub fn flush() -> bool {
     CONNECTIONS.with(|all| all.iter_mut().map(flush).fold(false, |any, one| any | one))
 }
 
-/// Sends what the client has written to the checker, and forgets closed connections. Returns whether there was anything.
+/// Sends what the client has written to the checker, and forgets closed connections. Returns whether there was any.
 pub fn drain() -> bool {
     const CHUNK: usize = 16 << 10;
     let (mut buffer, mut has_drained) = (vec![0u8; CHUNK], false);

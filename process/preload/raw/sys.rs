@@ -112,7 +112,8 @@ calls! {
     fn take_signal(set: u64, info: &mut SignalInfo) = RT_SIGTIMEDWAIT(input(&set), output(info), input(NO_TIME), 8);
     fn kill(process: usize, signal: usize) = KILL(process, signal);
     /// Sends a signal to the only kernel thread.
-    fn raise(info: &SignalInfo) = RT_TGSIGQUEUEINFO(getpid() as usize, gettid() as usize, info[0] as usize, input(info));
+    fn raise(info: &SignalInfo) =
+        RT_TGSIGQUEUEINFO(getpid() as usize, gettid() as usize, info[0] as usize, input(info));
     /// Fails with `EFAULT` or else with `EINVAL`, because the kernel reads the set before it looks at the command.
     fn read_as_mask(address: UserPtr) = RT_SIGPROCMASK(usize::MAX, address.0, 0, 8);
 

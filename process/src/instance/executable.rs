@@ -24,7 +24,7 @@ const USUAL_LOADER: &str = "/lib64/ld-linux-x86-64.so.2";
 const FOR_LINKING: &str = "use a program that links glibc dynamically, as Python, Node, Java and Rust do by default";
 const FOR_PRIVILEGES: &str = "run the command without that program, or with a copy that has no privileges";
 const FOR_TYPESCRIPT: &str = "tsx and other loaders of TypeScript start esbuild; compile first (`npx tsc`) and check \
-    the JavaScript, or let Node strip the types (`node job.ts` from 22.18, with `--experimental-strip-types` from 22.6)";
+    the JavaScript, or let Node strip the types (`node job.ts`, from Node 22.18 on)";
 
 /// Finds a program as a shell would.
 pub fn find(program: &OsStr, directory: &Path, search_path: &OsStr) -> Result<PathBuf, Refusal> {
