@@ -29,7 +29,13 @@ impl Unsupported {
 
     /// Ends the running check as not checkable, whatever errors the scenario tolerates.
     pub fn end_check(&self) -> ! {
-        Refusal::unsupported(self.to_string(), self.help).raise()
+        self.refusal().raise()
+    }
+
+    /// The refusal with which [`end_check`](Self::end_check) ends it.
+    #[doc(hidden)]
+    pub fn refusal(&self) -> Refusal {
+        Refusal::unsupported(self.to_string(), self.help)
     }
 }
 

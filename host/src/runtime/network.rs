@@ -60,7 +60,7 @@ impl Network {
     #[doc(hidden)]
     pub fn refusal_of_port(port: u16) -> Option<Refusal> {
         let sentinel = || Unsupported::redis_topology(format!("Redis Sentinel, whose port {port} the client has tried"));
-        SENTINEL_PORTS.contains(&port).then(|| sentinel().into())
+        SENTINEL_PORTS.contains(&port).then(|| sentinel().refusal())
     }
 
     /// Ends the check if the client, which has just failed, could never have used one of its servers.
