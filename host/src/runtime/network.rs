@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::net::TcpStream;
 use std::ops::RangeInclusive;
 
-use overtake_platform::panics;
+use overtake_platform::{Refusal, panics};
 use overtake_sim::program::Context;
 use overtake_sim::stores::unsupported::Unsupported;
 
@@ -59,7 +59,8 @@ impl Network {
     /// The refusal for a port that leads to no server, if it is known to need more than another flag.
     #[doc(hidden)]
     pub fn refusal_of_port(port: u16) -> Option<Refusal> {
-        let sentinel = || Unsupported::redis_topology(format!("Redis Sentinel, whose port {port} the client has tried"));
+        let sentinel =
+            || Unsupported::redis_topology(format!("Redis Sentinel, whose port {port} the client has tried"));
         SENTINEL_PORTS.contains(&port).then(|| sentinel().refusal())
     }
 

@@ -24,7 +24,8 @@ pub(super) fn confirm(run: &Run, trace: &Trace) -> Outcome<Real> {
         let recording = Recording::start();
         let world = run.scenario.world()?;
         let taken = replay(&world, &steps).map_err(|stale| stale.to_string());
-        let taken = world.error().map_or(taken, |error| Err(error.message(crate::cli::wording::SOURCE.get())))?;
+        let taken =
+            world.error().map_or(taken, |error| Err(error.message(crate::cli::scenario_source::SOURCE.get())))?;
         let run = real::Run {
             scenario: run.scenario.name(),
             world: &world,

@@ -295,7 +295,7 @@ impl Redis {
     /// The name under which `CLIENT LIST` shows a command, as in `get` or `client|setname`.
     #[doc(hidden)]
     pub fn name_of(command: &[Data]) -> Option<&'static str> {
-        table::find(command).map(|spec| spec.name)
+        command_table::find(command).map(|spec| spec.name)
     }
 
     /// Whether the command can block.

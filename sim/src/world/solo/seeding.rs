@@ -104,7 +104,7 @@ impl Seeding<'_> {
             let before = client.node;
             client.receive_answer(&world.automaton, at.into(), result);
             self.logged.extend(world.automaton.logged(Some(before), client.node));
-            world.note_session(&client, &mut snapshot.clock.clients[0]);
+            world.note_sessions(&client, &mut snapshot.clock.clients[0]);
             snapshot.clients[0] = client;
             calls += 1;
         }
