@@ -4,7 +4,7 @@ use std::fmt;
 
 use overtake_platform::self_test;
 use overtake_platform::statics::ledger;
-use overtake_sim::program::Program;
+use overtake_sim::program::{NodeId, Program};
 use overtake_sim::world::World;
 
 use crate::linearizability;
@@ -39,6 +39,8 @@ pub enum Assumption {
     RepliesNotChecked(&'static str),
     /// A client has sent `CLIENT LIST`, which shows only its own connections.
     OwnConnections,
+    /// A client has several ZooKeeper sessions, and a mark does not say which one it belongs to.
+    MarksOfSessions,
 }
 
 impl fmt::Display for Assumption {
@@ -56,6 +58,10 @@ impl fmt::Display for Assumption {
             Self::InitialisedStatics => {
                 f.write_str("no static that a test has initialised holds or points to per-process state")
             }
+            Self::MarksOfSessions => f.write_str(
+                "a mark names no session: a holder is excused if any session of its client has expired, and counts as \
+                 connected if any is",
+            ),
             Self::OwnConnections => {
                 f.write_str("no client looks for another in `CLIENT LIST`, which shows only its own connections")
             }
@@ -68,6 +74,11 @@ impl fmt::Display for Assumption {
             }
         }
     }
+}
+
+fn has_marks_of_sessions(world: &World) -> bool {
+    let mut states = (0..world.automaton().len() as NodeId).map(|id| world.automaton().state(id));
+    world.has_clock() && states.any(|state| state.connections() > 1 && !state.marks.is_empty())
 }
 
 pub(super) fn of_proof(searched: &World) -> Vec<Assumption> {
@@ -83,6 +94,7 @@ pub(super) fn of_proof(searched: &World) -> Vec<Assumption> {
         (setup.budget.key_expiries == 0 && searched.ever_had_keys_that_expire()).then_some(no_expiries),
         setup.programs.iter().any(Program::reads_wall_clock).then_some(Assumption::StartDate),
         setup.programs.iter().any(Program::is_production_closure).then_some(statics),
+        has_marks_of_sessions(searched).then_some(Assumption::MarksOfSessions),
         setup.programs.iter().any(Program::lists_connections).then_some(Assumption::OwnConnections),
         (!undetectable.is_empty()).then_some(Assumption::Undetectable(undetectable)),
         Some(Judges::left_out(searched)).filter(|data| !data.is_empty()).map(Assumption::NotCompared),

@@ -53,7 +53,7 @@ fn cause(view: &View<'_>, step: Step) -> Cause {
             Cause::Store(view.servers().events().swap_remove(usize::from(step.arg)))
         }
         StepKind::Expire | StepKind::Lapse | StepKind::Apply => Cause::Step(step.kind, step.slot, step.arg),
-        _ => Cause::Step(step.kind, step.slot, 0),
+        _ => Cause::Step(step.kind, step.slot, step.connection().into()),
     }
 }
 

@@ -19,7 +19,25 @@ fn holders<'a>(view: &View<'a>) -> impl Iterator<Item = (ClientView<'a>, &'stati
 }
 
 fn live_holders<'a>(view: &View<'a>) -> impl Iterator<Item = (ClientView<'a>, &'static str)> {
-    holders(view).filter(|(client, mark)| has_live_mark(view, client, mark))
+    view.clients().flat_map(|client| live_marks(view, &client).into_iter().map(move |mark| (client, mark)))
+}
+
+/// One mark for each of the client's holders that may rely on its node.
+fn live_marks(view: &View<'_>, client: &ClientView<'_>) -> Vec<&'static str> {
+    let (mut live, holders) = (Vec::new(), client.holder_marks().count());
+    if holders == 0 {
+        return live;
+    }
+    // If a session has expired, another one of the same client may have created its node again.
+    let may_repeat = holders > 1 && client.has_several_sessions() && !client.keeps_its_sessions();
+    for mark in client.possible_holder_marks().filter(|mark| has_live_mark(view, client, mark)) {
+        let is_same_node =
+            |other: &&str| client.mark(mark).flatten().is_some() && client.mark(other) == client.mark(mark);
+        if live.len() < holders && !(may_repeat && live.iter().any(is_same_node)) {
+            live.push(mark);
+        }
+    }
+    live
 }
 
 /// Names one of the holders in a client's process.

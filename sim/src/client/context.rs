@@ -89,8 +89,7 @@ impl Context {
         if let Some(link) = &self.inner.borrow().link {
             return link.remote.unmark(name);
         }
-        let mut inner = self.inner.borrow_mut();
-        inner.name_to_unmark(name).into_iter().for_each(|name| _ = inner.marks.remove(name));
+        self.inner.borrow_mut().unmark(name);
     }
 
     fn set_mark(&self, name: &'static str, value: Option<Text>) {

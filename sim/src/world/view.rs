@@ -9,6 +9,7 @@ use overtake_recipes::Value;
 use super::clock::Phase;
 use super::server_state::ServerState;
 use super::{AbandonedCall, Budget, CRASHED, CallStatus, ClientState, Fault, World};
+use crate::client::holders::CANDIDATE_MARKS;
 use crate::names::Text;
 use crate::program::{HOLDER_MARKS, Operation, Outcome, Output, ProgramState};
 use crate::world::looks::{self, Named};
@@ -317,6 +318,12 @@ impl<'a> ClientView<'a> {
     pub fn holder_marks(&self) -> impl Iterator<Item = &'static str> + use<'a> {
         looks::mark(HOLDER_MARKS[0]);
         self.marks().filter(|mark| HOLDER_MARKS.contains(mark))
+    }
+
+    /// The marks that stand for the client's holders, and those of holders that may not have left.
+    #[doc(hidden)]
+    pub fn possible_holder_marks(&self) -> impl Iterator<Item = &'static str> + use<'a> {
+        self.holder_marks().chain(self.marks().filter(|mark| CANDIDATE_MARKS.contains(mark)))
     }
 
     /// The number of requests since the last event or change of marks, up to 15. This is 0 unless the scenario counts

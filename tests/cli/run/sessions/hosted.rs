@@ -226,3 +226,18 @@ fn too_many_are_refused() {
     let verdict = format!("{:?}", alone(client).check().verdict);
     assert!(verdict.contains("more than 15 ZooKeeper sessions at once"), "{verdict}");
 }
+
+/// The first holder's node is gone. Either may be the one that leaves, so the second may still hold beside the third.
+#[test]
+fn an_unmark_does_not_hide_a_live_holder() {
+    async fn client(host: Context) -> Result<()> {
+        let _sessions = owners(&host).await?;
+        host.mark_with("holds", "/gone");
+        host.mark_with("holds", "/a");
+        host.unmark("holds");
+        host.mark_with("holds", "/b");
+        host.work("work").await;
+        Ok(())
+    }
+    alone(client).property(at_most_one_live_holder()).falsify(at_most_one_live_holder().name);
+}
