@@ -1,7 +1,7 @@
 //! Overtake's simulated servers other than ZooKeeper, as pure state machines.
 //!
-//! Use them through `overtake_sim::stores`. Each folder has the rules of one server, and its `engine.rs` implements the
-//! trait in [`server`].
+//! Use them through `overtake_sim::stores`. Each folder has the rules of one server, and its `as_server.rs` implements
+//! the trait in [`server`].
 
 mod locks;
 pub mod memcached;

@@ -4,8 +4,8 @@ use std::ffi::OsString;
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::path::{Component, Path, PathBuf};
 
-use super::config;
-use super::definition::{DefaultProperty, Definition, Words};
+use super::config_file;
+use super::config_keys::{DefaultProperty, Definition, Words};
 use super::servers::Servers;
 use crate::cli::args::{Output, Search};
 use crate::cli::bounds::{self, Bounds};
@@ -101,7 +101,7 @@ pub fn run(line: &CommandLine, how: &Running, typed: &[OsString]) -> Outcome {
     SOURCE.set(Source::Flags);
     let definition = how.definition()?;
     let scenario = Definition { directory: None, ..definition.clone() }.scenario(Path::new("."), how.search.memory)?;
-    let text = config::text(&definition)?;
+    let text = config_file::text(&definition)?;
     let path = how.save.clone().unwrap_or_else(|| {
         let mut hasher = DefaultHasher::new();
         text.hash(&mut hasher);

@@ -1,10 +1,10 @@
 //! Scenarios whose clients are commands: `run`, and the scenarios of `overtake.toml`.
 
-mod config;
-mod definition;
+mod config_file;
+mod config_keys;
 mod flags;
 mod locks;
 mod servers;
 
-pub(super) use config::load;
+pub(super) use config_file::load;
 pub(super) use flags::{Running, run};

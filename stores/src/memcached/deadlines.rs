@@ -2,7 +2,7 @@
 
 use overtake_recipes::client::stores::dht::{Expiration, Node, Updated};
 
-use super::node::{NodeState, order};
+use super::operations::{NodeState, order};
 use super::{HashTable, Request, Response};
 use overtake_base::names::{Id, OwnerId, Text, VisitIds};
 

@@ -3,13 +3,13 @@
 //! An item expires in a step of its own, which is indistinguishable from a real server's lazy expiry. A lost node does
 //! not reply and keeps its data. A restarted node is empty, and its versions restart.
 
+mod as_server;
 mod deadlines;
-mod engine;
 mod handover;
 mod holders;
 #[doc(hidden)]
 pub mod metadata;
-mod node;
+mod operations;
 pub mod ring;
 mod rules;
 
@@ -21,13 +21,13 @@ use overtake_recipes::StoreError;
 use overtake_recipes::client::stores::dht::{self as wire, Expiration, Node};
 use overtake_recipes::client::stores::{self as plain, Texts};
 
-use self::deadlines::Deadlines;
 #[doc(hidden)]
-pub use self::engine::KIND;
+pub use self::as_server::KIND;
+use self::deadlines::Deadlines;
 use self::holders::Holders;
 #[doc(hidden)]
 pub use self::metadata as memcached;
-pub use self::node::{Item, NodeState};
+pub use self::operations::{Item, NodeState};
 pub use self::ring::{Ring, RingVersion};
 use self::rules::Rules;
 pub use self::rules::{Versions, exptime};
@@ -287,7 +287,7 @@ impl HashTable {
         let node = self.nodes.get_mut(usize::from(request.node().0)).filter(|node| !node.is_lost());
         let Some(node) = node else { return Served::Done(Err(StoreError::Unavailable)) };
         match request {
-            Request::GetMany(_, keys) if keys.iter().any(|key| node::is_too_long(&rules, *key)) => {
+            Request::GetMany(_, keys) if keys.iter().any(|key| operations::is_too_long(&rules, *key)) => {
                 Served::Done(Err(StoreError::BadRequest))
             }
             Request::GetMany(_, keys) if !keys.is_empty() => {

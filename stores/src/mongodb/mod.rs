@@ -7,10 +7,10 @@
 //! nothing although some document matched at every moment. [`Documents::looks_first`] splits the step to include those
 //! outcomes.
 
+mod as_server;
 mod catalog;
 mod describe;
 mod document_stages;
-mod engine;
 mod expressions;
 mod filter;
 mod handover;
@@ -41,7 +41,7 @@ mod write_one;
 mod writes;
 
 #[doc(hidden)]
-pub use self::engine::KIND;
+pub use self::as_server::KIND;
 
 use std::collections::BTreeMap;
 

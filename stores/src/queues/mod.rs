@@ -12,7 +12,7 @@
 //! receiver is alive, even right after a renewal, and always happens once it has crashed. A delivery's receipt is its
 //! number, counted from 1, and only the latest is valid. A message in a session is covered by the session's lock.
 
-mod engine;
+mod as_server;
 
 use std::collections::BTreeMap;
 use std::convert::Infallible;
@@ -23,7 +23,7 @@ use overtake_recipes::client::stores::messages as wire;
 use overtake_recipes::client::stores::messages::Settle;
 
 #[doc(hidden)]
-pub use self::engine::KIND;
+pub use self::as_server::KIND;
 use super::value::inside;
 use super::{Served, Value};
 use overtake_base::access_log as looks;

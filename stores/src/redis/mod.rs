@@ -6,11 +6,11 @@
 
 mod acquisition;
 mod admin;
+mod as_server;
 mod bits;
 mod client;
 mod command_table;
 mod connection;
-mod engine;
 mod expiry;
 mod handover;
 mod hashes;
@@ -38,9 +38,9 @@ mod writes;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-pub use self::connection::{About, Connection};
 #[doc(hidden)]
-pub use self::engine::KIND;
+pub use self::as_server::KIND;
+pub use self::connection::{About, Connection};
 use self::replica::{Databases, Replica};
 pub use self::reply::{Reply, Score, list};
 pub use self::service::{Ask, Inner, Progress, Request, Response};

@@ -6,7 +6,7 @@ use std::path::Path;
 use overtake_checker::Scenario;
 use serde::{Deserialize, Serialize};
 
-use super::definition::Definition;
+use super::config_keys::Definition;
 use super::servers::Servers;
 use crate::cli::exit::{Failure, Outcome};
 use crate::cli::scenario_source::{SOURCE, Source};
