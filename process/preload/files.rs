@@ -105,7 +105,14 @@ fn refuse_named_pipe(directory: usize, path: &[u8], flags: usize) {
         && ![&b"/dev/fd/"[..], b"/dev/std", b"/proc/"].iter().any(|prefix| path.starts_with(prefix));
     let mut stat = [0; 18];
     if may_block && sys::stat(directory, &sys::text(path), &mut stat, 0) == 0 && stat[3] & abi::S_IFMT == abi::S_IFIFO {
-        control::refuse(Obstacle::NamedPipe, path);
+        let is_this_pipe = |descriptor| {
+            let mut open = [0; 18];
+            sys::fstat(descriptor, &mut open) == 0 && open[..2] == stat[..2]
+        };
+        // A client that has the pipe open already has provided the other end.
+        if !(0..reserved::CHANNEL).any(is_this_pipe) {
+            control::refuse(Obstacle::NamedPipe, path);
+        }
     }
 }
 

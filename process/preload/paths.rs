@@ -166,6 +166,14 @@ pub fn watch(name: &str, call: &Call<'_>) -> isize {
     if let Some(socket) = targets.iter().find_map(|target| unix::find(target.directory, &target.path)) {
         return unix::use_path(name, call, socket);
     }
+    let linked = match name {
+        "link" => unix::find(AT_FDCWD, &call.pointer(0).read_text()),
+        "linkat" => unix::find(call.arguments()[0], &call.pointer(1).read_text()),
+        _ => None,
+    };
+    if let Some(socket) = linked {
+        return unix::use_path("rename", call, socket);
+    }
     let changes = |it: &&Target| !matches!(it.intent, Intent::Test | Intent::Read) && !NO_FILES.contains(&&it.path[..]);
     if let Some(target) = targets.iter().find(changes).filter(|_| control::is_confined()) {
         control::refuse(Obstacle::ChangesFile, target.absolute());
@@ -174,8 +182,14 @@ pub fn watch(name: &str, call: &Call<'_>) -> isize {
     let effect = effect(name, call);
     targets.last().filter(|_| effect.destroys).inspect(|target| target.report(Usage::Destroyed, &effect));
     let real_path = targets.first().and_then(|target| Some((target.index, processes::real_path(&target.path)?)));
-    let result =
-        real_path.map_or_else(|| call.forward(), |(index, path)| call.forward_with_path(index, &sys::text(path)));
+    let forward =
+        || real_path.map_or_else(|| call.forward(), |(index, path)| call.forward_with_path(index, &sys::text(path)));
+    let result = match &targets[..] {
+        [removed] if removed.intent == Intent::Remove => {
+            unix::remove_directory(removed.directory, &removed.path, forward)
+        }
+        _ => forward(),
+    };
     if let Some(target) = targets.last().filter(|_| result >= 0) {
         match target.access(existed, result) {
             Some(Access::Created | Access::Claimed) if effect.makes => target.report(Usage::Made, &effect),

@@ -185,7 +185,7 @@ pub fn receive(call: &Call<'_>) -> isize {
         nr::RECVMSG => (call.pointer(1).follow(), call.pointer(1).at(8)),
         _ => (call.pointer(4), call.pointer(5)),
     };
-    let (capacity, result) = (len.read_optional().filter(|_| !address.is_null()), files::read(call));
+    let (capacity, result) = (if address.is_null() { None } else { len.read_optional() }, files::read(call));
     if let Some(capacity) = capacity.filter(|_| result >= 0) {
         match peer_address(call.arguments()[0]) {
             Some(Address::Unix(name)) if !name.is_empty() => Address::Unix(name).write(address, capacity, len),

@@ -34,6 +34,19 @@ pub fn find(directory: usize, path: &[u8]) -> Option<usize> {
     bindings::find(|binding| binding.file == file)
 }
 
+/// Removes a directory with `remove`, and the paths of the bindings in it. Another directory may get its inode.
+pub fn remove_directory(directory: usize, path: &[u8], remove: impl FnOnce() -> isize) -> isize {
+    let has_paths = bindings::find(|binding| !binding.file.is_empty()).is_some();
+    let prefix = has_paths.then(|| canonical(directory, &[path, b"/"].concat()).ok()).flatten();
+    let result = remove();
+    if let Some(prefix) = prefix.filter(|_| result == 0) {
+        while let Some(index) = bindings::find(|binding| binding.file.starts_with(&prefix)) {
+            bindings::change(index, |binding| binding.file.clear());
+        }
+    }
+    result
+}
+
 pub fn bind(socket: usize, name: Vec<u8>, mut binding: Binding) -> isize {
     if address::is_path(&name) {
         let exists = sys::stat(AT_FDCWD, &sys::text(&name[..]), &mut [0; 18], abi::AT_SYMLINK_NOFOLLOW) == 0;
@@ -54,6 +67,9 @@ pub fn bind(socket: usize, name: Vec<u8>, mut binding: Binding) -> isize {
 pub fn reach(name: &[u8]) -> Result<usize, isize> {
     let (address, mut stat) = (Address::Unix(name.into()), [0; 18]);
     if !address::is_path(name) {
+        if bindings::find(|binding| binding.address == address).is_none() {
+            control::refuse(Obstacle::UnixSocket, address.describe());
+        }
         return bindings::find_open(|_, binding| binding.address == address).ok_or(ECONNREFUSED);
     }
     find(AT_FDCWD, name).ok_or_else(|| match sys::stat(AT_FDCWD, &sys::text(name), &mut stat, 0) {

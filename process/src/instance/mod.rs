@@ -165,7 +165,12 @@ impl Instance {
         original.channel.send(&Frame::new(Tag::Copy, [namespace]), Some(far_end.as_fd()));
         drop(far_end);
         let child = Child::adopt(process_id(reply(&original.channel)?)?);
-        reply(&channel)?;
+        if reply(&channel).is_none() {
+            // The copy may still hold the original's sockets.
+            drop(child);
+            child::reap_dying();
+            return None;
+        }
         self.progress.cannot_be_copied = false;
         let processes = vec![Process { id: child.id(), entry: 0, channel, exit: None, state: original.state.clone() }];
         let mut progress = self.progress.clone();
