@@ -49,7 +49,7 @@ pub struct Usage {
     pub ids: bool,
     /// It drew from its [`Entropy`].
     pub entropy: bool,
-    /// Some of those draws were not ids.
+    /// Some of those draws were neither ids nor the keys of a hasher.
     pub random_numbers: bool,
 }
 

@@ -27,6 +27,7 @@ pub struct Incoming {
     /// The port that the client connected to.
     pub port: u16,
     /// The name of the replica set that the client expects, if that is known.
+    #[cfg_attr(not(feature = "mongodb"), expect(dead_code))]
     pub(crate) replica_set: Option<String>,
 }
 

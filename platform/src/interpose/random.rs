@@ -32,8 +32,10 @@ fn draw(entropy: Entropy, bytes: &mut [u8]) {
             return bytes.copy_from_slice(&id);
         }
     }
-    let (seed, is_id) = ((entropy.fill)(entropy.seed, bytes), bytes.len() == 16);
-    environment::record(|usage| usage.random_numbers |= !is_id);
+    let seed = (entropy.fill)(entropy.seed, bytes);
+    // An id and the keys of `ahash` have no extreme values. Every replay varies them.
+    let is_number = !matches!(bytes.len(), 16 | 64);
+    environment::record(|usage| usage.random_numbers |= is_number);
     let extreme = entropy.extreme.filter(|extreme| !extreme.bias(bytes));
     ENTROPY.set(Some(Entropy { seed, extreme, ..entropy }));
 }

@@ -83,7 +83,7 @@ pub fn block_on<F: Future>(runtime: &mut Runtime, reordering: Option<Reordering>
     let active = reordering.and_then(|Reordering { pick, applies }| {
         let layout = (*LAYOUT.get()?)?;
         let is_current_thread = runtime.handle().runtime_flavor() == tokio::runtime::RuntimeFlavor::CurrentThread;
-        let core = Some(words_of(runtime)[layout.core]).filter(|core| is_current_thread && *core != 0)?;
+        let core = Some(word_of(runtime, layout.core)).filter(|core| is_current_thread && *core != 0)?;
         let queue = (core as *mut u64).wrapping_add(layout.queue).cast();
         Some(Active { queue, pick, applies, last: (0, None) })
     });
@@ -116,6 +116,14 @@ fn words_of<T>(value: &T) -> Vec<u64> {
     // SAFETY: every `T` used here is aligned to a word, and `copy_words` may read padding.
     unsafe { copy_words(std::ptr::from_ref(value).cast(), words.as_mut_ptr(), words.len()) };
     words
+}
+
+fn word_of<T>(value: &T, index: usize) -> u64 {
+    assert!(index < size_of::<T>() / 8);
+    let mut word = 0;
+    // SAFETY: as in `words_of`, and the index is within the value.
+    unsafe { copy_words(std::ptr::from_ref(value).cast::<u64>().add(index), &raw mut word, 1) };
+    word
 }
 
 /// Reads as many words as are mapped at an address. The kernel copies them, so a wrong address is an error.
