@@ -6,6 +6,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use overtake_checker::property::no_program_panics;
+use overtake_checker::scenario::Policy;
 use overtake_checker::{Scenario, scenario};
 use overtake_sim::program::Context;
 use redis::AsyncCommands;
@@ -163,7 +164,9 @@ fn histories_exceed_the_budget() {
                 host.choose(2).await;
             }
         }
-        scenario("example").redis().clients(1, endless).property(no_program_panics())
+        let mut policy = Policy::default();
+        policy.required_budget /= 16;
+        scenario("example").redis().clients(1, endless).property(no_program_panics()).with_policy(policy)
     };
     provoke("search stopped: budget spent", chooses().depth(20)).proved_by("`.depth(10)`", chooses().depth(10));
 }
