@@ -1,10 +1,8 @@
 //! Compares the checker with [`every_tick`](super::every_tick) on random timed programs.
 //!
 //! `OVERTAKE_TIMED_PROGRAMS` sets their number for each server, and `OVERTAKE_TIMED_FROM` the first seed.
-//! A few programs cost more than all others together. `OVERTAKE_TIMED_STATES` sets the size at which one is left out.
 
-use overtake_checker::search::Stopped;
-use overtake_checker::{Options, Verdict};
+use overtake_checker::Verdict;
 
 use super::every_tick::{Ties, has_two_holders};
 use super::features::replays;
@@ -18,9 +16,7 @@ struct Tally {
     passes: u64,
     /// The verdict depends on the order within a lease's last tick, so either is right.
     ties: u64,
-    /// The search has reached the limit on states.
-    too_large: u64,
-    /// The checker gave no verdict for another reason.
+    /// The checker gave no verdict.
     skipped: Vec<u64>,
     missed: Vec<u64>,
     false_alarms: Vec<u64>,
@@ -29,17 +25,12 @@ struct Tally {
 fn compare(server: Server) {
     let setting = |name, default| std::env::var(name).map_or(default, |value| value.parse().unwrap());
     let (from, count): (u64, u64) = (setting("OVERTAKE_TIMED_FROM", 0), setting("OVERTAKE_TIMED_PROGRAMS", 100));
-    let (mut tally, mut options) = (Tally::default(), Options::default());
-    options.limits.states = Some(setting("OVERTAKE_TIMED_STATES", 10_000) as usize);
+    let mut tally = Tally::default();
     for seed in from..from + count {
         let case = Case::random(server, seed);
-        let checked = case.scenario().check_with(&options);
-        if matches!(checked.verdict, Verdict::Inconclusive(_)) && checked.seen.stopped == Some(Stopped::States) {
-            tally.too_large += 1;
-            continue;
-        }
         let (is_certain, is_possible) =
             (has_two_holders(&case, Ties::Survive), has_two_holders(&case, Ties::EitherWay));
+        let checked = case.scenario().check();
         let wrong = match checked.verdict {
             Verdict::Inconclusive(_) | Verdict::NotCheckable(_) => &mut tally.skipped,
             Verdict::Proved if is_certain => &mut tally.missed,
@@ -54,17 +45,16 @@ fn compare(server: Server) {
         wrong.push(seed);
         println!("seed {seed}: {} {}\n{case:?}", checked.word(), checked.verdict.why().unwrap_or_default());
     }
-    let Tally { bugs, passes, ties, too_large, skipped, missed, false_alarms } = &tally;
+    let Tally { bugs, passes, ties, skipped, missed, false_alarms } = &tally;
     println!(
-        "{server:?}: {} compared ({bugs} bugs, {passes} passes, {ties} ties), {too_large} too large, {} skipped, \
-         {} missed, {} false alarms",
-        bugs + passes + ties,
+        "{server:?}: {} compared ({bugs} bugs, {passes} passes, {ties} ties), {} skipped, {} missed, {} false alarms",
+        count - skipped.len() as u64,
         skipped.len(),
         missed.len(),
         false_alarms.len()
     );
     assert!(missed.is_empty() && false_alarms.is_empty(), "{tally:?}");
-    assert!(skipped.len() as u64 <= count / 100 && *too_large <= count.div_ceil(4), "{tally:?}");
+    assert!(skipped.len() as u64 <= count / 100, "{tally:?}");
     assert!(count < 50 || *bugs > count / 10 && *passes > count / 10, "the programs are too similar: {tally:?}");
 }
 

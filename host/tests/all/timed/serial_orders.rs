@@ -38,12 +38,12 @@ fn compare_counters(runner: Runner, clients: usize, count: u64, required: &[&str
 
 #[test]
 fn two_hosted_clients() {
-    compare_counters(Runner::Hosted, 2, 24, &["violations", "passes"]);
+    compare_counters(Runner::Hosted, 2, 72, &["violations", "warnings", "passes"]);
 }
 
 #[test]
 fn three_hosted_clients() {
-    compare_counters(Runner::Hosted, 3, 8, &["violations", "passes"]);
+    compare_counters(Runner::Hosted, 3, 16, &["violations", "passes"]);
 }
 
 #[test]
