@@ -63,7 +63,8 @@ pub(super) fn step(moment: &Moment<'_>) -> String {
             let nodes = if *at_once { "deletes its nodes" } else { "has not deleted its nodes yet" };
             match moment.taken.step.is_fault() {
                 true => format!(
-                    "ZooKeeper has not heard from {name} for too long (a Full GC, a slow network): it expires its {session}, and {nodes}"
+                    "ZooKeeper has not heard from {name} for too long (a Full GC, a slow network): it expires its \
+                     {session}, and {nodes}"
                 ),
                 false => format!("ZooKeeper expires {name}'s {session}, and {nodes}"),
             }

@@ -9,6 +9,7 @@ mod further_connections;
 mod overtaking;
 mod partial_order;
 mod service_memo;
+mod step_effects;
 mod steps_and_faults;
 mod store_steps_and_faults;
 mod summaries;
