@@ -168,6 +168,7 @@ pub const AT_FDCWD: usize = -100isize as usize;
 pub const AT_SYMLINK_NOFOLLOW: usize = 0x100;
 pub const S_IFMT: u64 = 0o17_0000;
 pub const S_IFIFO: u64 = 0o1_0000;
+pub const S_IFDIR: u64 = 0o4_0000;
 pub const S_IFSOCK: u64 = 0o14_0000;
 pub const O_ACCMODE: usize = 3;
 pub const O_WRONLY: usize = 1;

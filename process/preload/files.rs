@@ -105,12 +105,13 @@ fn refuse_named_pipe(directory: usize, path: &[u8], flags: usize) {
         && ![&b"/dev/fd/"[..], b"/dev/std", b"/proc/"].iter().any(|prefix| path.starts_with(prefix));
     let mut stat = [0; 18];
     if may_block && sys::stat(directory, &sys::text(path), &mut stat, 0) == 0 && stat[3] & abi::S_IFMT == abi::S_IFIFO {
-        let is_this_pipe = |descriptor| {
+        let is_other_end = |descriptor| {
             let mut open = [0; 18];
-            sys::fstat(descriptor, &mut open) == 0 && open[..2] == stat[..2]
+            sys::fstat(descriptor, &mut open) == 0
+                && open[..2] == stat[..2]
+                && (sys::fcntl(descriptor, sys::Fcntl::GetFlags, 0) as usize ^ flags) & abi::O_ACCMODE != 0
         };
-        // A client that has the pipe open already has provided the other end.
-        if !(0..reserved::CHANNEL).any(is_this_pipe) {
+        if !(0..reserved::CHANNEL).any(is_other_end) {
             control::refuse(Obstacle::NamedPipe, path);
         }
     }
@@ -233,7 +234,11 @@ pub fn write(call: &Call<'_>) -> isize {
                 }
                 let Some(rest) = bytes.get(written as usize..).filter(|rest| !rest.is_empty()) else { return written };
                 threads::note_progress();
-                match blocking(call, SO_SNDTIMEO, || sys::write(descriptor, rest)) {
+                let write_rest = || match message_flags(call) {
+                    0 => sys::write(descriptor, rest),
+                    flags => sys::send(descriptor, rest, flags),
+                };
+                match blocking(call, SO_SNDTIMEO, write_rest) {
                     more @ 1.. => written += more,
                     _ => return written,
                 }

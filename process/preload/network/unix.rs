@@ -36,8 +36,13 @@ pub fn find(directory: usize, path: &[u8]) -> Option<usize> {
 
 /// Removes a directory with `remove`, and the paths of the bindings in it. Another directory may get its inode.
 pub fn remove_directory(directory: usize, path: &[u8], remove: impl FnOnce() -> isize) -> isize {
-    let has_paths = bindings::find(|binding| !binding.file.is_empty()).is_some();
-    let prefix = has_paths.then(|| canonical(directory, &[path, b"/"].concat()).ok()).flatten();
+    let (has_paths, mut stat) = (bindings::find(|binding| !binding.file.is_empty()).is_some(), [0; 18]);
+    // Removing a symbolic link leaves the directory behind it alone.
+    let mut is_directory = || {
+        sys::stat(directory, &sys::text(path), &mut stat, abi::AT_SYMLINK_NOFOLLOW) == 0
+            && stat[3] & abi::S_IFMT == abi::S_IFDIR
+    };
+    let prefix = (has_paths && is_directory()).then(|| canonical(directory, &[path, b"/"].concat()).ok()).flatten();
     let result = remove();
     if let Some(prefix) = prefix.filter(|_| result == 0) {
         while let Some(index) = bindings::find(|binding| binding.file.starts_with(&prefix)) {
@@ -63,11 +68,25 @@ pub fn bind(socket: usize, name: Vec<u8>, mut binding: Binding) -> isize {
     if binding.is_in_use(None) { EADDRINUSE } else { bindings::add(socket, binding) }
 }
 
+/// Whether some process has bound this abstract name, or that is unknown.
+fn is_bound_in_kernel(name: &[u8]) -> bool {
+    let Ok(file) = usize::try_from(sys::open(AT_FDCWD, c"/proc/net/unix", abi::O_CLOEXEC, 0)) else { return true };
+    let (mut table, mut buffer) = (Vec::new(), [0; 4096]);
+    while let len @ 1.. = sys::read(file, &mut buffer) {
+        table.extend_from_slice(&buffer[..len as usize]);
+    }
+    sys::close(file);
+    // The table ends each line with the name, and shows its zero bytes as `@`.
+    let shown = name.iter().map(|byte| if *byte == 0 { b'@' } else { *byte });
+    let ending: Vec<u8> = [b' '].into_iter().chain(shown).chain([b'\n']).collect();
+    table.windows(ending.len()).any(|it| it == ending)
+}
+
 /// The index of the client's binding with this name, or the kernel's error. Refuses anybody else's socket.
 pub fn reach(name: &[u8]) -> Result<usize, isize> {
     let (address, mut stat) = (Address::Unix(name.into()), [0; 18]);
     if !address::is_path(name) {
-        if bindings::find(|binding| binding.address == address).is_none() {
+        if bindings::find(|binding| binding.address == address).is_none() && is_bound_in_kernel(name) {
             control::refuse(Obstacle::UnixSocket, address.describe());
         }
         return bindings::find_open(|_, binding| binding.address == address).ok_or(ECONNREFUSED);

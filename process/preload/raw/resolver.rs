@@ -26,7 +26,10 @@ macro_rules! next {
 }
 
 /// The name to look up, which may be stored in the buffer.
-fn substitute(name: usize, buffer: &mut Substitute) -> usize {
+///
+/// # Safety
+/// `name` is null or the address of a C string.
+unsafe fn substitute(name: usize, buffer: &mut Substitute) -> usize {
     let buffer = gate::output(buffer);
     // SAFETY: the handler reads the name, which is null or a C string, and writes no more than the buffer holds.
     if unsafe { gate::trap(RESOLVE, [name, buffer]) } == 1 { buffer } else { name }
@@ -37,7 +40,8 @@ macro_rules! lookups {
         #[unsafe(no_mangle)]
         unsafe extern "C" fn $name(name: usize, $($parameter: usize),*) -> $result {
             let mut buffer = Substitute::default();
-            let name = substitute(name, &mut buffer);
+            // SAFETY: the caller passes a C string.
+            let name = unsafe { substitute(name, &mut buffer) };
             // SAFETY: the function has this signature, and gets the caller's arguments or a valid name.
             unsafe { next!($name(name $(, $parameter)*) -> $result) }
         }
@@ -55,7 +59,8 @@ lookups! {
 unsafe extern "C" fn getaddrinfo(host: usize, service: usize, hints: UserPtr, result: usize) -> c_int {
     const AI_NUMERICHOST: u32 = 4;
     let (mut buffer, is_lookup) = (Substitute::default(), hints.read_optional().unwrap_or(0u32) & AI_NUMERICHOST == 0);
-    let host = if is_lookup { substitute(host, &mut buffer) } else { host };
+    // SAFETY: the caller passes null or a C string.
+    let host = if is_lookup { unsafe { substitute(host, &mut buffer) } } else { host };
     // SAFETY: the function has this signature, and gets the caller's arguments or a valid name.
     unsafe { next!(getaddrinfo(host, service, hints.0, result) -> c_int) }
 }

@@ -2,7 +2,8 @@
 
 use std::io::{self, BufRead, BufReader, Read, Write};
 use std::net::{Ipv6Addr, TcpListener, TcpStream};
-use std::os::unix::net::{UnixListener, UnixStream};
+use std::os::linux::net::SocketAddrExt;
+use std::os::unix::net::{SocketAddr, UnixListener, UnixStream};
 use std::process::Command;
 use std::sync::{Condvar, Mutex};
 use std::time::{Duration, Instant};
@@ -88,7 +89,9 @@ fn main() {
         }
         "nap" => thread::sleep(Duration::from_millis(2)),
         "call" => args[2..].iter().for_each(|address| _ = call(address, "INCR n")),
+        "call-and-fail" => panic!("{}", call("localhost:6379", "GET n")),
         "connect" => _ = UnixStream::connect(&args[2]),
+        "connect-abstract" => _ = UnixStream::connect_addr(&SocketAddr::from_abstract_name(&args[2]).unwrap()),
         "move" => _ = UnixListener::bind("socket").and_then(|_| fs::rename("socket", "other")),
         "read" => _ = fs::read(&args[2]),
         "address" => _ = call("localhost:6379", &format!("SET at:{:p} 1", &raw const args)),

@@ -30,6 +30,7 @@ fn hosted(run: impl Fn() + Copy + Send + Sync + 'static) -> Scenario {
 fn send(socket: i32, address: &[u8]) {
     let buffer = [b"x".as_ptr() as usize, 1];
     let name = if address.is_empty() { 0 } else { address.as_ptr() as usize };
+    // SAFETY: the words are a `msghdr`, whose address and buffer outlive the call.
     unsafe { sendmsg(socket, &[name, address.len(), buffer.as_ptr() as usize, 1, 0, 0, 0], 0) };
 }
 

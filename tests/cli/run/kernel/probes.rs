@@ -34,8 +34,12 @@ unsafe extern "C" {
 }
 
 /// Makes a system call, and returns its result or the negated error.
-fn system_call(number: i64, arguments: &[i64]) -> i64 {
+///
+/// # Safety
+/// Each address among the arguments is valid for what the call does with it.
+unsafe fn system_call(number: i64, arguments: &[i64]) -> i64 {
     let word = |at: usize| arguments.get(at).copied().unwrap_or(0);
+    // SAFETY: the caller's promise.
     match unsafe { syscall(number, word(0), word(1), word(2), word(3), word(4), word(5)) } {
         -1 => -i64::from(io::Error::last_os_error().raw_os_error().unwrap()),
         result => result,
@@ -43,7 +47,11 @@ fn system_call(number: i64, arguments: &[i64]) -> i64 {
 }
 
 macro_rules! call {
-    ($number:expr $(, $argument:expr)*) => { system_call($number, &[$($argument as i64),*]) };
+    ($number:expr $(, $argument:expr)*) => {{
+        let (number, arguments) = ($number, [$($argument as i64),*]);
+        // SAFETY: each use passes integers, or addresses of live values with the size that the call expects.
+        unsafe { system_call(number, &arguments) }
+    }};
 }
 
 const CLOSE: i64 = 3;
@@ -55,6 +63,7 @@ const PAUSE: i64 = 34;
 const GETITIMER: i64 = 36;
 const ALARM: i64 = 37;
 const SOCKET: i64 = 41;
+const SENDTO: i64 = 44;
 const RECVFROM: i64 = 45;
 const BIND: i64 = 49;
 const GETSOCKOPT: i64 = 55;
@@ -108,12 +117,14 @@ fn nap() {
 
 fn seconds(clock: i32) -> f64 {
     let mut time = [0; 2];
+    // SAFETY: the buffer has the size of a `timespec`.
     unsafe { clock_gettime(clock, &mut time) };
     time[0] as f64 + time[1] as f64 / 1e9
 }
 
 fn mask(how: i32, signal: i32) {
-    call!(SIGPROCMASK, how, &[1u64 << (signal - 1)] as *const u64, 0, 8);
+    let set = 1u64 << (signal - 1);
+    call!(SIGPROCMASK, how, &raw const set, 0, 8);
 }
 
 /// The process that the last handled signal was from or about.
@@ -126,12 +137,14 @@ fn handle(signal: i32) {
     const SIGINFO_AND_RESTART: usize = 0x1000_0004;
     let (mut action, mut seen) = ([0; 19], [0; 19]);
     (action[0], action[17]) = (note as *const () as usize, SIGINFO_AND_RESTART);
+    // SAFETY: both arrays have the size of the structure, and the handler only stores to an atomic.
     assert_eq!(unsafe { sigaction(signal, &action, &mut seen) + sigaction(signal, std::ptr::null(), &mut seen) }, 0);
     assert_eq!(seen[0], action[0]);
 }
 
 /// Forks a child, which exits with the result of the function.
 fn child(run: impl FnOnce() -> i64) -> i64 {
+    // SAFETY: no other thread runs when a probe forks.
     match unsafe { fork() } {
         0 => call!(EXIT_GROUP, run()),
         id => id.into(),
@@ -160,7 +173,8 @@ fn processes(answers: &mut Answers) {
     answers.add("fork returns the child's id", i64::from(u32::from_le_bytes(seen)) == id);
     answers.add("the child's parent is this process", wait(id) == (id, 1 << 8));
     answers.add("a reaped child", [call!(KILL, id, 0), call!(GETPGID, id), wait(id).0]);
-    answers.add("the own id", [call!(GETPGID, own).min(0), call!(PRLIMIT, own, 7, 0, [0u64; 2].as_mut_ptr())]);
+    let mut limits = [0u64; 2];
+    answers.add("the own id", [call!(GETPGID, own).min(0), call!(PRLIMIT, own, 7, 0, limits.as_mut_ptr())]);
     answers.add("/proc/ID", fs::read_link(format!("/proc/{own}/exe")).ok() == env::current_exe().ok());
 
     let spawned = this_program("id").stdout(Stdio::piped()).spawn().unwrap();
@@ -215,7 +229,9 @@ fn signals(answers: &mut Answers) {
     (info[2], info[6]) = (-1, 77);
     let queued = call!(SIGQUEUEINFO, own, SIGUSR2, info.as_ptr());
     answers.add("sigqueue", (queued, call!(SIGTIMEDWAIT, &raw const set, info.as_mut_ptr(), 0, 8), info[6]));
-    let mut file = unsafe { fs::File::from_raw_fd(call!(SIGNALFD, -1, &raw const set, 8) as i32) };
+    let descriptor = call!(SIGNALFD, -1, &raw const set, 8) as i32;
+    // SAFETY: the descriptor is new.
+    let mut file = unsafe { fs::File::from_raw_fd(descriptor) };
     let (id, mut record) = (child(|| call!(KILL, own, SIGUSR2)), [0; 128]);
     file.read_exact(&mut record).unwrap();
     answers.add("signalfd", (record[0], record[12..16] == (id as u32).to_le_bytes(), wait(id).1));
@@ -244,6 +260,7 @@ fn clocks(answers: &mut Answers) {
     let before = seconds(2);
     thread::sleep(Duration::from_millis(100));
     answers.add("CPU time stands during a sleep", seconds(2) - before < 0.09);
+    // SAFETY: the buffer has the size of a `timespec`.
     answers.add(
         "an unknown clock",
         (unsafe { clock_gettime(99, &mut [0; 2]) }, call!(CLOCK_GETTIME, 99, timer.as_mut_ptr())),
@@ -253,6 +270,7 @@ fn clocks(answers: &mut Answers) {
 }
 
 fn threads(answers: &mut Answers) {
+    // SAFETY: here and below, each mutex is leaked, initialised once, and unlocked only by its owner.
     let mutex = |set: unsafe extern "C" fn(*mut i32, i32) -> i32| unsafe {
         let (mutex, mut attributes) = (Box::leak(Box::new([0u64; 5])).as_mut_ptr() as i64, 0);
         (mutex, set(&mut attributes, 1) + pthread_mutex_init(mutex, &attributes))
@@ -272,10 +290,12 @@ fn threads(answers: &mut Answers) {
     fesetround(0x400);
     answers.add("a thread inherits the rounding mode", thread::spawn(|| fegetround()).join().unwrap());
     fesetround(0);
+    static TAKE: [i16; 3] = [0, -1, 0];
+    static GIVE: [i16; 3] = [0, 1, 0];
     let semaphore = call!(SEMGET, 0, 1, 0o600);
-    let taker = thread::spawn(move || call!(SEMOP, semaphore, [0i16, -1, 0].as_ptr(), 1));
+    let taker = thread::spawn(move || call!(SEMOP, semaphore, TAKE.as_ptr(), 1));
     nap();
-    answers.add("a semaphore", (call!(SEMOP, semaphore, [0i16, 1, 0].as_ptr(), 1), taker.join().unwrap()));
+    answers.add("a semaphore", (call!(SEMOP, semaphore, GIVE.as_ptr(), 1), taker.join().unwrap()));
     call!(SEMCTL, semaphore, 0, 0);
 }
 
@@ -310,14 +330,21 @@ fn tcp(answers: &mut Answers) {
     drop(near);
     answers.add("the first write to a closed peer", far.write(b"x").ok());
 
+    let (near, _far, large) = (TcpStream::connect(address).unwrap(), listener.accept().unwrap(), vec![0u8; 16 << 20]);
+    let sent = call!(SENDTO, near.as_raw_fd(), large.as_ptr(), large.len(), 0x40);
+    answers.add("MSG_DONTWAIT sends a part", (1..large.len() as i64).contains(&sent));
+
     let mut server = this_program("serve").stdin(OwnedFd::from(listener)).spawn().unwrap();
     let reply = io::read_to_string(TcpStream::connect(address).unwrap()).unwrap();
     answers.add("a listener that a child has inherited", (reply == address.to_string(), server.wait().unwrap().code()));
 
     // The socket keeps its port, so that nobody else can listen there.
-    let idle = unsafe { TcpListener::from_raw_fd(call!(SOCKET, 2, 1) as i32) };
+    let descriptor = call!(SOCKET, 2, 1) as i32;
+    // SAFETY: the descriptor is new.
+    let idle = unsafe { TcpListener::from_raw_fd(descriptor) };
     answers.add("an unbound socket", idle.local_addr().unwrap());
-    call!(BIND, idle.as_raw_fd(), [2u8, 0, 0, 0, 127, 0, 0, 1, 0, 0, 0, 0, 0, 0, 0, 0].as_ptr(), 16);
+    let loopback = [2u8, 0, 0, 0, 127, 0, 0, 1, 0, 0, 0, 0, 0, 0, 0, 0];
+    call!(BIND, idle.as_raw_fd(), loopback.as_ptr(), 16);
     answers.add("a port without a listener", error(TcpStream::connect(idle.local_addr().unwrap())));
     answers.add("the type of a UDP socket", option(&UdpSocket::bind("127.0.0.1:0").unwrap(), 1, 3));
 }
@@ -339,7 +366,16 @@ fn unix(answers: &mut Answers) {
     answers.add("a closed socket", error(UnixStream::connect("socket")));
     answers.add("a removed socket", (error(fs::remove_file("socket")), error(UnixStream::connect("socket"))));
 
+    fs::create_dir("folder").and_then(|()| std::os::unix::fs::symlink("folder", "link")).unwrap();
+    let _listener = UnixListener::bind("folder/socket").unwrap();
+    answers.add(
+        "a removed link to its folder",
+        (error(fs::remove_file("link")), error(UnixStream::connect("folder/socket"))),
+    );
+    fs::remove_file("folder/socket").and_then(|()| fs::remove_dir("folder")).unwrap();
+
     let name = SocketAddr::from_abstract_name(format!("overtake-probe-{}", process::id())).unwrap();
+    answers.add("a missing abstract name", error(UnixStream::connect_addr(&name)));
     let listener = UnixListener::bind_addr(&name).unwrap();
     answers.add("an abstract name", (error(UnixListener::bind_addr(&name)), error(UnixStream::connect_addr(&name))));
     answers.add("reads back", listener.local_addr().unwrap().as_abstract_name() == name.as_abstract_name());
@@ -365,6 +401,7 @@ fn main() {
         Some("alarm") => process::exit((call!(ALARM, 0) > 400).into()),
         Some("without-personality") => without_personality(&env::args().collect::<Vec<_>>()[2..]),
         Some("serve") => {
+            // SAFETY: the parent has passed a listener, and nothing else uses standard input.
             let listener = unsafe { TcpListener::from_raw_fd(0) };
             return write!(listener.accept().unwrap().0, "{}", listener.local_addr().unwrap()).unwrap();
         }
