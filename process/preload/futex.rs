@@ -117,9 +117,11 @@ fn wait(call: &Call<'_>, bits: u32, deadline: Option<u64>) -> isize {
     let thread = threads::current();
     WAITERS.with(|all| all.push(Waiter { thread, address, bits }));
     let is_woken = || WAITERS.with(|all| all.iter().all(|waiter| waiter.thread != thread));
-    // Another process cannot reach this list.
-    let attempt = || (is_woken() || operation & PRIVATE == 0 && has_changed()).then_some(0);
-    let result = threads::wait(deadline, call.signal_mask(), attempt);
+    let result = match operation & PRIVATE {
+        // Another process cannot reach this list.
+        0 => threads::wait(deadline, call.signal_mask(), || (is_woken() || has_changed()).then_some(0)),
+        _ => threads::park(deadline, call.signal_mask(), || is_woken().then_some(0)),
+    };
     WAITERS.with(|all| all.retain(|waiter| waiter.thread != thread));
     result.unwrap_or_else(|ended| ended.or_timed_out(ETIMEDOUT))
 }
@@ -129,7 +131,10 @@ pub fn wake(address: UserPtr, most: usize, bits: u32) -> isize {
     WAITERS.with(|all| {
         all.retain(|waiter| {
             let wakes = woken < most && waiter.address == address && waiter.bits & bits != 0;
-            woken += usize::from(wakes);
+            if wakes {
+                woken += 1;
+                threads::unpark(waiter.thread);
+            }
             !wakes
         });
     });

@@ -134,6 +134,11 @@ pub fn pending() -> u64 {
     pending
 }
 
+/// Whether any thread has a signal to take.
+pub fn are_pending() -> bool {
+    POSTED.with(|all| !all.is_empty()) || pending() != 0
+}
+
 /// Runs the handlers of the pending signals outside the mask. If there are any, returns whether the call restarts.
 pub fn deliver(mask: u64) -> Option<bool> {
     const SA_RESTART: u64 = 0x1000_0000;

@@ -2,6 +2,7 @@
 //!
 //! A thread runs until it blocks. A blocked thread checks its own condition again whenever anything may have changed,
 //! which is after each system call of another thread and at the start of each turn. Threads take turns round-robin.
+//! One that is *parked* on a futex is passed over until it is woken, its wait ends or a signal is pending.
 
 use crate::abi::error::EINTR;
 use crate::network::relay;
@@ -27,6 +28,10 @@ const HOUSEKEEPING: [&[u8]; 10] = [
     b"G1 ",
 ];
 
+/// The one of them that ends the JVM. It first waits for threads in native code, in steps of 10 ms, and those count.
+const VM_THREAD: &[u8] = HOUSEKEEPING[0];
+const MAX_EXIT_STEP: u64 = 20;
+
 #[derive(Default)]
 struct Thread {
     id: u32,
@@ -36,10 +41,14 @@ struct Thread {
     exit_futex: UserPtr,
     /// The epoch in which the thread last found that it cannot go on.
     blocked_in: u64,
+    /// The end of its wait, if time may pass just for that.
     deadline: Option<u64>,
+    /// The time until which it is parked.
+    parked_until: u64,
     /// The head of the list of the robust mutexes that it holds.
     robust_list: UserPtr,
     is_housekeeping: bool,
+    is_vm_thread: bool,
     /// Its calls of `poll` and the like since it last blocked.
     polls: u32,
 }
@@ -76,8 +85,9 @@ impl Scheduler {
     }
 
     /// The thread that runs after the given one, or first in a turn.
-    fn next(&self, after: Option<u32>) -> Option<&Thread> {
-        let ready = || self.threads.iter().filter(|thread| thread.blocked_in != self.epoch);
+    fn next(&self, after: Option<u32>, has_signals: bool) -> Option<&Thread> {
+        let now = if has_signals { u64::MAX } else { clock::now() };
+        let ready = || self.threads.iter().filter(|it| it.blocked_in != self.epoch && it.parked_until <= now);
         match self.is_newest_first {
             false => ready().find(|thread| after.is_none_or(|id| thread.id > id)).or_else(|| ready().next()),
             true => ready().rfind(|thread| after.is_none_or(|id| thread.id < id)).or_else(|| ready().next_back()),
@@ -85,8 +95,7 @@ impl Scheduler {
     }
 
     fn deadline(&self) -> Option<u64> {
-        let counted = self.threads.iter().filter(|thread| !thread.is_housekeeping);
-        counted.filter_map(|thread| thread.deadline).chain(timers::deadline()).min()
+        self.threads.iter().filter_map(|thread| thread.deadline).chain(timers::deadline()).min()
     }
 }
 
@@ -142,7 +151,8 @@ pub fn find(id: usize) -> Option<u32> {
 
 pub fn set_name(name: &[u8]) {
     let is_housekeeping = HOUSEKEEPING.iter().any(|known| name.starts_with(known));
-    SCHEDULER.with(|it| it.running().is_housekeeping = is_housekeeping);
+    let is_vm_thread = name.starts_with(VM_THREAD);
+    SCHEDULER.with(|it| (it.running().is_housekeeping, it.running().is_vm_thread) = (is_housekeeping, is_vm_thread));
     clock::set_housekeeping(is_housekeeping);
 }
 
@@ -219,10 +229,31 @@ impl Ended {
 }
 
 /// Blocks the running thread until `attempt` succeeds. Signals outside `mask` interrupt it.
-pub fn wait<T>(deadline: Option<u64>, mask: u64, mut attempt: impl FnMut() -> Option<T>) -> Result<T, Ended> {
+pub fn wait<T>(deadline: Option<u64>, mask: u64, attempt: impl FnMut() -> Option<T>) -> Result<T, Ended> {
+    block(deadline, 0, mask, attempt)
+}
+
+/// Like [`wait`], if `attempt` can succeed only after [`unpark`].
+pub fn park<T>(deadline: Option<u64>, mask: u64, attempt: impl FnMut() -> Option<T>) -> Result<T, Ended> {
+    block(deadline, deadline.unwrap_or(u64::MAX), mask, attempt)
+}
+
+pub fn unpark(id: u32) {
+    SCHEDULER.with(|it| it.thread(id).into_iter().for_each(|thread| thread.parked_until = 0));
+}
+
+fn block<T>(
+    deadline: Option<u64>,
+    parked_until: u64,
+    mask: u64,
+    mut attempt: impl FnMut() -> Option<T>,
+) -> Result<T, Ended> {
     // A thread that has only just started may have signals.
     signals::raise_posted();
     let turn = SCHEDULER.with(|it| it.turn_began_in);
+    let is_short = deadline.is_some_and(|deadline| deadline <= clock::now() + MAX_EXIT_STEP);
+    let counts = SCHEDULER.with(|it| !it.running().is_housekeeping || it.running().is_vm_thread && is_short);
+    let counted = deadline.filter(|_| counts);
     let result = loop {
         if let Some(result) = attempt() {
             break Ok(result);
@@ -233,9 +264,10 @@ pub fn wait<T>(deadline: Option<u64>, mask: u64, mut attempt: impl FnMut() -> Op
         if deadline.is_some_and(|deadline| deadline <= clock::now()) {
             break Err(Ended::TimedOut);
         }
-        SCHEDULER.with(|it| (it.running().blocked_in, it.running().deadline) = (it.epoch, deadline));
+        SCHEDULER.with(|it| (it.running().blocked_in, it.running().deadline) = (it.epoch, counted));
+        SCHEDULER.with(|it| it.running().parked_until = parked_until);
         schedule();
-        SCHEDULER.with(|it| (it.running().deadline, it.running().polls) = (None, 0));
+        SCHEDULER.with(|it| (it.running().deadline, it.running().polls, it.running().parked_until) = (None, 0, 0));
     };
     if SCHEDULER.with(|it| it.turn_began_in) != turn {
         spin::note_rest();
@@ -248,7 +280,9 @@ fn schedule() {
     signals::withdraw();
     let mut after = Some(current());
     let id = loop {
-        if let Some(next) = SCHEDULER.with(|it| it.next(after).map(|next| next.id)) {
+        let has_signals =
+            SCHEDULER.with(|it| it.threads.iter().any(|it| it.parked_until > 0)) && signals::are_pending();
+        if let Some(next) = SCHEDULER.with(|it| it.next(after, has_signals).map(|next| next.id)) {
             break next;
         }
         if relay::drain() | relay::flush() {

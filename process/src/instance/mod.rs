@@ -5,6 +5,7 @@ mod child;
 mod conversation;
 mod executable;
 mod fork;
+mod gauge;
 pub mod paths;
 mod patience;
 mod probe;
@@ -25,6 +26,7 @@ use rustix::process::Pid;
 use self::channel::{Channel, Received};
 use self::child::Child;
 pub use self::child::reap_dying;
+use self::gauge::Gauge;
 use self::paths::Paths;
 pub use self::patience::Limits;
 use self::patience::Patience;
@@ -89,8 +91,7 @@ pub struct Instance {
     namespace: u64,
     lineage: Arc<Lineage>,
     unwelcomed: Option<Unwelcomed>,
-    /// The last measurement of its memory, and how often that was used.
-    memory: Option<(usize, u32)>,
+    memory: Gauge,
     limits: Limits,
 }
 
@@ -124,7 +125,7 @@ impl Instance {
             lineage: lineage.into(),
             unwelcomed: Some(unwelcomed),
             limits: Limits::new(Allowance::default(), command.memory),
-            memory: None,
+            memory: Gauge::default(),
             status: None,
         })
     }
@@ -138,13 +139,9 @@ impl Instance {
         &self.progress.paths
     }
 
-    /// The bytes that the client occupies. Measuring that takes as long as a turn, so the value may be some turns old.
+    /// The bytes that the client occupies. Measuring that takes as long as several turns, so the value may be old.
     pub fn memory(&mut self) -> usize {
-        const MAX_USES: u32 = 32;
-        let measure = || (self.processes.iter().map(|process| child::memory(process.id)).sum(), 0);
-        let (bytes, uses) = self.memory.filter(|(_, uses)| *uses < MAX_USES).unwrap_or_else(measure);
-        self.memory = Some((bytes, uses + 1));
-        bytes
+        self.memory.read(|| self.processes.iter().map(|process| child::memory(process.id)).sum())
     }
 
     /// An independent client in the same state; `None` if it has several processes, or state that cannot be copied.
@@ -183,7 +180,7 @@ impl Instance {
             lineage: self.lineage.clone(),
             unwelcomed: None,
             limits: self.limits.clone(),
-            memory: None,
+            memory: Gauge::default(),
             status: None,
         })
     }
