@@ -56,7 +56,9 @@ impl<'a> Level<'a> {
             let least = if scenario.has_processes() { policy.min_process_length } else { 0 };
             selection.lengths = alone.lengths.iter().map(|length| length.unwrap_or(0).max(least)).collect();
         }
-        selection.max_idle = Selection::MAX_IDLE + alone.idle;
+        // Clients that start at different times wake up in different instants.
+        let idle_together = alone.idle.saturating_mul(alone.lengths.len() as u32);
+        selection.max_idle = Selection::MAX_IDLE + idle_together.min(Selection::MAX_IDLE_ALONE);
         selection.reorderings = settings.reorderings.unwrap_or(1);
         selection.overtakes = Some(settings.overtakes.unwrap_or(0));
         (selection.long_waits, selection.wait_idle) = (0, policy.short_wait);

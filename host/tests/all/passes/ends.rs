@@ -143,3 +143,14 @@ fn only_an_endless_process_is_followed_less_far_to_save_cost() {
     assert!(pass(&ends.clone().with_policy(policy(100_000))).coverage.unwrap().has_complete_run);
     assert!(matches!(ends.with_policy(policy(1)).check().verdict, Verdict::Inconclusive(_)));
 }
+
+#[test]
+fn a_client_that_sleeps_and_then_hangs_waits_forever() {
+    let hangs = on_redis(2, async |host| {
+        send(&host, "GET key").await?;
+        tokio::time::sleep(SECOND).await;
+        std::future::pending().await
+    });
+    let finding = hangs.property(everybody_ends()).falsify("everybody ends");
+    assert!(finding.trace.to_string().contains("timer runs out"), "{}", finding.trace);
+}

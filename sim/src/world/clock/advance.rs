@@ -94,11 +94,14 @@ impl Scene<'_> {
         let (world, selection) = (self.world, self.selection);
         let is_overtime =
             !self.follows_trace() && waits.unbounded_work.is_some_and(|since| self.clock.now >= since + USUAL_WORK);
-        let mut next_test = selection.patience;
+        let (mut next_test, mut before_last) = (selection.patience, None);
         loop {
             let scene = advance.to.scene(world, selection);
             let Some((time, cause)) = scene.next_instant(waits) else {
-                return (scene.clock.now > self.clock.now && !is_overtime).then_some(());
+                // The step ends before the timers of its last instant fire, because a replay stops there too.
+                drop(scene);
+                *advance = before_last.filter(|_| !is_overtime)?;
+                return Some(());
             };
             if is_overtime && cause == Cause::Expiry {
                 return None;
@@ -128,7 +131,7 @@ impl Scene<'_> {
             if is_tightest || rounds.iter().zip(&after.clock.clients).any(is_first) {
                 return Some(());
             }
-            // The wait ends before the timers of its last instant fire, because a replay stops there too.
+            // A wait, too, ends before the timers of its last instant.
             let is_last = waits.is_unbounded && advance.to.clock.idle + 1 >= selection.wait_idle;
             if is_last && !advance.to.scene(world, selection).follows_trace() {
                 advance.to.clock.idle += 1;
@@ -137,7 +140,7 @@ impl Scene<'_> {
                 waits.unbounded_work.into_iter().for_each(|since| lower(&mut cuts.capped_work, time - since));
                 return (!is_overtime).then_some(());
             }
-            advance.to = after;
+            before_last = Some(Advance { to: std::mem::replace(&mut advance.to, after), polls: advance.polls.clone() });
             for (slot, round) in rounds.into_iter().enumerate().filter(|(_, round)| round.poll.is_some()) {
                 advance.polls[slot] = (round.poll, advance.polls[slot].1 + 1);
                 world.cuts_mut().note_wake_up(time - self.origin(slot));

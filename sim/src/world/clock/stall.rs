@@ -20,8 +20,11 @@ const MAX_JUMP: u64 = 366 * 24 * HOUR;
 const MISSED_SESSION: u64 = 120_000;
 /// How many ticks a periodic timer can catch up on at little cost.
 const MAX_MISSED_TICKS: u32 = 4096;
-/// For how many instants the clients are followed after a far jump.
+/// After a far jump, the clients are followed for this many instants, and for this long. A timer may start a series of
+/// short waits before anything shows: a JVM that has open sockets polls its threads for 300 ms before it exits.
 const INSTANTS_AFTER_JUMP: usize = 8;
+const TIME_AFTER_JUMP: u64 = 1_000;
+const MAX_INSTANTS_AFTER_JUMP: usize = 128;
 
 /// What the clients do after a jump.
 #[derive(PartialEq, Eq)]
@@ -91,8 +94,8 @@ impl Scene<'_> {
         for (clock, client) in future.clock.clients.iter_mut().zip(&future.clients) {
             clock.origin = future.clock.now - local(client);
         }
-        let instants = if self.selection.foresight <= MAX_MISSED_TICKS { 1 } else { INSTANTS_AFTER_JUMP };
-        let mut timers = Vec::new();
+        let instants = if self.selection.foresight <= MAX_MISSED_TICKS { 1 } else { MAX_INSTANTS_AFTER_JUMP };
+        let (mut timers, until) = (Vec::new(), future.clock.now + TIME_AFTER_JUMP);
         for instant in 1..=instants {
             match world.run_instant(self.selection, &mut future) {
                 Instant::Busy => return Future::Changed(self.outline(&future)),
@@ -104,7 +107,8 @@ impl Scene<'_> {
                 let next = |slot| scene.timers(slot).map(|timer| timer.1.saturating_sub(scene.clock.now)).min();
                 timers = scene.slots().map(next).collect();
             }
-            let Some(next) = (instant < instants).then(|| scene.next_timer()).flatten() else { break };
+            let goes_on = instant < instants && (instant < INSTANTS_AFTER_JUMP || scene.clock.now < until);
+            let Some(next) = goes_on.then(|| scene.next_timer()).flatten() else { break };
             drop(scene);
             future.clock.now = next;
         }
