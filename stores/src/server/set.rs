@@ -148,6 +148,13 @@ impl ServerSet {
         deadlines
     }
 
+    /// Those of the [`deadlines`](Self::deadlines) that may be over at this time.
+    pub fn due(&self, now: i64) -> Vec<Deadline<AnyExpiring>> {
+        let mut due = self.deadlines();
+        due.retain(|deadline| deadline.earliest <= now);
+        due
+    }
+
     /// Lets something expire.
     pub fn expire(&mut self, what: &AnyExpiring) {
         self.at_mut(what.kind()).expire(what);
@@ -156,7 +163,7 @@ impl ServerSet {
     /// Moves the clocks to `now`, and removes what may have expired by then.
     pub fn expire_until(&mut self, now: i64) {
         self.set_time(now);
-        for deadline in self.deadlines().iter().filter(|deadline| deadline.earliest <= now) {
+        for deadline in self.due(now) {
             self.expire(&deadline.what);
         }
     }

@@ -3,7 +3,7 @@
 use std::fmt::Write;
 
 use super::idle::Poll;
-use super::{ClockEvent, Phase, Selection, TimedStep};
+use super::{ClockEvent, Phase, Scene, Selection, TimedStep};
 use crate::world::{Action, Detail, World};
 
 const ADVANCE: &str = "time passes until ";
@@ -32,7 +32,7 @@ impl World {
         let text = match event {
             ClockEvent::Advance => self.describe_advance(&selection, row),
             ClockEvent::Expire(index) => {
-                let what = &stores.deadlines()[usize::from(index)].what;
+                let what = &Scene::of(self, &selection, row).due()[usize::from(index)].what;
                 format!("{} reaches the end of its TTL", stores.at(what.kind()).describe_expiring(what))
             }
             ClockEvent::Hold => format!("{client}: does not start yet"),

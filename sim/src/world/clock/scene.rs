@@ -1,5 +1,6 @@
 //! A state as values, and what the clock allows in it.
 
+use overtake_stores::server::{AnyExpiring, Deadline};
 use smallvec::SmallVec;
 
 use super::{Clock, Phase, START, Selection};
@@ -148,6 +149,11 @@ impl<'a> Scene<'a> {
     pub fn work_since(&self, slot: usize) -> Option<u64> {
         let since = self.time(slot).filter(|_| !self.is_frozen(slot))?.work_since?;
         Some(self.origin(slot) + since)
+    }
+
+    /// The data that may expire now. A step names one by its index.
+    pub fn due(&self) -> Vec<Deadline<AnyExpiring>> {
+        self.services.stores.due(START + self.clock.now as i64)
     }
 
     /// The last instant at which everything that the client has given a deadline is still valid.

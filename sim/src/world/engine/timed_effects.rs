@@ -88,7 +88,7 @@ impl Engine<'_> {
         match event {
             ClockEvent::Advance => unreachable!("taken before"),
             ClockEvent::Expire(index) => {
-                let deadline = scene.services.stores.deadlines().swap_remove(index.into());
+                let deadline = scene.due().swap_remove(index.into());
                 self.change(next, |services| services.stores.expire(&deadline.what));
             }
             ClockEvent::Hold => {

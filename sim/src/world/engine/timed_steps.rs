@@ -187,9 +187,9 @@ impl TimedSteps {
     /// Adds the expiries that are due, and the ends of late starts and pauses.
     fn add_deadlines(&mut self, scene: &Scene<'_>) {
         let (now, unix_now) = (scene.clock.now, START + scene.clock.now as i64);
-        for (deadline, index) in scene.services.stores.deadlines().iter().zip(0..) {
+        for (deadline, index) in scene.due().iter().zip(0..=u16::MAX) {
             let urgency = if deadline.latest <= unix_now { Urgency::Urgent } else { Urgency::Optional };
-            self.steps.extend((deadline.earliest <= unix_now).then(|| (ClockEvent::Expire(index).step(0), urgency)));
+            self.steps.push((ClockEvent::Expire(index).step(0), urgency));
         }
         for (slot, clock) in scene.clock.clients.iter().enumerate() {
             for (index, _) in clock.sessions.iter().filter(|(_, expiry)| *expiry <= now) {
