@@ -40,6 +40,16 @@ fn live_marks(view: &View<'_>, client: &ClientView<'_>) -> Vec<&'static str> {
     live
 }
 
+/// Checks the node of every holder. An unmark does not say which of a client's holders has left, so as many nodes may
+/// fail as holders have left.
+fn each_held_node(view: &View<'_>, check: impl Fn(&ClientView<'_>, Text) -> Result<(), String>) -> Result<(), String> {
+    view.clients().filter(|client| client.is_marked("holds")).try_for_each(|client| {
+        let gone = client.possible_holder_marks().count() - client.holder_marks().count();
+        let nodes = client.possible_holder_marks().filter_map(|mark| client.mark(mark).flatten());
+        nodes.filter_map(|path| check(&client, path).err()).nth(gone).map_or(Ok(()), Err)
+    })
+}
+
 /// Names one of the holders in a client's process.
 fn holder(client: &ClientView<'_>, mark: &str) -> String {
     if mark == "holds" { told(client, mark) } else { format!("another task of {}", told(client, mark)) }
@@ -86,28 +96,19 @@ pub fn at_most_one_believer() -> Property {
 /// Source: CURATOR-604, CURATOR-696: a grant must rest on a node of the caller's *current* session.
 pub fn holder_owns_a_live_node() -> Property {
     Property::always("the holder's lock node exists and belongs to its session", "CURATOR-604, CURATOR-696", |view| {
-        for client in view.clients().filter(|c| c.is_marked("holds")) {
-            let Some(path) = client.mark("holds").flatten() else {
-                continue;
-            };
+        each_held_node(view, |client, path| {
             if !client.keeps_its_sessions() {
-                continue;
+                return Ok(());
             }
-            match view.zookeeper().node(path) {
-                None => {
-                    return Err(format!("{} holds the lock by {}, which does not exist", client.name(), path.short()));
-                }
+            let fault = match view.zookeeper().node(path) {
+                None => "does not exist",
                 Some(stat) if client.sessions().all(|session| stat.owner != Some(session)) => {
-                    return Err(format!(
-                        "{} holds the lock by {}, which does not belong to its session",
-                        client.name(),
-                        path.short()
-                    ));
+                    "does not belong to its session"
                 }
-                Some(_) => {}
-            }
-        }
-        Ok(())
+                Some(_) => return Ok(()),
+            };
+            Err(format!("{} holds the lock by {}, which {fault}", client.name(), path.short()))
+        })
     })
     .seen_to_fail()
     .where_marked(&["holds"], 1)
@@ -120,25 +121,22 @@ pub fn holder_owns_a_live_node() -> Property {
 /// Source: the lock recipe: the lowest sequence number has the lock.
 pub fn grants_in_order_of_creation() -> Property {
     Property::always("the lock is granted in queue order", "ZooKeeper recipes: Locks, step 3", |view| {
-        for client in view.clients().filter(|c| c.is_marked("holds")) {
-            let Some(path) = client.mark("holds").flatten() else {
-                continue;
-            };
+        each_held_node(view, |client, path| {
             if view.zookeeper().node(path).is_none() {
-                continue;
+                return Ok(());
             }
             let siblings = path.parent().map_or(Vec::new(), |parent| view.zookeeper().children(parent));
             let number = |path: &Text| path.leaf().last_seq();
-            if let Some(earlier) = siblings.iter().find(|s| number(s) < number(&path) && number(s).is_some()) {
-                return Err(format!(
+            match siblings.iter().find(|s| number(s) < number(&path) && number(s).is_some()) {
+                None => Ok(()),
+                Some(earlier) => Err(format!(
                     "{} holds the lock by {}, although {} came earlier and still exists",
                     client.name(),
                     path.short(),
                     earlier.short()
-                ));
+                )),
             }
-        }
-        Ok(())
+        })
     })
     .seen_to_fail()
     .where_marked(&["holds"], 1)

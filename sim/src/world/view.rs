@@ -298,6 +298,11 @@ impl<'a> ClientView<'a> {
 
     /// The names of the marks that are set.
     pub fn marks(&self) -> impl Iterator<Item = &'static str> + use<'a> {
+        self.all_marks().filter(|mark| !CANDIDATE_MARKS.contains(mark))
+    }
+
+    /// With those that the checker sets.
+    fn all_marks(&self) -> impl Iterator<Item = &'static str> + use<'a> {
         self.stands().into_iter().flat_map(|key| key.marks.iter().map(|m| m.0))
     }
 
@@ -317,13 +322,13 @@ impl<'a> ClientView<'a> {
     #[doc(hidden)]
     pub fn holder_marks(&self) -> impl Iterator<Item = &'static str> + use<'a> {
         looks::mark(HOLDER_MARKS[0]);
-        self.marks().filter(|mark| HOLDER_MARKS.contains(mark))
+        self.all_marks().filter(|mark| HOLDER_MARKS.contains(mark))
     }
 
     /// The marks that stand for the client's holders, and those of holders that may not have left.
     #[doc(hidden)]
     pub fn possible_holder_marks(&self) -> impl Iterator<Item = &'static str> + use<'a> {
-        self.holder_marks().chain(self.marks().filter(|mark| CANDIDATE_MARKS.contains(mark)))
+        self.holder_marks().chain(self.all_marks().filter(|mark| CANDIDATE_MARKS.contains(mark)))
     }
 
     /// The number of requests since the last event or change of marks, up to 15. This is 0 unless the scenario counts

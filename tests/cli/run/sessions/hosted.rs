@@ -241,3 +241,47 @@ fn an_unmark_does_not_hide_a_live_holder() {
     }
     alone(client).property(at_most_one_live_holder()).falsify(at_most_one_live_holder().name);
 }
+
+#[test]
+fn each_holder_of_a_client_needs_a_node() {
+    async fn first_leaves(host: Context) -> Result<()> {
+        let (a, _b) = owners(&host).await?;
+        host.mark_with("holds", "/a");
+        host.mark_with("holds", "/b");
+        host.unmark("holds");
+        a.close().await?;
+        host.unmark("holds");
+        Ok(())
+    }
+    async fn second_has_none(host: Context) -> Result<()> {
+        let (mut a, _b) = owners(&host).await?;
+        host.mark_with("holds", "/a");
+        host.mark_with("holds", "/gone");
+        a.exists("/").await.map(drop)
+    }
+    let is_internal = |view: &View<'_>| view.client(0).marks().any(|mark| mark.starts_with("may hold"));
+    let hidden = move |view: &View<'_>| if is_internal(view) { Err("a candidate shows".into()) } else { Ok(()) };
+    alone(first_leaves).property(holder_owns_a_live_node()).always("no internal marks", hidden).seen_to_fail().prove();
+    let finding = alone(second_has_none).property(holder_owns_a_live_node()).falsify(holder_owns_a_live_node().name);
+    assert!(finding.because.contains("/gone, which does not exist"), "{}", finding.because);
+}
+
+/// The ticks hide the long timer, and after it nothing shows for 30 short waits, as in a JVM that exits.
+#[test]
+fn a_long_sleep_with_a_slow_exit_is_no_stall() {
+    async fn client(host: Context) -> Result<()> {
+        Session::open(&host).await?.close().await?;
+        let ticks = tokio::spawn(async {
+            loop {
+                tokio::time::sleep(Duration::from_secs(1)).await;
+            }
+        });
+        tokio::time::sleep(Duration::from_secs(1500)).await;
+        ticks.abort();
+        for _ in 0..30 {
+            tokio::time::sleep(Duration::from_millis(10)).await;
+        }
+        Ok(())
+    }
+    alone(client).prove();
+}
