@@ -16,7 +16,7 @@ use overtake_host::registry;
 use overtake_platform::{Refusal, environment, fork, sandbox};
 use overtake_recipes::Environment;
 use overtake_sim::program::Context;
-use overtake_sim::program::machine::{inside, log, outside, print, report_uncaught};
+use overtake_sim::program::machine::{inside, log, outside, print, report_hidden_mark, report_uncaught};
 
 use crate::cache::{Cache, Cursor};
 use crate::instance::{Launch, refusals};
@@ -179,6 +179,9 @@ impl Driver {
         reaction.log.iter().for_each(|line| log(line.replace(&self.directory, "")));
         reaction.printed.iter().for_each(|(line, times)| print(line.replace(&self.directory, ""), *times));
         reaction.uncaught.iter().for_each(|report| report_uncaught(report.replace(&self.directory, "")));
+        if output::hides_a_mark(&reaction.directives) {
+            report_hidden_mark();
+        }
         for directive in &reaction.directives {
             let mut directive = directive.clone().into_bytes();
             inside(&mut directive);

@@ -61,11 +61,29 @@ fn find_directive(line: &[u8], from: usize) -> Option<usize> {
     (from..line.len()).find(begins_one)
 }
 
+/// The line up to the end of its first directive, if that is inside a quoted string, as in a log of JSON.
+fn up_to_closing_quote(line: &[u8]) -> &[u8] {
+    let Some(start) = find_directive(line, 0) else { return line };
+    let (mut is_quoted, mut is_escaped) = (false, false);
+    for (at, byte) in line.iter().enumerate() {
+        match (*byte, std::mem::take(&mut is_escaped)) {
+            _ if at >= start && !is_quoted => break,
+            (b'"', false) if at > start => return &line[..at],
+            (b'"', false) => is_quoted = !is_quoted,
+            (b'\\', false) => is_escaped = true,
+            _ => {}
+        }
+    }
+    line
+}
+
 fn finish_line(is_error: bool, mut line: &[u8], reports: &mut uncaught::Reports, reaction: &mut Reaction) {
     if is_error {
-        let text = String::from_utf8_lossy(line);
-        reports.read(text.trim_end(), &mut reaction.uncaught);
+        reports.read(String::from_utf8_lossy(line).trim_end(), &mut reaction.uncaught);
+        let text = String::from_utf8_lossy(up_to_closing_quote(line));
         reaction.directives.extend(logged_directive(text.trim_end()).map(String::from));
+    } else if !line.starts_with(PREFIX.as_bytes()) {
+        line = up_to_closing_quote(line);
     }
     // The fields of a forked closure's directive may contain anything.
     let is_whole = is_error || line.starts_with(PREFIX.as_bytes()) && line.contains(&(SEPARATOR as u8));
@@ -105,6 +123,12 @@ fn keep(is_error: bool, line: &[u8], reaction: &mut Reaction) {
     if !is_error && (reaction.printed.len() < MAX_PRINTED || reaction.printed.contains_key(line)) {
         *reaction.printed.entry(line.into()).or_default() += 1;
     }
+}
+
+/// Whether a critical section begins and ends within these directives, as it does in buffered output.
+pub fn hides_a_mark(directives: &[String]) -> bool {
+    let is_mark = |directive: &&String| directive.split(' ').take(2).eq(["mark", "holds"]);
+    directives.iter().skip_while(|directive| !is_mark(directive)).any(|directive| directive == "unmark holds")
 }
 
 /// Carries out `mark NAME`, `mark NAME VALUE`, `unmark NAME` or `result TEXT`. A forked closure also reports how it
@@ -159,6 +183,20 @@ mod tests {
         let mut reaction = Reaction::new();
         Lines::default().push(true, text.as_bytes(), &mut reaction);
         assert_eq!(reaction.directives, ["result paid", "mark skipped"]);
+    }
+
+    #[test]
+    fn a_directive_in_a_quoted_string_ends_with_it() {
+        let lines = [
+            (r#"{"msg":"overtake: mark skipped","at":1}"#, "mark skipped"),
+            (r#"level=info msg="overtake: result said \"no\"" at=1"#, r#"result said \"no\""#),
+            (r#""job" overtake: result said "no" twice"#, r#"result said "no" twice"#),
+        ];
+        for ((line, directive), is_error) in lines.into_iter().flat_map(|line| [(line, false), (line, true)]) {
+            let mut reaction = Reaction::new();
+            Lines::default().push(is_error, format!("{line}\n").as_bytes(), &mut reaction);
+            assert_eq!(reaction.directives, [directive]);
+        }
     }
 
     #[test]

@@ -36,7 +36,7 @@ pub mod machine {
     pub use crate::client::connection::SimConnection;
     pub use crate::client::current::{inside, log, outside};
     #[doc(hidden)]
-    pub use crate::client::current::{print, report_uncaught};
+    pub use crate::client::current::{print, report_hidden_mark, report_uncaught};
     #[doc(hidden)]
     pub use crate::client::remote::{LocalStep, Remote};
     pub use crate::heap::{STILL, Variables, days_ahead, is_on_machine, other_start, pass};

@@ -15,7 +15,8 @@ use crate::search::{Limits, Stopped, shortest};
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Warning {
-    /// A stable name: `output`, `left-out`, `random`, `timestamp`, `own-concurrency` or `uncaught`.
+    /// A stable name: `output`, `left-out`, `random`, `timestamp`, `expiry`, `own-concurrency`, `uncaught` or
+    /// `hidden-mark`.
     pub kind: &'static str,
     /// The strict property that does not hold.
     pub property: &'static str,

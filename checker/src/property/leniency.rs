@@ -1,7 +1,7 @@
 //! The guesses that a pass may need. Each has a strict property, whose violation is a warning.
 
 use overtake_platform::advice::{Setting, Source};
-use overtake_sim::program::{NodeId, Program};
+use overtake_sim::program::{HOLDER_MARKS, NodeId, Program};
 use overtake_sim::world::{View, World};
 
 use super::Property;
@@ -15,17 +15,35 @@ pub(crate) enum Leniency {
     LeftOut,
     /// A word that changes with the random numbers matches any word.
     Random,
-    /// A timestamp may differ by the whole length of the runs, even by the time after their last writes.
+    /// A timestamp may differ by the whole length of the runs, even by the time after their last writes, and by a
+    /// second for rounding.
     Timestamp,
+    /// A key whose TTL is short for the length of the runs may have any value.
+    Expiry,
     /// Every outcome of a client's own concurrency is a serial one.
     OwnConcurrency,
     /// Only a process's exit code says whether it has failed.
     Uncaught,
+    /// A critical section that begins and ends without a wait overlaps no other.
+    HiddenMark,
 }
 
 impl Leniency {
-    pub const ALL: [Self; 6] =
-        [Self::Output, Self::LeftOut, Self::Random, Self::Timestamp, Self::OwnConcurrency, Self::Uncaught];
+    pub const ALL: [Self; 8] = [
+        Self::Output,
+        Self::LeftOut,
+        Self::Random,
+        Self::Timestamp,
+        Self::Expiry,
+        Self::OwnConcurrency,
+        Self::Uncaught,
+        Self::HiddenMark,
+    ];
+
+    /// Whether it is part of the comparison with serial orders.
+    pub fn is_serial(self) -> bool {
+        !matches!(self, Self::Uncaught | Self::HiddenMark)
+    }
 
     pub fn kind(self) -> &'static str {
         match self {
@@ -34,7 +52,9 @@ impl Leniency {
             Self::Random => "random",
             Self::Timestamp => "timestamp",
             Self::OwnConcurrency => "own-concurrency",
+            Self::Expiry => "expiry",
             Self::Uncaught => "uncaught",
+            Self::HiddenMark => "hidden-mark",
         }
     }
 
@@ -46,13 +66,16 @@ impl Leniency {
             Self::Random => "no record is taken for random",
             Self::Timestamp => "the clock explains every timestamp",
             Self::OwnConcurrency => "the serial order has no race of its own",
+            Self::Expiry => "no expiry has to explain a value",
             Self::Uncaught => "no thread dies of an exception",
+            Self::HiddenMark => "a holder can be seen",
         }
     }
 
     pub fn property(self) -> Property {
         match self {
             Self::Uncaught => Property::always(self.name(), "", no_thread_dies).seen_to_fail().symmetric(),
+            Self::HiddenMark => Property::always(self.name(), "", no_mark_is_hidden).seen_to_fail().symmetric(),
             _ => final_data::strictly(self),
         }
     }
@@ -60,8 +83,13 @@ impl Leniency {
     /// Whether a state that was visited may violate the strict property.
     pub fn was_met(self, world: &World) -> bool {
         let automaton = world.automaton();
+        let states = || (0..automaton.len() as NodeId).map(|id| automaton.state(id));
         match self {
-            Self::Uncaught => (0..automaton.len() as NodeId).any(|id| automaton.state(id).output().uncaught.is_some()),
+            Self::Uncaught => states().any(|state| state.output().uncaught.is_some()),
+            Self::HiddenMark => {
+                states().any(|state| state.output().has_hidden_mark)
+                    && states().all(|state| state.mark(HOLDER_MARKS[0]).is_none())
+            }
             _ => Judges::has_needed(world, self),
         }
     }
@@ -83,7 +111,10 @@ impl Leniency {
                 "fix the lost write, or print `overtake: mark skipped` in a client that rightly gives up".into()
             }
             Self::Random => format!("test the value with {check}, or leave it out with {ignore}"),
-            Self::Timestamp => format!("make its read and its write one step, or leave it out with {ignore}"),
+            Self::Timestamp | Self::Expiry => {
+                format!("make its read and its write one step, or leave it out with {ignore}")
+            }
+            Self::HiddenMark => "flush standard output after each mark, and wait or send a request in between".into(),
             Self::OwnConcurrency => source.pick(
                 format!("run each task as a client of its own, or use {check} instead of `.serializable()`"),
                 format!("run each task as a client of its own, or state what must hold with {check}"),
@@ -100,4 +131,13 @@ fn no_thread_dies(view: &View<'_>) -> Result<(), String> {
         }
     }
     Ok(())
+}
+
+fn no_mark_is_hidden(view: &View<'_>) -> Result<(), String> {
+    match view.clients().find(|client| client.output().is_some_and(|output| output.has_hidden_mark)) {
+        Some(client) => {
+            Err(format!("{} set and removed the mark `holds` at once, so no holder was seen", client.name()))
+        }
+        None => Ok(()),
+    }
 }

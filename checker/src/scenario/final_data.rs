@@ -149,7 +149,7 @@ impl Scenario {
     /// Adds the named property if a check can add it by itself: for declared results, or for a warning.
     pub(crate) fn with_implied_property(self, name: &str) -> Self {
         let leniency = Leniency::ALL.into_iter().find(|leniency| leniency.name() == name);
-        let is_serial = name == final_data::SERIALIZABLE || leniency.is_some_and(|it| it != Leniency::Uncaught);
+        let is_serial = name == final_data::SERIALIZABLE || leniency.is_some_and(Leniency::is_serial);
         if !self.has_clock() || self.properties.iter().any(|property| property.name == name) {
             return self;
         }

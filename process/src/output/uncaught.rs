@@ -21,6 +21,8 @@ pub struct Reports {
 enum Stage {
     #[default]
     Outside,
+    /// The line was a heading only if a traceback follows.
+    Announced,
     /// The next line that is no part of a traceback names the exception.
     BeforeException,
     /// A traceback may follow.
@@ -39,7 +41,14 @@ impl Reports {
             first.get_or_insert_with(|| self.heading.clone());
             return;
         }
+        // `multiprocessing` names the process.
+        if first.is_none() && line.starts_with("Process ") && line.ends_with(':') {
+            (self.stage, self.heading) =
+                (Stage::Announced, line.trim_end_matches(':').chars().take(MAX_LINE).collect());
+            return;
+        }
         self.stage = match self.stage {
+            Stage::Announced if line == TRACEBACK => Stage::BeforeException,
             stage if line.is_empty() || line.starts_with(' ') => stage,
             Stage::BeforeException | Stage::AfterContext if line == TRACEBACK => Stage::BeforeException,
             Stage::BeforeException => {
@@ -67,6 +76,8 @@ fn heading(line: &str) -> Option<(&str, bool)> {
         from("Exception ignored in thread started by"),
         from("Task exception was never retrieved").or(from("Future exception was never retrieved")),
         from("Exception in callback ").filter(|it| it.contains('(')),
+        // Python's `socketserver`.
+        from("Exception occurred during processing of request"),
         // Ruby.
         from("#<Thread:").filter(|it| it.contains("terminated with exception")),
         // Rust.
@@ -93,6 +104,7 @@ mod tests {
             (python, format!(":\n{stack}ValueError: boom"), ": ValueError: boom"),
             (python, format!(":\n{stack}OSError\n\n{}:\n\n{stack}KeyError: 1", CHAINS[0]), ": KeyError: 1"),
             (task, format!("\nfuture: <Task finished>\n{stack}KeyError: 1"), ": KeyError: 1"),
+            ("Exception occurred during processing of request from 'a'", format!("\n{stack}OSError"), ": OSError"),
             (rust, ":\nlost\nnote: run with `RUST_BACKTRACE=1`".into(), ": lost"),
             ("Exception in thread \"Thread-0\" java.lang.IllegalStateException: closed", String::new(), ""),
             ("<Greenlet at 0x7f12: work> failed with KeyError", String::new(), ""),
@@ -102,6 +114,13 @@ mod tests {
                 assert_eq!(report(&text), Some(format!("{heading}{exception}")));
             }
         }
+    }
+
+    #[test]
+    fn the_name_of_a_process_is_a_heading_only_before_a_traceback() {
+        let died = format!("Process Process-1:\n{TRACEBACK}\n  File \"a.py\"\nTypeError");
+        assert_eq!(report(&died).unwrap(), "Process Process-1: TypeError");
+        assert_eq!(report(&format!("Process list:\nnone\n{TRACEBACK}\nHandled")), None);
     }
 
     #[test]

@@ -37,6 +37,11 @@ pub fn report_uncaught(report: String) {
     with_output(|output| _ = output.uncaught.get_or_insert(report));
 }
 
+/// Records that the mark `holds` has arrived together with its removal.
+pub fn report_hidden_mark() {
+    with_output(|output| output.has_hidden_mark = true);
+}
+
 fn with_output(change: impl FnOnce(&mut Output)) {
     if let Some(inner) = RUNNING.with_borrow(Clone::clone) {
         change(&mut inner.borrow_mut().output);

@@ -17,6 +17,15 @@ pub struct Output {
     pub printed: BTreeMap<String, u32>,
     /// How the runtime has reported the first thread that died of an exception.
     pub uncaught: Option<String>,
+    /// Whether a process has printed the mark `holds` together with its removal.
+    #[doc(hidden)]
+    pub has_hidden_mark: bool,
+}
+
+impl Output {
+    fn has_only_lines(&self) -> bool {
+        self.results.is_empty() && self.uncaught.is_none() && !self.has_hidden_mark
+    }
 }
 
 /// The output as a part of a client's state.
@@ -42,7 +51,7 @@ fn has_foreign_id(text: &str, slot: usize) -> bool {
 impl SharedOutput {
     /// The output of the client at `slot`. `renumbers` says whether the world treats sequence numbers as ids.
     pub fn new(output: &Output, slot: usize, has_ended: bool, renumbers: bool) -> Self {
-        if output.results.is_empty() && output.uncaught.is_none() && (!has_ended || output.printed.is_empty()) {
+        if output.has_only_lines() && (!has_ended || output.printed.is_empty()) {
             return Self(None);
         }
         let ids = Ignored::new(&[], renumbers);
@@ -54,18 +63,20 @@ impl SharedOutput {
         // Two clients that each return their own id have not agreed on one.
         let result = |text: &String| anonymous(text) + if has_foreign_id(text, slot) { " (another's id)" } else { "" };
         let results = output.results.iter().map(result).collect();
-        Self(Some(Arc::new(Output { results, printed, uncaught: output.uncaught.clone() })))
+        let (uncaught, has_hidden_mark) = (output.uncaught.clone(), output.has_hidden_mark);
+        Self(Some(Arc::new(Output { results, printed, uncaught, has_hidden_mark })))
     }
 
     pub fn get(&self) -> &Output {
-        static NONE: Output = Output { results: Vec::new(), printed: BTreeMap::new(), uncaught: None };
+        static NONE: Output =
+            Output { results: Vec::new(), printed: BTreeMap::new(), uncaught: None, has_hidden_mark: false };
         self.0.as_deref().unwrap_or(&NONE)
     }
 
     /// Makes states equal that differ only in the printed lines.
     pub fn forget_printed(&mut self) {
         *self = match self.0.take() {
-            Some(output) if !output.results.is_empty() || output.uncaught.is_some() => {
+            Some(output) if !output.has_only_lines() => {
                 Self(Some(Arc::new(Output { printed: BTreeMap::new(), ..Output::clone(&output) })))
             }
             _ => Self(None),

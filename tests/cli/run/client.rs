@@ -244,6 +244,10 @@ fn main() {
             _ = thread::spawn(|| panic!("lost")).join();
             Redis::connect().call("INCR count");
         }
+        "buffered-marks" => {
+            Redis::connect().call("INCR count");
+            println!("overtake: mark holds\novertake: unmark holds");
+        }
         "sleep" => thread::sleep(Duration::from_secs(1)),
         "worker" => {
             let mut redis = Redis::connect();

@@ -76,6 +76,13 @@ fn a_thread_that_dies_is_a_warning() {
 }
 
 #[test]
+fn marks_that_arrive_together_are_a_warning() {
+    expect(&run("", "buffered-marks"), 0, &["set and removed the mark `holds` at once", "flush standard output"]);
+    expect(&run("--deny-warnings", "buffered-marks"), 1, &["a holder can be seen"]);
+    expect(&run("--deny-warnings", "lock 1"), 0, &["at most one live holder"]);
+}
+
+#[test]
 fn a_check_without_a_request_is_no_pass() {
     expect(&run("", "sleep"), 3, &["no client sends a request"]);
 }

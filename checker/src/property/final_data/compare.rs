@@ -56,6 +56,8 @@ pub(super) struct Comparison {
     pub has_other_results: bool,
     /// The records with a value that was taken for random or for a time as a whole.
     pub opaque: BTreeSet<String>,
+    /// The records whose different values were excused, because one side may have lost an earlier value to its TTL.
+    pub expiring: BTreeSet<String>,
 }
 
 impl Comparison {
@@ -241,7 +243,11 @@ impl Contents {
                             |it: &Record| it.life == Life::Lasting || is_fresh && other.is_fresh(it, losses);
                         let outlasts_both = is_fresh && other.is_fresh(record, losses) && !losses.cleanup;
                         let must_exist = outlasts_both && namesakes.clone().next().is_none();
-                        (!must_exist && !namesakes.any(conflicts)).then_some("data that expires")
+                        let is_excused = !must_exist && !namesakes.clone().any(conflicts);
+                        if is_excused && !losses.early_expiry && namesakes.next().is_some() {
+                            comparison.expiring.insert(record.group.clone());
+                        }
+                        is_excused.then_some("data that expires")
                     }
                     Life::EmptyNode { is_parent } => is_parent.then_some("empty parent nodes"),
                 };

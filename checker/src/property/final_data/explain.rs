@@ -103,6 +103,14 @@ pub(super) fn timestamps(records: &BTreeSet<String>) -> String {
     )
 }
 
+pub(super) fn expiring(records: &BTreeSet<String>) -> String {
+    let records: Vec<_> = records.iter().map(String::as_str).take(MAX_DIFFERENCES).collect();
+    format!(
+        "a lost update may be hidden in {}: no serial order has that value, and only an expiry could explain it",
+        records.join(", ")
+    )
+}
+
 pub(super) fn only_client(client: &str) -> String {
     format!("{client} has concurrent requests and no rival to compare with, so the serial order may contain its race")
 }

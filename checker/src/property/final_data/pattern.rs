@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use overtake_sim::world::Shape;
 
+use super::compare::ROUNDING;
 use super::timestamps;
 
 /// The characters that do not end a word, so that it may be a UUID, a decimal fraction or Base64.
@@ -22,6 +23,8 @@ pub(super) enum Pattern {
     Time(i64, String),
     /// A Unix time that was seen to move with the wall clock. Matches any time near it.
     Timestamp(i64),
+    /// The same without the part of the slack that allows for rounding.
+    Precise(i64),
     /// Matches any word with this prefix and this suffix.
     AnyWord {
         prefix: String,
@@ -72,6 +75,9 @@ impl Pattern {
             }
             (Self::Time(_, own), Self::Time(_, other)) => own == other || slack == u64::MAX,
             (Self::Timestamp(own), Self::Time(other, _)) => own.abs_diff(*other) <= slack,
+            (Self::Precise(own), Self::Time(other, _)) => {
+                own.abs_diff(*other) <= slack.checked_sub(ROUNDING).unwrap_or(slack)
+            }
             (Self::Text(own), Self::Text(other))
             | (Self::List(own), Self::List(other))
             | (Self::Field(own), Self::Field(other)) => {
@@ -186,6 +192,17 @@ impl Pattern {
             Self::Time(time, _) if test(*time) => *self = Self::Timestamp(*time),
             Self::Text(parts) | Self::List(parts) | Self::Set(parts) | Self::Field(parts) => {
                 parts.iter_mut().for_each(|part| part.let_times_move(test));
+            }
+            _ => {}
+        }
+    }
+
+    /// Allows for rounding only in the timestamps that are whole seconds.
+    pub fn sharpen(&mut self) {
+        match self {
+            Self::Timestamp(time) if *time % ROUNDING as i64 != 0 => *self = Self::Precise(*time),
+            Self::Text(parts) | Self::List(parts) | Self::Set(parts) | Self::Field(parts) => {
+                parts.iter_mut().for_each(Self::sharpen);
             }
             _ => {}
         }

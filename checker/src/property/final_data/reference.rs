@@ -40,6 +40,8 @@ pub(super) struct Query<'a> {
     pub breadths: &'a [Breadth],
     /// Whether a record may match although all of it was taken for random or for a time.
     pub allows_opaque: bool,
+    /// Whether a key that is alive on both sides may have different values, if it could have expired in between.
+    pub allows_expiring: bool,
     pub timing: Timing,
 }
 
@@ -52,6 +54,8 @@ pub(super) struct Timing {
     extra: u64,
     /// Replaces the slack that follows from those.
     slack: Option<u64>,
+    /// Only a timestamp in whole seconds may have been rounded.
+    is_precise: bool,
 }
 
 impl Timing {
@@ -67,6 +71,11 @@ impl Timing {
             Some(tail) => Self { length: actual.now.saturating_sub(tail), ..Self::default() },
             None => Self { extra: actual.now + ROUNDING, ..Self::default() },
         }
+    }
+
+    /// Like [`whole`](Self::whole), without rounding for timestamps that have a fraction of a second.
+    pub fn precise(actual: &Contents) -> Self {
+        Self { is_precise: true, ..Self::whole(actual) }
     }
 
     pub fn with_slack(self, slack: u64) -> Self {
@@ -147,6 +156,10 @@ impl Reference {
         Ok(all.into_iter().min().filter(|_| !varies))
     }
 
+    pub fn has_fit(&mut self, query: Query<'_>) -> Result<bool, ProgramError> {
+        Ok(matches!(self.find(query)?, Found::Fit(_)))
+    }
+
     pub fn find(&mut self, query: Query<'_>) -> Result<Found, ProgramError> {
         let (now, clients) = (query.timing.length, query.setup.clients.len());
         let stages =
@@ -160,7 +173,9 @@ impl Reference {
                             has_complete_order |= order.len() >= clients;
                             let (contents, comparison, slack) =
                                 self.compare(query, (&turns, breadth), outcome, stage)?;
-                            let is_fit = comparison.is_match() && (query.allows_opaque || comparison.opaque.is_empty());
+                            let is_fit = comparison.is_match()
+                                && (query.allows_opaque || comparison.opaque.is_empty())
+                                && (query.allows_expiring || comparison.expiring.is_empty());
                             if is_fit || best.as_ref().is_none_or(|it| comparison.distance() < it.comparison.distance())
                             {
                                 best = Some(Candidate { order: order.into(), comparison, contents, breadth, slack });
@@ -183,7 +198,7 @@ impl Reference {
     /// Compares the run with one outcome of the turns, which it returns as a pattern, with the slack.
     fn compare(
         &mut self,
-        Query { setup, actual, losses, timing, .. }: Query<'_>,
+        Query { setup, actual, losses, timing, allows_expiring, .. }: Query<'_>,
         (turns, breadth): (&[Turn], Breadth),
         (at, outcome): (usize, &Serial),
         stage: Stage,
@@ -205,18 +220,21 @@ impl Reference {
         // The slack applies either way, so the extra time moves the middle of the range.
         let middle = timing.extra.div_ceil(2);
         let slack = timing.slack.unwrap_or_else(|| expected.slack(timing.length, self.skew) + middle);
-        let postpone = |serial: &mut Contents| serial.patterns_mut().for_each(|pattern| pattern.postpone(middle));
+        let adjust = |serial: &mut Contents| {
+            serial.patterns_mut().for_each(|it| if timing.is_precise { it.sharpen() } else { it.postpone(middle) });
+        };
+        let fits = |it: &Comparison| it.is_match() && (allows_expiring || it.expiring.is_empty());
         let mut comparison = actual.compare(&expected, losses, slack);
-        if !comparison.is_match() && expected.has_times() {
+        if !fits(&comparison) && expected.has_times() {
             // The twin needs new runs, so it is asked only if its answer can make the order fit.
             let mut moving = expected.clone().with_moving_times();
-            postpone(&mut moving);
+            adjust(&mut moving);
             let hopeful = actual.compare(&moving, losses, slack);
-            if hopeful.is_match() {
+            if fits(&hopeful) {
                 let delay = if slack < MINUTE { SHORT_DELAY } else { slack.min(1 << 32).next_power_of_two() };
                 let twin = twin_of(&mut self.plain, &delayed(turns, delay), breadth, at)?;
                 twin.iter().for_each(|twin| expected.find_moving_times(twin, delay));
-                postpone(&mut expected);
+                adjust(&mut expected);
                 comparison = actual.compare(&expected, losses, slack);
             } else {
                 comparison = hopeful;

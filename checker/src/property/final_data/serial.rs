@@ -36,6 +36,14 @@ struct Case {
     reorderings: u8,
 }
 
+impl Case {
+    /// Asks for a plain order with every leniency.
+    fn query<'a>(&'a self, setup: &'a Config, actual: &'a Contents) -> Query<'a> {
+        let (losses, groups, timing) = (self.losses, &self.lenient[..], Timing::whole(actual));
+        Query { setup, actual, losses, groups, breadths: &[None], allows_opaque: true, allows_expiring: true, timing }
+    }
+}
+
 /// The leniencies with which the first serial order that fits a case does so.
 #[derive(Clone, Default)]
 struct Fit {
@@ -43,6 +51,7 @@ struct Fit {
     /// It fits only with another order of a client's own requests.
     interleaves: bool,
     opaque: BTreeSet<String>,
+    expiring: BTreeSet<String>,
     /// The records whose timestamps differ, and by how much they were allowed to.
     timestamps: BTreeSet<String>,
     slack: u64,
@@ -155,9 +164,8 @@ impl SerialOrders {
             return Ok(known.clone());
         }
         let breadths = [None, narrow(), Some(Interleavings::new(MAX_OVERTAKES, case.reorderings))];
-        let (losses, groups, timing) = (case.losses, &case.lenient[..], Timing::whole(actual));
-        let query = Query { setup, actual, losses, groups, breadths: &breadths, allows_opaque: true, timing };
-        let fit = match self.reference.find(query)? {
+        let groups = &case.lenient[..];
+        let fit = match self.reference.find(Query { breadths: &breadths, ..case.query(setup, actual) })? {
             Found::Fit(Candidate { order, comparison, breadth, slack, .. }) => {
                 let timestamps = comparison.timestamps();
                 self.left_out.extend(comparison.left_out);
@@ -166,6 +174,7 @@ impl SerialOrders {
                     leaves_out: !is_complete(&case.strict, &order),
                     interleaves: breadth.is_some(),
                     opaque: comparison.opaque,
+                    expiring: comparison.expiring,
                     timestamps,
                     slack,
                 })
@@ -182,57 +191,67 @@ impl SerialOrders {
 
     fn warning(&mut self, view: &View<'_>, judged: (&Case, &Contents, &Fit), leniency: Leniency) -> Judgement {
         let (setup, (case, actual, fit)) = (view.world().config(), judged);
-        let groups = match leniency {
+        let is_suspect = match leniency {
             Leniency::Output if self.compares_output && case.results.is_none() => return self.output(view),
             Leniency::OwnConcurrency if self.is_one_concurrent_client(setup) => {
                 return Ok(Some(explain::only_client(&setup.clients[0].name)));
             }
             Leniency::OwnConcurrency => return Ok(fit.interleaves.then(explain::interleaved)),
-            Leniency::LeftOut if fit.leaves_out => &case.strict,
-            Leniency::Random if !fit.opaque.is_empty() => &case.lenient,
-            Leniency::Timestamp => return self.hidden_by_tails(setup, judged),
-            _ => return Ok(None),
+            Leniency::LeftOut => fit.leaves_out,
+            Leniency::Random => !fit.opaque.is_empty(),
+            Leniency::Timestamp => !fit.timestamps.is_empty() && !fit.interleaves,
+            Leniency::Expiry => !fit.expiring.is_empty() && !fit.interleaves && !case.losses.cleanup,
+            _ => false,
         };
+        if !is_suspect {
+            return Ok(None);
+        }
         let key = (case.clone(), leniency);
         if let Some(known) = self.known_strictly.get(&key) {
             return Ok(known.clone());
         }
-        let (losses, allows_opaque) = (case.losses, leniency != Leniency::Random && !fit.opaque.is_empty());
-        let timing = Timing::whole(actual);
-        let query = Query { setup, actual, losses, groups, breadths: &[None, narrow()], allows_opaque, timing };
-        let warning = match self.reference.find(query)? {
-            Found::Fit(_) => None,
-            _ if leniency == Leniency::Random => Some(explain::opaque(&fit.opaque)),
-            Found::Nearest(nearest) => Some(explain::left_out(Some(&nearest.comparison))),
-            Found::Nothing => Some(explain::left_out(None)),
+        let query = case.query(setup, actual);
+        let warning = match leniency {
+            Leniency::Timestamp => self.hidden_by_slack(query, fit)?,
+            Leniency::Expiry => self.hidden_by_expiry(query, fit)?,
+            Leniency::Random => {
+                let query = Query { breadths: &[None, narrow()], allows_opaque: false, ..query };
+                (!self.reference.has_fit(query)?).then(|| explain::opaque(&fit.opaque))
+            }
+            _ => {
+                let (groups, allows_opaque) = (&case.strict[..], !fit.opaque.is_empty());
+                match self.reference.find(Query { groups, breadths: &[None, narrow()], allows_opaque, ..query })? {
+                    Found::Fit(_) => None,
+                    Found::Nearest(nearest) => Some(explain::left_out(Some(&nearest.comparison))),
+                    Found::Nothing => Some(explain::left_out(None)),
+                }
+            }
         };
         self.known_strictly.insert(key, warning.clone());
         Ok(warning)
     }
 
-    /// Says which timestamps fit only because of the time that passes after the clients' last writes and results.
+    /// Says which timestamps fit only because they may have been rounded although they have a fraction of a second, or
+    /// because of the time that passes after the clients' last writes and results.
     ///
     /// That is no violation: the run does match a serial order, and a state does not say when its last write was. The
     /// serial runs stand in for that, which they cannot do after a fault or a failure.
-    fn hidden_by_tails(&mut self, setup: &Config, (case, actual, fit): (&Case, &Contents, &Fit)) -> Judgement {
-        if fit.timestamps.is_empty() || fit.interleaves || case.losses.cleanup || !self.reference.plain.has_tails {
-            return Ok(None);
+    fn hidden_by_slack(&mut self, query: Query<'_>, fit: &Fit) -> Judgement {
+        let mut is_hidden = !self.reference.has_fit(Query { timing: Timing::precise(query.actual), ..query })?;
+        if !is_hidden && !query.losses.cleanup && self.reference.plain.has_tails {
+            let timing = Timing::trimmed(query.actual, self.trimmed.shortest_tail(query.setup, query.groups)?);
+            let mut fits = |timing| self.trimmed.has_fit(Query { timing, ..query });
+            // A trimmed order may differ in more than its timestamps, as when a key has not expired yet.
+            is_hidden = !fits(timing)? && fits(timing.with_slack(fit.slack))?;
         }
-        let key = (case.clone(), Leniency::Timestamp);
-        if let Some(known) = self.known_strictly.get(&key) {
-            return Ok(known.clone());
-        }
-        let (losses, groups) = (case.losses, &case.lenient[..]);
-        let timing = Timing::trimmed(actual, self.trimmed.shortest_tail(setup, groups)?);
-        let mut fits = |timing| {
-            let query = Query { setup, actual, losses, groups, breadths: &[None], allows_opaque: true, timing };
-            self.trimmed.find(query).map(|found| matches!(found, Found::Fit(_)))
-        };
-        // A trimmed order may differ in more than its timestamps, as when a key has not expired yet.
-        let is_hidden = !fits(timing)? && fits(timing.with_slack(fit.slack))?;
-        let warning = is_hidden.then(|| explain::timestamps(&fit.timestamps));
-        self.known_strictly.insert(key, warning.clone());
-        Ok(warning)
+        Ok(is_hidden.then(|| explain::timestamps(&fit.timestamps)))
+    }
+
+    /// Says which keys fit only because they may have expired on one side. Less expires in a trimmed order.
+    fn hidden_by_expiry(&mut self, query: Query<'_>, fit: &Fit) -> Judgement {
+        let query = Query { allows_expiring: false, ..query };
+        let fits = self.reference.has_fit(query)? || self.reference.plain.has_tails && self.trimmed.has_fit(query)?;
+        Ok((!fits).then(|| explain::expiring(&fit.expiring)))
     }
 
     fn output(&mut self, view: &View<'_>) -> Judgement {

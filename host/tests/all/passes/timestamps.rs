@@ -50,3 +50,22 @@ fn the_time_of_a_write_before_a_sleep_is_no_warning() {
     }
     assert!(warnings_of(&updates(|_| now(), minute).pauses(1)).is_empty());
 }
+
+#[test]
+fn rounding_does_not_hide_a_lost_second_in_milliseconds() {
+    let reserves_a_slot = |time: i64| time.max(now()) + 1_000;
+    assert_eq!(warnings_of(&works_and_updates(reserves_a_slot)), ["timestamp"]);
+    assert!(warnings_of(&works_and_updates(|_| now())).is_empty());
+    assert!(warnings_of(&works_and_updates(|_| now() / 1_000)).is_empty());
+}
+
+/// Two clients that update a time, with 5 ms between the read and the write.
+fn works_and_updates(update: fn(i64) -> i64) -> Scenario {
+    let client = move |host: Context| async move {
+        let mut redis = Redis::connect(&host).await?;
+        let time = update(number(&mut redis, "time").await?);
+        sleep(Duration::from_millis(5)).await;
+        redis.call(&format!("SET time {time}")).await.map(drop)
+    };
+    on_redis(2, client).serializable()
+}

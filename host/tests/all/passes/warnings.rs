@@ -76,3 +76,27 @@ fn two_tasks_of_one_client_are_two_holders() {
     let in_turn = on_redis(1, move |host| async move { holds(host.clone()).await.and(holds(host).await) });
     pass(&in_turn.property(one_holder.seen_to_fail()));
 }
+
+/// Clients that count in a window of 60 s, and then work for 25 s.
+fn count_in_a_window(clients: usize, is_atomic: bool) -> Scenario {
+    let client = move |host: Context| async move {
+        let mut redis = Redis::connect(&host).await?;
+        if is_atomic {
+            redis.call("INCR count").await?;
+            redis.call("EXPIRE count 60 NX").await?;
+        } else {
+            let count = number(&mut redis, "count").await?;
+            redis.call(&format!("SET count {} EX 60", count + 1)).await?;
+        }
+        tokio::time::sleep(25 * SECOND).await;
+        Ok(())
+    };
+    on_redis(clients, client).serializable()
+}
+
+#[test]
+fn a_value_that_only_an_expiry_could_explain_is_a_warning() {
+    assert_eq!(warnings_of(&count_in_a_window(2, false)), ["expiry"]);
+    assert!(warnings_of(&count_in_a_window(2, true)).is_empty());
+    assert!(warnings_of(&count_in_a_window(4, true).long_waits(0)).is_empty());
+}
