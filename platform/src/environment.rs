@@ -51,6 +51,8 @@ pub struct Usage {
     pub entropy: bool,
     /// Some of those draws were neither ids nor the keys of a hasher.
     pub random_numbers: bool,
+    /// Some had the size of a hasher's keys.
+    pub random_keys: bool,
 }
 
 /// The source of a hosted client's random bytes.

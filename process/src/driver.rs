@@ -175,6 +175,7 @@ impl Driver {
             }
             self.serve();
         }
+        sandbox::outside(|| reaction.hosts.iter().for_each(|(host, port)| self.ctx.note_host(host, *port)));
         // A trace may quote the log, and must replay in another checkout.
         reaction.log.iter().for_each(|line| log(line.replace(&self.directory, "")));
         reaction.printed.iter().for_each(|(line, times)| print(line.replace(&self.directory, ""), *times));

@@ -48,14 +48,16 @@ pub struct Reaction {
     pub printed: BTreeMap<String, u32>,
     /// The first report of a thread that has died of an exception.
     pub uncaught: Option<String>,
+    /// The host and the port of each connection that it has opened.
+    pub hosts: Vec<(String, u16)>,
     pub rest: Rest,
 }
 
 impl Reaction {
     /// A turn in which nothing has happened yet.
     pub fn new() -> Self {
-        let (events, directives, log, printed, uncaught) = Default::default();
-        Self { events, directives, log, printed, uncaught, rest: Rest::Started }
+        let (events, directives, log, printed, uncaught, hosts) = Default::default();
+        Self { events, directives, log, printed, uncaught, hosts, rest: Rest::Started }
     }
 
     /// Whether two runs did the same. Logs may contain addresses and durations.

@@ -1,5 +1,6 @@
 //! What a proof rests on. `prove()`, the command line and JSON all print this one list.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 use overtake_platform::self_test;
@@ -41,6 +42,8 @@ pub enum Assumption {
     OwnConnections,
     /// A client has several ZooKeeper sessions, and a mark does not say which one it belongs to.
     MarksOfSessions,
+    /// Clients have reached one simulated server under all of these addresses.
+    OneServer(Vec<String>),
 }
 
 impl fmt::Display for Assumption {
@@ -65,6 +68,7 @@ impl fmt::Display for Assumption {
             Self::OwnConnections => {
                 f.write_str("no client looks for another in `CLIENT LIST`, which shows only its own connections")
             }
+            Self::OneServer(addresses) => write!(f, "{} are the same server", addresses.join(" and ")),
             Self::Spared(client) => write!(f, "no fault hits {client}"),
             Self::HitWhile(client, mark) => write!(f, "faults hit {client} only while it has the mark {mark:?}"),
             Self::NotCompared(data) => write!(f, "a serial order may differ in: {}", data.join("; ")),
@@ -79,6 +83,16 @@ impl fmt::Display for Assumption {
 fn has_marks_of_sessions(world: &World) -> bool {
     let mut states = (0..world.automaton().len() as NodeId).map(|id| world.automaton().state(id));
     world.has_clock() && states.any(|state| state.connections() > 1 && !state.marks.is_empty())
+}
+
+/// Every host name leads to the same servers, although two names may stand for independent ones.
+pub(super) fn merged_hosts(programs: &[Program]) -> impl Iterator<Item = Assumption> + use<> {
+    let mut by_port = BTreeMap::<u16, BTreeSet<String>>::new();
+    for (port, hosts) in programs.iter().flat_map(Program::hosts) {
+        by_port.entry(port).or_default().extend(hosts);
+    }
+    let merged = by_port.into_iter().filter(|(_, hosts)| hosts.len() > 1);
+    merged.map(|(port, hosts)| Assumption::OneServer(hosts.iter().map(|host| format!("{host}:{port}")).collect()))
 }
 
 pub(super) fn of_proof(searched: &World) -> Vec<Assumption> {
@@ -104,5 +118,5 @@ pub(super) fn of_proof(searched: &World) -> Vec<Assumption> {
         true => client.hit_while.map(|mark| Assumption::HitWhile(client.name.clone(), mark)),
     });
     let replies = linearizability::unchecked_replies(searched).map(Assumption::RepliesNotChecked);
-    general.into_iter().chain(of_clients).flatten().chain(replies).collect()
+    general.into_iter().chain(of_clients).flatten().chain(replies).chain(merged_hosts(&setup.programs)).collect()
 }

@@ -74,6 +74,8 @@ impl Coverage {
             true if scenario.has_processes() => 2,
             // The extremes were tried on each history, and made no difference.
             true => 3,
+            // Each history was verified with other keys.
+            false if setup.programs.iter().any(|program| program.has_drawn_keys()) => 2,
             false => 0,
         };
         let reads_wall_clock = setup.programs.iter().any(|program| program.reads_wall_clock());

@@ -34,8 +34,11 @@ fn draw(entropy: Entropy, bytes: &mut [u8]) {
     }
     let seed = (entropy.fill)(entropy.seed, bytes);
     // An id and the keys of `ahash` have no extreme values. Every replay varies them.
-    let is_number = !matches!(bytes.len(), 16 | 64);
-    environment::record(|usage| usage.random_numbers |= is_number);
+    match bytes.len() {
+        16 => {}
+        64 => environment::record(|usage| usage.random_keys = true),
+        _ => environment::record(|usage| usage.random_numbers = true),
+    }
     let extreme = entropy.extreme.filter(|extreme| !extreme.bias(bytes));
     ENTROPY.set(Some(Entropy { seed, extreme, ..entropy }));
 }

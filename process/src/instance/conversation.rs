@@ -65,9 +65,11 @@ impl Instance {
                     self.resume(at, turn);
                 }
                 Tag::Open => {
-                    self.progress.note_host(&String::from_utf8_lossy(&bytes), words[1] as u16)?;
+                    let (host, port) = (String::from_utf8_lossy(&bytes), words[1] as u16);
+                    self.progress.note_host(&host, port)?;
+                    reaction.hosts.push((if host.is_empty() { "localhost".into() } else { host.into() }, port));
                     state.connections.insert(words[0], self.progress.connections);
-                    reaction.events.push(Event::Open(self.progress.connections, words[1] as u16));
+                    reaction.events.push(Event::Open(self.progress.connections, port));
                     self.progress.connections += 1;
                 }
                 Tag::Data => {

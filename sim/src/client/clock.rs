@@ -99,6 +99,11 @@ impl Context {
         self.inner.borrow().learnt.iter().for_each(|learnt| learnt.note_listing());
     }
 
+    /// Records the name under which the client has reached a server.
+    pub fn note_host(&self, host: &str, port: u16) {
+        self.inner.borrow().learnt.iter().for_each(|learnt| learnt.note_host(host, port));
+    }
+
     /// The order in which the client is to handle the current input.
     pub fn reordering(&self) -> Option<Reordering> {
         self.inner.borrow().clock.as_ref()?.reordering

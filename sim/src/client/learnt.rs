@@ -1,5 +1,6 @@
 //! Facts that earlier runs have revealed about a program. They decide how later runs are set up.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
@@ -13,11 +14,15 @@ pub(crate) struct Learnt {
     starts: AtomicBool,
     /// Whether the client has drawn random numbers other than ids.
     has_drawn: AtomicBool,
+    /// Whether it has drawn random bytes that are sampled, but have no extreme values.
+    has_drawn_keys: AtomicBool,
     /// Whether the client draws more UUIDs than a world can name.
     has_many_ids: AtomicBool,
     is_setup: AtomicBool,
     /// Whether the client has asked a server for its connections.
     lists_connections: AtomicBool,
+    /// For each port of a server, the names under which the client has reached it.
+    hosts: Mutex<BTreeMap<u16, BTreeSet<String>>>,
     reads_wall_clock: AtomicBool,
     /// Whether a client behaves differently while another one is parked.
     shares_statics: AtomicBool,
@@ -83,6 +88,14 @@ impl Learnt {
         self.lists_connections.store(true, Ordering::Relaxed);
     }
 
+    pub fn hosts(&self) -> BTreeMap<u16, BTreeSet<String>> {
+        self.hosts.lock().expect("hosts").clone()
+    }
+
+    pub fn note_host(&self, host: &str, port: u16) {
+        self.hosts.lock().expect("hosts").entry(port).or_default().insert(host.into());
+    }
+
     /// Whether the client's behaviour may depend on when it starts.
     pub fn reads_wall_clock(&self) -> bool {
         self.reads_wall_clock.load(Ordering::Relaxed)
@@ -102,6 +115,14 @@ impl Learnt {
 
     pub fn note_drawn(&self) {
         self.has_drawn.store(true, Ordering::Relaxed);
+    }
+
+    pub fn has_drawn_keys(&self) -> bool {
+        self.has_drawn_keys.load(Ordering::Relaxed)
+    }
+
+    pub fn note_drawn_keys(&self) {
+        self.has_drawn_keys.store(true, Ordering::Relaxed);
     }
 
     /// Returns `true` on the first call only.

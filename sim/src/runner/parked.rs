@@ -182,6 +182,9 @@ fn serve(
         if usage.random_numbers {
             learnt.note_drawn();
         }
+        if usage.random_keys {
+            learnt.note_drawn_keys();
+        }
         if usage.wall_clock {
             learnt.learn_wall_clock();
         }

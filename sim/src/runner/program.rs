@@ -1,5 +1,6 @@
 //! The code of one client.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::future::Future;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -220,6 +221,18 @@ impl Program {
     #[doc(hidden)]
     pub fn has_drawn(&self) -> bool {
         self.learnt.has_drawn()
+    }
+
+    /// Whether the program has drawn random bytes that have no extreme values, such as the keys of a hasher.
+    #[doc(hidden)]
+    pub fn has_drawn_keys(&self) -> bool {
+        self.learnt.has_drawn_keys()
+    }
+
+    /// For each port of a server, the host names under which the program has reached it.
+    #[doc(hidden)]
+    pub fn hosts(&self) -> BTreeMap<u16, BTreeSet<String>> {
+        self.learnt.hosts()
     }
 
     /// Whether the program has read the wall clock.

@@ -282,6 +282,17 @@ fn a_pass_does_not_mention_random_numbers_if_no_client_draws_any() {
 }
 
 #[test]
+fn bytes_of_the_size_of_a_hashers_keys_count_as_sampled() {
+    let draws = alone(async |host| {
+        getrandom::fill(&mut [0; 64]).unwrap();
+        host.work("work").await;
+        Ok(())
+    });
+    let coverage = holds(draws.redis().longest_work(Duration::ZERO));
+    assert!(!coverage.is_exhaustive && coverage.random_streams == 2, "{:?}", coverage.lines());
+}
+
+#[test]
 fn random_streams_include_the_extremes() {
     for extreme in [0, 999] {
         let draws = alone(move |host| async move {
