@@ -19,8 +19,9 @@ pub fn fix_addresses() {
 /// The help for two runs of a command that differ.
 pub fn help_for_differing_runs() -> &'static str {
     if IS_RANDOM.load(Ordering::Relaxed) {
-        "this system refuses `personality(ADDR_NO_RANDOMIZE)`, so addresses and thread ids differ between runs; allow \
-         that call, as Docker does with `--security-opt seccomp=unconfined`, or keep them out of what the client sends"
+        "let no file or process outside the client decide what it sends. This system also refuses \
+         `personality(ADDR_NO_RANDOMIZE)`, so addresses and thread ids differ between runs; allow that call, as Docker \
+         does with `--security-opt seccomp=unconfined`, or keep them out of what the client sends"
     } else {
         "keep state only on the servers, and let no file, memory address or process outside the client decide what it \
          sends"

@@ -28,6 +28,12 @@ pub const HOOKS: &[*const ()] = &[
     (writev as _),
 ];
 
+const FOR_SERVER: &str = "connect to a server of the scenario at its address, such as `host.redis_url()` or \
+    `host.zookeeper_address()`; turn off any other service, such as metrics, or replace it with a stub";
+const FOR_UNIX_SOCKET: &str =
+    "reach a server of the scenario over TCP, as with `host.redis_url()`, and replace any other service with a stub";
+const FOR_OTHER_SERVICE: &str = "turn off what uses the socket, or replace it with a stub";
+
 enum Peer {
     Ip(SocketAddr),
     Unix(String),
@@ -63,16 +69,16 @@ impl Peer {
     }
 
     fn refuse(&self) -> c_int {
-        let peer = match self {
-            Self::Ip(address) => address.to_string(),
-            Self::Unix(path) => format!("the Unix socket {path}"),
-            Self::Other => "a socket that is neither IP nor Unix".into(),
+        let (peer, help) = match self {
+            Self::Ip(address) => (address.to_string(), FOR_SERVER),
+            Self::Unix(path) => (format!("the Unix socket {path}"), FOR_UNIX_SOCKET),
+            Self::Other => ("a socket that is neither IP nor Unix".into(), FOR_OTHER_SERVICE),
         };
         let refusal = Refusal::new(
             Cause::Unsupported,
             "connection outside the simulation",
             format!("the client tried to reach {peer}, which is not a simulated server; nothing was sent"),
-            "add the server to the scenario, as in `.redis()`, and connect to its address, as in `host.redis_url()`",
+            help,
         );
         refuse(&refusal, libc::ECONNREFUSED)
     }

@@ -22,6 +22,8 @@ const MAX_INTERPRETERS: usize = 5;
 const USUAL_LOADER: &str = "/lib64/ld-linux-x86-64.so.2";
 
 const FOR_LINKING: &str = "use a program that links glibc dynamically, as Python, Node, Java and Rust do by default";
+const FOR_GO: &str = "Go makes its own system calls and cannot be checked; run the command without that program";
+const FOR_PROCESSOR: &str = "use a build of the program for x86-64";
 const FOR_PRIVILEGES: &str = "run the command without that program, or with a copy that has no privileges";
 const FOR_TYPESCRIPT: &str = "tsx and other loaders of TypeScript start esbuild; compile first (`npx tsc`) and check \
     the JavaScript, or let Node strip the types (`node job.ts`, from Node 22.18 on)";
@@ -70,7 +72,8 @@ pub fn inspect(program: &Path, directory: &Path) -> Result<PathBuf, Refusal> {
         } else if rustix::fs::fgetxattr(&file, "security.capability", &mut [0u8; 64][..]).is_ok() {
             return Err(refuse("has file capabilities", FOR_PRIVILEGES));
         } else if start.starts_with(b"\x7fELF") {
-            return loader(file).unwrap_or(Err("is not a 64-bit program")).map_err(|what| refuse(what, FOR_LINKING));
+            let loader = loader(file).unwrap_or(Err(("is not a 64-bit program", FOR_PROCESSOR)));
+            return loader.map_err(|(what, help)| refuse(what, help));
         } else {
             break;
         }
@@ -85,8 +88,8 @@ fn has_stray_return(script: &[u8]) -> bool {
         && line.split(|byte| *byte == b' ').next().is_some_and(|it| it == line || it.ends_with(b"/env"))
 }
 
-/// The loader of an ELF file, or why it would not preload the library.
-fn loader(file: File) -> Result<Result<PathBuf, &'static str>, Error> {
+/// The loader of an ELF file, or why it would not preload the library and what to do about that.
+fn loader(file: File) -> Result<Result<PathBuf, (&'static str, &'static str)>, Error> {
     let data = &ReadCache::new(file);
     let header = FileHeader64::<Endianness>::parse(data)?;
     let (endian, mut loader) = (header.endian()?, None);
@@ -95,13 +98,13 @@ fn loader(file: File) -> Result<Result<PathBuf, &'static str>, Error> {
         if let Ok(Some(mut notes)) = segment.notes(endian, data)
             && std::iter::from_fn(|| notes.next().ok()?).any(|note| note.name() == b"Go")
         {
-            return Ok(Err("is a Go program"));
+            return Ok(Err(("is a Go program", FOR_GO)));
         }
     }
     Ok(match loader.map(String::from_utf8_lossy) {
-        _ if header.e_machine(endian) != EM_X86_64 => Err("is for another processor"),
-        None => Err("is statically linked"),
+        _ if header.e_machine(endian) != EM_X86_64 => Err(("is for another processor", FOR_PROCESSOR)),
+        None => Err(("is statically linked", FOR_LINKING)),
         Some(loader) if loader.contains("ld-linux") => Ok(loader.as_ref().into()),
-        Some(_) => Err("does not use glibc"),
+        Some(_) => Err(("does not use glibc", FOR_LINKING)),
     })
 }

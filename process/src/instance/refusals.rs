@@ -85,6 +85,12 @@ pub fn server_at(port: u16) -> Option<(&'static Entry, usize)> {
     })
 }
 
+/// The kind of server whose further members usually have this port, in a cluster on one machine.
+fn cluster_at(port: u16) -> Option<&'static Entry> {
+    const MAX_MEMBERS: u16 = 7;
+    registry::entries().find(|entry| port.checked_sub(entry.endpoint().default_port).is_some_and(|it| it < MAX_MEMBERS))
+}
+
 /// How a scenario gets so many servers of a kind. A command does not know where its scenario was written.
 fn adding(entry: &Entry, count: usize, is_closure: bool) -> String {
     let name = |source: Source| match count {
@@ -102,11 +108,24 @@ pub fn closed_port(host: &str, port: u16, is_closure: bool) -> Refusal {
     if let Some(refusal) = overtake_host::Network::refusal_of_port(port) {
         return refusal;
     }
-    let help = match server_at(port) {
-        Some((entry, count)) => format!("add {} with {}", entry.kind.title, adding(entry, count, is_closure)),
-        None => "a simulated server has its usual port; replace any other service with a stub, which the client may \
-                 serve itself on `localhost`"
-            .into(),
+    let help = match (server_at(port), cluster_at(port)) {
+        (Some((entry, 1)), _) => format!("add {} with {}", entry.kind.title, adding(entry, 1, is_closure)),
+        (Some((entry, count)), _) => format!(
+            "add {} with {}; if this is a port for TLS, connect to port {} without it",
+            entry.kind.title,
+            adding(entry, count, is_closure),
+            entry.endpoint().default_port
+        ),
+        (None, Some(entry)) => format!(
+            "the simulated {} is one server, on port {}; leave the other members out of the address",
+            entry.kind.title,
+            entry.endpoint().default_port
+        ),
+        (None, None) => {
+            "a simulated server has its usual port; replace any other service with a stub, which the client \
+                         may serve itself on `localhost`"
+                .into()
+        }
     };
     unreachable(&format!("port {port} of {host}"), &help)
 }
@@ -147,13 +166,14 @@ pub fn never_connected(result: &Result<(), String>, log: &[String]) -> Refusal {
 }
 
 pub fn never_yields(evidence: String) -> Refusal {
-    let help = "sleep or wait for a reply in each loop; threads switch only when one blocks";
+    let help = "sleep or wait for a reply in each loop; threads switch only when one blocks, so leave out a library's \
+                call that spins on a variable";
     Refusal::new(Cause::Unsupported, "client never yields", evidence, help)
 }
 
 pub fn out_of_memory(bytes: usize, limit: usize) -> Refusal {
     let evidence = format!("a client occupies {} MiB of memory, and {} MiB are left for it", bytes >> 20, limit >> 20);
-    Refusal::limit(evidence, "raise `--memory`")
+    Refusal::limit(evidence, "raise `--memory`, which is `Limits::memory` in a test")
 }
 
 pub fn too_much_output(limit: usize) -> Refusal {

@@ -24,6 +24,8 @@ struct Seeding<'a> {
     logged: Vec<String>,
     /// The steps that the engine has taken. Each keeps a copy of what it has changed.
     states: usize,
+    /// The steps since time has last passed.
+    steps_in_instant: usize,
 }
 
 /// Runs the client to its end, for as long as each [`Solo::MAX_STEPS`] steps add at least as many bytes of data.
@@ -32,12 +34,20 @@ pub(super) fn run(world: &World, now: u64) -> SoloRun {
     let mut engine = Engine::new(world, Reductions::NONE);
     let state = start(&mut engine, now);
     let logged = world.view(&state).client(0).logged_since(None);
-    let mut run = Seeding { world, engine, state, logged, states: 0 };
+    let mut run = Seeding { world, engine, state, logged, states: 0, steps_in_instant: 0 };
     let mut size = data_size(world, &run.state);
     while run.take_steps() {
         let before = std::mem::replace(&mut size, data_size(world, &run.state));
-        if size < before + Solo::MAX_STEPS || run.states >= Solo::MAX_STEPS {
+        if size < before + Solo::MAX_STEPS {
             return run.into_result(true);
+        }
+        if run.states >= Solo::MAX_STEPS {
+            let evidence = format!("the setup has taken {} steps that each keep a copy of their data", Solo::MAX_STEPS);
+            refuse(
+                world,
+                evidence,
+                "create less data, or write it without pauses; in ZooKeeper, batch it with `multi`",
+            );
         }
         ensure_memory(world, size);
     }
@@ -49,9 +59,12 @@ fn ensure_memory(world: &World, data_size: usize) {
     let limit = Allowance::current().memory().unwrap_or(DEFAULT_MEMORY);
     if world.bytes() + data_size > limit {
         let evidence = format!("the setup's requests and data need more than {} MiB of memory", limit >> 20);
-        let refusal = Refusal::limit(evidence, "create less data, or raise `--memory`");
-        world.automaton.fail(ProgramError::refused(world.automaton.program_name(0), &refusal));
+        refuse(world, evidence, "create less data, or raise `--memory` (`Limits::memory` in a test)");
     }
+}
+
+fn refuse(world: &World, evidence: String, help: &str) {
+    world.automaton.fail(ProgramError::refused(world.automaton.program_name(0), &Refusal::limit(evidence, help)));
 }
 
 fn has_long_call(key: &ProgramState) -> bool {
@@ -62,15 +75,16 @@ impl Seeding<'_> {
     /// Takes [`Solo::MAX_STEPS`] steps. Returns `false` if the run is over before.
     fn take_steps(&mut self) -> bool {
         let (world, mut enabled) = (self.world, Vec::new());
-        let (mut steps, mut instant_began) = (0, 0);
+        let mut steps = 0;
         while !world.view(&self.state).everybody_is_done() && world.error().is_none() {
             if steps >= Solo::MAX_STEPS {
                 return true;
             }
             let key = world.clients.get(self.state[2]).key(&world.automaton);
-            if steps - instant_began > MAX_SHORT || key.is_some_and(has_long_call) {
+            if self.steps_in_instant > MAX_SHORT || key.is_some_and(has_long_call) {
                 let calls = self.serve_series((Solo::MAX_STEPS - steps).div_ceil(2));
                 steps += 2 * calls;
+                self.steps_in_instant += 2 * calls;
                 if calls > 0 {
                     continue;
                 }
@@ -83,9 +97,7 @@ impl Seeding<'_> {
             self.logged.extend(world.view(&self.state).client(0).logged_since(Some(&world.view(&before).client(0))));
             steps += 1;
             self.states += 1;
-            if step.passes_time() {
-                instant_began = steps;
-            }
+            self.steps_in_instant = if step.passes_time() { 0 } else { self.steps_in_instant + 1 };
         }
         false
     }

@@ -6,7 +6,8 @@ mod hooks;
 #[expect(dead_code, reason = "it is a program of its own, and a module only so that it is linted")]
 mod probes;
 
-use std::os::unix::net::UnixListener;
+use std::os::linux::net::SocketAddrExt;
+use std::os::unix::net::{SocketAddr, UnixListener};
 use std::path::PathBuf;
 use std::process::Command;
 use std::sync::LazyLock;
@@ -65,7 +66,12 @@ fn a_busy_wait_with_harmless_calls_takes_time() {
 
 #[test]
 fn a_host_name_leads_to_the_simulated_servers() {
-    expect(&run("", "call cache.localhost:6379 CACHE.localhost.:6379 localhost:6379"), 0, &[]);
+    let merged = "cache.localhost:6379 and localhost:6379 are the same server";
+    expect(&run("", "call cache.localhost:6379 CACHE.localhost.:6379 localhost:6379"), 0, &[merged]);
+    let failed = run("--check './client call-and-fail'", "call cache.localhost:6379 localhost:6379");
+    expect(&failed, 1, &[merged, "give independent servers different ports"]);
+    let one = run("", "call cache.localhost:6379");
+    assert!(one.code == 0 && !one.out.contains("same server"), "{one:?}");
     expect(&run("", "call api.localhost:8080"), 6, &[OUTSIDE, "port 8080 of api.localhost", "with a stub"]);
     let both = "port 6379 of both one.localhost and two.localhost";
     expect(&run("", "call one.localhost:6379 two.localhost:6379"), 6, &[both, "`--redis 2`"]);
@@ -74,6 +80,7 @@ fn a_host_name_leads_to_the_simulated_servers() {
 #[test]
 fn the_help_for_a_port_names_its_server() {
     expect(&run("", "call localhost:2181"), 6, &[OUTSIDE, "add ZooKeeper with `--zookeeper`", "`zookeeper = true`"]);
+    expect(&run("--mongodb", "call localhost:27018"), 6, &["MongoDB is one server, on port 27017"]);
     expect(&run("", "call localhost:6381"), 6, &["add Redis with `--redis 3`"]);
 }
 
@@ -85,10 +92,14 @@ fn what_cannot_be_controlled_is_refused_by_name() {
     expect(&run("connect foreign"), 6, &[OUTSIDE, "the Unix socket foreign", "over TCP"]);
     listener.set_nonblocking(true).unwrap();
     assert!(listener.accept().is_err());
+    let name = format!("overtake-test-{}", std::process::id());
+    let _listener = UnixListener::bind_addr(&SocketAddr::from_abstract_name(&name).unwrap()).unwrap();
+    expect(&ran(&mut command(&folder, "", &format!("connect-abstract {name}"))), 6, &[OUTSIDE, &name]);
     expect(&run("move"), 6, &["another name for the Unix socket socket", "its final path"]);
     assert!(in_folder(Command::new("mkfifo"), &folder).arg("pipe").status().unwrap().success());
     expect(&run("read pipe"), 6, &["the named pipe pipe", "an unnamed pipe"]);
     let shell = |script| folder.run(&["run", "--redis", "--", "bash", "-c", script]);
+    expect(&shell("exec 3<>pipe 4<pipe; exec 3>&-; exec 5<pipe"), 6, &["the named pipe pipe"]);
     expect(&shell("kill -STOP $$"), 6, &["a signal that stops a process", "`--pauses 1`"]);
     expect(&shell("exec 766>&1"), 6, &["descriptor 766", "below 766"]);
 }
