@@ -68,7 +68,11 @@ fn up_to_closing_quote(line: &[u8]) -> &[u8] {
     for (at, byte) in line.iter().enumerate() {
         match (*byte, std::mem::take(&mut is_escaped)) {
             _ if at >= start && !is_quoted => break,
-            (b'"', false) if at > start => return &line[..at],
+            // A logger may not escape the quotes of its message.
+            (b'"', false) if at > start => {
+                let ends_value = line.get(at + 1).is_none_or(|next| b",}] \r\n".contains(next));
+                return if ends_value { &line[..at] } else { line };
+            }
             (b'"', false) => is_quoted = !is_quoted,
             (b'\\', false) => is_escaped = true,
             _ => {}
@@ -190,6 +194,7 @@ mod tests {
         let lines = [
             (r#"{"msg":"overtake: mark skipped","at":1}"#, "mark skipped"),
             (r#"level=info msg="overtake: result said \"no\"" at=1"#, r#"result said \"no\""#),
+            (r#"{"msg":"overtake: result {"n": 1}"}"#, r#"result {"n": 1}"}"#),
             (r#""job" overtake: result said "no" twice"#, r#"result said "no" twice"#),
         ];
         for ((line, directive), is_error) in lines.into_iter().flat_map(|line| [(line, false), (line, true)]) {

@@ -36,8 +36,8 @@ pub(super) fn for_verdict(
     let lists_connections = world.setup().programs.iter().any(Program::lists_connections);
     let note = "`CLIENT LIST` shows a client only its own connections; check that this run does not depend on that";
     let merged = merged_hosts(&world.setup().programs).next();
-    let merged = merged.map(|merged| format!("{merged} in this check; give independent servers different ports"));
-    let help = |finding| merged.clone().or_else(|| help(finding)).or_else(|| lists_connections.then(|| note.into()));
+    let merged = merged.map(|merged| format!("{merged} here; check that this run does not depend on that"));
+    let help = |finding| help(finding).or_else(|| merged.clone()).or_else(|| lists_connections.then(|| note.into()));
     findings.iter().filter_map(|finding| Some((finding.property, help(finding)?))).collect()
 }
 

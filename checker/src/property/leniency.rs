@@ -1,7 +1,7 @@
 //! The guesses that a pass may need. Each has a strict property, whose violation is a warning.
 
 use overtake_platform::advice::{Setting, Source};
-use overtake_sim::program::{HOLDER_MARKS, NodeId, Program};
+use overtake_sim::program::{NodeId, Program};
 use overtake_sim::world::{View, World};
 
 use super::Property;
@@ -86,10 +86,7 @@ impl Leniency {
         let states = || (0..automaton.len() as NodeId).map(|id| automaton.state(id));
         match self {
             Self::Uncaught => states().any(|state| state.output().uncaught.is_some()),
-            Self::HiddenMark => {
-                states().any(|state| state.output().has_hidden_mark)
-                    && states().all(|state| state.mark(HOLDER_MARKS[0]).is_none())
-            }
+            Self::HiddenMark => states().any(|state| state.output().has_hidden_mark),
             _ => Judges::has_needed(world, self),
         }
     }
@@ -136,7 +133,7 @@ fn no_thread_dies(view: &View<'_>) -> Result<(), String> {
 fn no_mark_is_hidden(view: &View<'_>) -> Result<(), String> {
     match view.clients().find(|client| client.output().is_some_and(|output| output.has_hidden_mark)) {
         Some(client) => {
-            Err(format!("{} set and removed the mark `holds` at once, so no holder was seen", client.name()))
+            Err(format!("{} set and removed the mark `holds` at once, so it was not seen to hold", client.name()))
         }
         None => Ok(()),
     }

@@ -123,7 +123,7 @@ pub fn closed_port(host: &str, port: u16, is_closure: bool) -> Refusal {
         ),
         (None, None) => {
             "a simulated server has its usual port; replace any other service with a stub, which the client \
-                         may serve itself on `localhost`"
+             may serve itself on `localhost`"
                 .into()
         }
     };

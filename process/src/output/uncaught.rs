@@ -42,7 +42,9 @@ impl Reports {
             return;
         }
         // `multiprocessing` names the process.
-        if first.is_none() && line.starts_with("Process ") && line.ends_with(':') {
+        if first.is_none()
+            && line.strip_prefix("Process ").is_some_and(|name| name.ends_with(':') && !name.contains(' '))
+        {
             (self.stage, self.heading) =
                 (Stage::Announced, line.trim_end_matches(':').chars().take(MAX_LINE).collect());
             return;
@@ -120,6 +122,7 @@ mod tests {
     fn the_name_of_a_process_is_a_heading_only_before_a_traceback() {
         let died = format!("Process Process-1:\n{TRACEBACK}\n  File \"a.py\"\nTypeError");
         assert_eq!(report(&died).unwrap(), "Process Process-1: TypeError");
+        assert_eq!(report(&format!("Process payment failed:\n{TRACEBACK}\nHandled")), None);
         assert_eq!(report(&format!("Process list:\nnone\n{TRACEBACK}\nHandled")), None);
     }
 

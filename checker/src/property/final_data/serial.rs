@@ -213,6 +213,10 @@ impl SerialOrders {
         let query = case.query(setup, actual);
         let warning = match leniency {
             Leniency::Timestamp => self.hidden_by_slack(query, fit)?,
+            // Writing a key that may have expired counts as no write, so the lenient groups may require nobody.
+            Leniency::Expiry if !fit.leaves_out => {
+                self.hidden_by_expiry(Query { groups: &case.strict, ..query }, fit)?
+            }
             Leniency::Expiry => self.hidden_by_expiry(query, fit)?,
             Leniency::Random => {
                 let query = Query { breadths: &[None, narrow()], allows_opaque: false, ..query };

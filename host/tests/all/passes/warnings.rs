@@ -77,8 +77,8 @@ fn two_tasks_of_one_client_are_two_holders() {
     pass(&in_turn.property(one_holder.seen_to_fail()));
 }
 
-/// Clients that count in a window of 60 s, and then work for 25 s.
-fn count_in_a_window(clients: usize, is_atomic: bool) -> Scenario {
+/// Clients that count in a window of 60 s, and then work for so many seconds.
+fn count_in_a_window(clients: usize, is_atomic: bool, work: u32) -> Scenario {
     let client = move |host: Context| async move {
         let mut redis = Redis::connect(&host).await?;
         if is_atomic {
@@ -88,7 +88,7 @@ fn count_in_a_window(clients: usize, is_atomic: bool) -> Scenario {
             let count = number(&mut redis, "count").await?;
             redis.call(&format!("SET count {} EX 60", count + 1)).await?;
         }
-        tokio::time::sleep(25 * SECOND).await;
+        tokio::time::sleep(work * SECOND).await;
         Ok(())
     };
     on_redis(clients, client).serializable()
@@ -96,7 +96,9 @@ fn count_in_a_window(clients: usize, is_atomic: bool) -> Scenario {
 
 #[test]
 fn a_value_that_only_an_expiry_could_explain_is_a_warning() {
-    assert_eq!(warnings_of(&count_in_a_window(2, false)), ["expiry"]);
-    assert!(warnings_of(&count_in_a_window(2, true)).is_empty());
-    assert!(warnings_of(&count_in_a_window(4, true).long_waits(0)).is_empty());
+    for work in [25, 31] {
+        assert_eq!(warnings_of(&count_in_a_window(2, false, work)), ["expiry"]);
+        assert!(warnings_of(&count_in_a_window(2, true, work)).is_empty());
+    }
+    assert!(warnings_of(&count_in_a_window(4, true, 25).long_waits(0)).is_empty());
 }

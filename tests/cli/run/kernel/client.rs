@@ -87,6 +87,12 @@ fn main() {
             let mut child = this("nap");
             while child.try_wait().unwrap().is_none() {}
         }
+        // A JVM's last thread waits like this for those that are in native code.
+        "jvm-exit" => {
+            increment(true);
+            let wait = || (0..30).for_each(|_| thread::sleep(Duration::from_millis(10)));
+            thread::Builder::new().name("VM Thread".into()).spawn(wait).unwrap().join().unwrap();
+        }
         "nap" => thread::sleep(Duration::from_millis(2)),
         "call" => args[2..].iter().for_each(|address| _ = call(address, "INCR n")),
         "call-and-fail" => panic!("{}", call("localhost:6379", "GET n")),

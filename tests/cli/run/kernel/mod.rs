@@ -65,11 +65,16 @@ fn a_busy_wait_with_harmless_calls_takes_time() {
 }
 
 #[test]
+fn time_passes_for_the_exit_of_a_jvm() {
+    expect(&run("--clients 1", "jvm-exit"), 0, &["everybody ends"]);
+}
+
+#[test]
 fn a_host_name_leads_to_the_simulated_servers() {
     let merged = "cache.localhost:6379 and localhost:6379 are the same server";
     expect(&run("", "call cache.localhost:6379 CACHE.localhost.:6379 localhost:6379"), 0, &[merged]);
     let failed = run("--check './client call-and-fail'", "call cache.localhost:6379 localhost:6379");
-    expect(&failed, 1, &[merged, "give independent servers different ports"]);
+    expect(&failed, 1, &[merged, "this run does not depend on that"]);
     let one = run("", "call cache.localhost:6379");
     assert!(one.code == 0 && !one.out.contains("same server"), "{one:?}");
     expect(&run("", "call api.localhost:8080"), 6, &[OUTSIDE, "port 8080 of api.localhost", "with a stub"]);
