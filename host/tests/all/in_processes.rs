@@ -124,6 +124,22 @@ fn a_static_that_the_test_has_set_is_kept() {
     assert_eq!(violation(&scenario("a pool").redis().clients(2, client).serializable()), None);
 }
 
+/// The client of one test reads a static of its own, while another test sets a different one.
+#[test]
+fn a_static_that_another_test_sets_meanwhile_is_kept() {
+    use overtake_platform::{fork, statics::ledger};
+    static OF_CLIENT: AtomicBool = AtomicBool::new(false);
+    static OF_TEST: AtomicBool = AtomicBool::new(false);
+    let initialise = || !OF_CLIENT.swap(true, Ordering::Relaxed);
+    ledger::watching(initialise).1.unwrap().settle(initialise);
+    ledger::watching(|| OF_TEST.store(true, Ordering::Relaxed)).1.unwrap().settle(|| OF_CLIENT.load(Ordering::Relaxed));
+    let after_a_reset = || {
+        ledger::reset();
+        [&OF_CLIENT, &OF_TEST].map(|flag| flag.load(Ordering::Relaxed).into()).into()
+    };
+    assert_eq!(fork::in_child(ledger::lock_for_fork, after_a_reset).ok(), Some(vec![0, 1]));
+}
+
 #[test]
 fn a_test_may_change_a_static_that_a_client_has_initialised() {
     static COMMAND: LazyLock<Mutex<&str>> = LazyLock::new(|| Mutex::new("SETNX"));

@@ -173,17 +173,34 @@ pub fn watching<T>(run: impl FnOnce() -> T) -> (T, Option<Suspects>) {
 impl Suspects {
     /// Repeats the client's run in a child, and claims the statics that it writes there.
     ///
-    /// `repeat` returns whether the client has behaved as before. If not, it depends on statics, and gets all of these.
+    /// `repeat` returns whether the client has behaved as before. If not, it may have read a claimed static, so it is
+    /// repeated with those as they are. If it still differs, it gets all of the suspects.
     pub fn settle(mut self, repeat: impl Fn() -> bool) {
-        let verdicts = || {
-            let is_wanted = |index, entry: &Entry| entry.is_claimed && is_state(index) || self.indices.contains(&index);
+        self.verdicts = self.writes(&repeat, true).map(|(first, has_repeated)| {
+            if has_repeated {
+                return first;
+            }
+            let second = self.writes(&repeat, false).filter(|(_, has_repeated)| *has_repeated);
+            let either = |(second, _): (Vec<u8>, _)| first.iter().zip(second).map(|(one, other)| one | other).collect();
+            second.map_or_else(|| vec![1; self.indices.len()], either)
+        });
+    }
+
+    /// Whether a repetition writes each suspect, and whether it has behaved as before.
+    fn writes(&self, repeat: &impl Fn() -> bool, resets_claimed: bool) -> Option<(Vec<u8>, bool)> {
+        let observe = || {
+            let is_wanted = |index, entry: &Entry| {
+                resets_claimed && entry.is_claimed && is_state(index) || self.indices.contains(&index)
+            };
             // SAFETY: this is the child of `in_child`.
             unsafe { ledger().restore(is_wanted) };
             let (has_repeated, ledger) = (repeat(), ledger());
-            let is_written = |index: &Index| !has_repeated || contents(*index) != ledger.entries[index].original;
-            self.indices.iter().map(|index| is_written(index).into()).collect()
+            let written = self.indices.iter().map(|index| contents(*index) != ledger.entries[index].original);
+            written.chain([has_repeated]).map(u8::from).collect()
         };
-        self.verdicts = fork::in_child(|| (fork::exclusive(), ledger()), verdicts).ok();
+        let mut written = fork::in_child(|| (fork::exclusive(), ledger()), observe).ok()?;
+        let has_repeated = written.pop()? != 0;
+        Some((written, has_repeated))
     }
 }
 
