@@ -13,11 +13,8 @@
 
 use std::alloc::Layout;
 use std::cell::Cell;
-use std::mem::ManuallyDrop;
 use std::sync::atomic::{AtomicBool, AtomicU32, AtomicUsize, Ordering::*};
 use std::sync::{Mutex, Once};
-
-use memmap2::{MmapOptions, MmapRaw};
 
 /// The size of a strip, which holds blocks of one size class.
 const STRIP: usize = 64 << 10;
@@ -242,12 +239,32 @@ pub(crate) fn reserve() -> Option<usize> {
         // so all of its addresses share their high half, and none has a low half of zero.
         let size = (CHUNK * (CHUNKS + 1) + SANDBOXES * STACK_SIZE).next_power_of_two();
         // A fresh mapping is zeroed, which `take_forever` relies on. It is never unmapped.
-        if let Ok(mapping) = MmapOptions::new().len(2 * size).no_reserve_swap().map_anon() {
-            let start = ManuallyDrop::new(MmapRaw::from(mapping)).as_mut_ptr() as usize;
+        if let Some(start) = map(2 * size) {
             BASE.store(start.next_multiple_of(size) + CHUNK, Relaxed);
         }
     });
     Some(BASE.load(Relaxed)).filter(|base| *base != 0)
+}
+
+/// Where the arena is mapped if the kernel allows it. Wherever else it is, the high half of a stale pointer and a
+/// number in the low half may or may not form an address in it, and a count of states then differs between processes.
+/// The low halves here are above the nanoseconds of a `Duration` and the Unix time, and below the transaction ids.
+#[cfg(all(target_os = "linux", target_pointer_width = "64", not(miri)))]
+const PREFERRED_ADDRESS: usize = 0x3D9B_8000_0000;
+
+#[cfg(all(target_os = "linux", target_pointer_width = "64", not(miri)))]
+fn map(len: usize) -> Option<usize> {
+    let (access, flags) =
+        (libc::PROT_READ | libc::PROT_WRITE, libc::MAP_PRIVATE | libc::MAP_ANONYMOUS | libc::MAP_NORESERVE);
+    // SAFETY: without `MAP_FIXED`, the address is only a hint, so no existing mapping is replaced.
+    let start = unsafe { libc::mmap(PREFERRED_ADDRESS as *mut libc::c_void, len, access, flags, -1, 0) };
+    (start != libc::MAP_FAILED).then_some(start as usize)
+}
+
+#[cfg(not(all(target_os = "linux", target_pointer_width = "64", not(miri))))]
+fn map(len: usize) -> Option<usize> {
+    let mapping = memmap2::MmapOptions::new().len(len).no_reserve_swap().map_anon().ok()?;
+    Some(std::mem::ManuallyDrop::new(memmap2::MmapRaw::from(mapping)).as_mut_ptr() as usize)
 }
 
 /// The addresses of the block tables. They are too large for `internal_static!`, whose section is stored in the file.
@@ -388,4 +405,18 @@ pub fn read(at: usize, into: &mut Vec<u64>) {
 #[cfg(elf)]
 pub(crate) fn lock_for_fork() -> impl Sized {
     FOREVER.lock()
+}
+
+#[cfg(all(test, target_os = "linux", target_arch = "x86_64", not(miri)))]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn number_in_a_stale_pointer_is_no_address() {
+        let high = reserve().unwrap() >> 32 << 32;
+        assert_eq!(high, PREFERRED_ADDRESS >> 32 << 32);
+        for low in [3, 100_000_000, 999_999_999, 1_800_000_000, 3_456_700_000] {
+            assert!(!is_of_runs(high | low), "{low}");
+        }
+    }
 }
