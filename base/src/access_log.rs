@@ -73,15 +73,14 @@ thread_local! {
 }
 
 impl Looks {
-    /// Calls `look` and records its reads.
+    /// Calls `look` and records its reads. An enclosing call records none of them.
     pub fn note<T>(&mut self, look: impl FnOnce() -> T) -> T {
         // The second swap restores any entries left by a property that panicked, which nothing reads.
         NAMED.with_borrow_mut(|named| std::mem::swap(named, &mut self.named));
-        DETAILS.set(self.details);
-        RECORDING.set(true);
+        let outer = (DETAILS.replace(self.details), RECORDING.replace(true));
         let answer = look();
-        RECORDING.set(false);
-        self.details = DETAILS.get();
+        self.details = DETAILS.replace(outer.0);
+        RECORDING.set(outer.1);
         NAMED.with_borrow_mut(|named| std::mem::swap(named, &mut self.named));
         answer
     }
@@ -188,5 +187,15 @@ mod tests {
         assert!(!looks.details);
         looks.note(details);
         assert!(looks.details);
+    }
+
+    #[test]
+    fn a_nested_log_neither_adds_to_the_outer_one_nor_ends_it() {
+        let mut outer = Looks::default();
+        outer.note(|| {
+            Looks::default().note(details);
+            mark("holds");
+        });
+        assert_eq!((outer.details, outer.named), (false, vec![Named::Mark("holds".into())]));
     }
 }

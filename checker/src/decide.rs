@@ -33,6 +33,7 @@ impl Decided {
 /// When a client cannot be checked.
 pub(crate) fn decide(scenario: &Scenario, limits: &Limits) -> Result<Decided, String> {
     let scenario = scenario.clone().with_budget(scenario.that_may_strike(scenario.budget()));
+    let scenario = scenario.clone().with_policy(scenario.policy().clone().only_shortest());
     let checked = match try_check(&scenario, &Options { limits: limits.clone(), ..Options::default() }) {
         Ok(checked) => checked,
         Err(error @ CheckError::Internal(_)) => return Err(error.to_string()),

@@ -314,7 +314,7 @@ fn violation(out: &mut String, checked: &Checked, finding: &Finding, folder: &Pa
     let may_fail =
         if finding.property == no_program_fails().name { " (if errors are expected, add .may_fail())" } else { "" };
     let _ = writeln!(out, "violates: {}{may_fail}", finding.property);
-    let which = if finding.cycle == 0 { "The shortest" } else { "A" };
+    let which = if checked.is_shortest(finding) { "The shortest" } else { "A" };
     let _ = writeln!(out, "\n{which} counterexample ({steps}):\n");
     out.push_str(&Timeline::new(world, taken, finding.cycle, &finding.because).text(80));
     let _ = writeln!(out, "\nStep by step: {}", opening(world));

@@ -9,12 +9,25 @@ use crate::reserved::{self, CHANNEL, LIFELINE};
 use crate::wire::{self, Frame, HEADER_LEN, NEVER, Obstacle, Tag};
 use crate::{children, clock, files, identity, signals, snapshot, threads, timers};
 
+/// The number of a system call that only the library has. See [`skips_finalisers`].
+pub const SKIPS_FINALISERS: usize = 0x4F59;
+
+static MAY_SKIP_FINALISERS: Global<bool> = Global::new(false);
 static HAS_CONNECTED: Global<bool> = Global::new(false);
 static IS_CONFINED: Global<bool> = Global::new(false);
 
 /// Whether the client must neither change files nor start processes.
 pub fn is_confined() -> bool {
     IS_CONFINED.with(|it| *it)
+}
+
+/// Whether CPython may skip its finalisers in this turn. If so, the checker is told that it does.
+pub fn skips_finalisers() -> bool {
+    let may = MAY_SKIP_FINALISERS.with(std::mem::take);
+    if may {
+        send(&Frame::new(Tag::SkippedFinalisers, []));
+    }
+    may
 }
 
 pub fn send(frame: &Frame) {
@@ -134,6 +147,7 @@ fn wait_for_turn() {
             (Tag::Copy, Some(channel)) => snapshot::copy(channel, words[0]),
             (Tag::Resume, _) => {
                 names::set_namespace(words[2]);
+                MAY_SKIP_FINALISERS.with(|it| *it = words[3] != 0);
                 bindings::load(&bytes);
                 relay::flush();
                 clock::advance_to(words[0]);

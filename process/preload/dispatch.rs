@@ -141,6 +141,7 @@ fn execute(call: &mut Call<'_>) -> isize {
         nr::TKILL => signals::kill_thread(first, second, UserPtr::NULL),
         nr::TGKILL => signals::kill_thread(second, third, UserPtr::NULL),
         nr::RT_TGSIGQUEUEINFO => signals::kill_thread(second, third, call.pointer(3)),
+        control::SKIPS_FINALISERS => control::skips_finalisers().into(),
         signals::PREPARE_HANDLER => signals::prepare_handler(call.pointer(0)),
         nr::RT_SIGRETURN => {
             call.resume_at_sigreturn();

@@ -38,6 +38,16 @@ struct Node {
     children: HashMap<(Lane, Turn), NodeId>,
 }
 
+impl Node {
+    /// A turn is stored as one that may skip finalisers only if it did, so that all other turns are shared.
+    fn child(&self, key: &mut (Lane, Turn)) -> Option<NodeId> {
+        let may_skip = std::mem::take(&mut key.1.may_skip_finalisers);
+        let exact = self.children.get(key).copied();
+        key.1.may_skip_finalisers = may_skip;
+        may_skip.then(|| self.children.get(key).copied()).flatten().or(exact)
+    }
+}
+
 struct Edge {
     parent: NodeId,
     turn: Turn,
@@ -145,8 +155,8 @@ impl Cursor {
     pub fn advance(&mut self, turn: Turn) -> Result<Arc<Reaction>, Refusal> {
         let tree = self.cache.tree();
         let is_root = tree.nodes[self.node].edge.is_none();
-        let key = (if is_root { (Purpose::Search, 0) } else { self.lane }, turn);
-        let known = tree.nodes[self.node].children.get(&key).copied();
+        let mut key = (if is_root { (Purpose::Search, 0) } else { self.lane }, turn);
+        let known = tree.nodes[self.node].child(&mut key);
         drop(tree);
         self.node =
             known.map_or_else(|| self.grow(key, is_root), Ok).inspect_err(|_| self.cache.contention.clean_up())?;
@@ -191,9 +201,10 @@ impl Cursor {
     }
 
     /// The tree is not locked during a turn, so that other cursors can run their processes meanwhile.
-    fn grow(&self, key: (Lane, Turn), is_root: bool) -> Result<NodeId, Refusal> {
+    fn grow(&self, mut key: (Lane, Turn), is_root: bool) -> Result<NodeId, Refusal> {
         let (mut instance, mut cost) = self.reach()?;
         let reaction = Arc::new(timed(&mut cost, || instance.take_turn(&key.1))?);
+        key.1.may_skip_finalisers = reaction.has_skipped_finalisers;
         if let (true, Rest::Exited(result)) = (is_root, &reaction.rest)
             && (self.cache.command.closure.is_none() || result.is_err())
         {

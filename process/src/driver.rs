@@ -17,6 +17,7 @@ use overtake_platform::{Refusal, environment, fork, sandbox};
 use overtake_recipes::Environment;
 use overtake_sim::program::Context;
 use overtake_sim::program::machine::{inside, log, outside, print, report_hidden_mark, report_uncaught};
+use overtake_sim::runner::Shortcut;
 
 use crate::cache::{Cache, Cursor};
 use crate::instance::{Launch, refusals};
@@ -67,7 +68,8 @@ impl Driver {
         let (seed, wall_clock, has_rivals) = (setup.seed, setup.wall_clock, setup.has_rivals);
         let network = Network::new(&ctx);
         let ports = network.ports().into_iter().chain(cache.command.closure.as_ref().map(|_| STEP_PORT)).collect();
-        let launch = Launch { seed, wall_clock, addresses: addresses(&ctx), ports, has_rivals };
+        let seeds_jvm = ctx.may_take(Shortcut::JvmSeed);
+        let launch = Launch { seed, wall_clock, addresses: addresses(&ctx), ports, has_rivals, seeds_jvm };
         let tape = sandbox::outside(|| Tape::start(&cache.command, &launch));
         let directory = sandbox::outside(|| cache.command.directory.canonicalize()).unwrap_or_default();
         let directory = directory.parent().map_or("\0".into(), |_| format!("{}/", directory.display()));
@@ -113,7 +115,8 @@ impl Driver {
             }
             // The runtime starts in one order, so that all runs share that turn.
             let is_newest_first = self.rest.is_some() && self.ctx.reordering().is_some_and(|it| it.tasks && !it.second);
-            let turn = Turn { now, is_newest_first, events };
+            let may_skip_finalisers = self.ctx.may_take(Shortcut::Finalisers);
+            let turn = Turn { now, is_newest_first, may_skip_finalisers, events };
             let taped = self.tape.as_mut().map(|tape| (tape, turn.clone()));
             let reaction = sandbox::outside(|| self.cursor.advance(turn)).unwrap_or_else(|refusal| refusal.raise());
             taped.into_iter().for_each(|(tape, turn)| tape.push(turn, reaction.clone()));
@@ -176,6 +179,12 @@ impl Driver {
             self.serve();
         }
         sandbox::outside(|| reaction.hosts.iter().for_each(|(host, port)| self.ctx.note_host(host, *port)));
+        if reaction.has_skipped_finalisers {
+            self.ctx.note_shortcut(Shortcut::Finalisers);
+        }
+        if reaction.has_started_jvm && self.ctx.may_take(Shortcut::JvmSeed) {
+            self.ctx.note_shortcut(Shortcut::JvmSeed);
+        }
         // A trace may quote the log, and must replay in another checkout.
         reaction.log.iter().for_each(|line| log(line.replace(&self.directory, "")));
         reaction.printed.iter().for_each(|(line, times)| print(line.replace(&self.directory, ""), *times));

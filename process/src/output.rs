@@ -117,6 +117,7 @@ fn keep(is_error: bool, line: &[u8], reaction: &mut Reaction) {
     }
     let line = String::from_utf8_lossy(&line[..line.len().min(MAX_LINE)]);
     let line = line.trim_end();
+    reaction.has_started_jvm |= line.starts_with(NOISE);
     if line.is_empty() || line.starts_with(NOISE) {
         return;
     }

@@ -22,6 +22,8 @@ pub struct Turn {
     pub now: u64,
     /// Whether ready threads run from the newest to the oldest.
     pub is_newest_first: bool,
+    /// Whether CPython may exit without running its finalisers.
+    pub may_skip_finalisers: bool,
     pub events: Vec<Event>,
 }
 
@@ -50,6 +52,8 @@ pub struct Reaction {
     pub uncaught: Option<String>,
     /// The host and the port of each connection that it has opened.
     pub hosts: Vec<(String, u16)>,
+    pub has_skipped_finalisers: bool,
+    pub has_started_jvm: bool,
     pub rest: Rest,
 }
 
@@ -57,7 +61,8 @@ impl Reaction {
     /// A turn in which nothing has happened yet.
     pub fn new() -> Self {
         let (events, directives, log, printed, uncaught, hosts) = Default::default();
-        Self { events, directives, log, printed, uncaught, hosts, rest: Rest::Started }
+        let (has_skipped_finalisers, has_started_jvm, rest) = (false, false, Rest::Started);
+        Self { events, directives, log, printed, uncaught, hosts, has_skipped_finalisers, has_started_jvm, rest }
     }
 
     /// Whether two runs did the same. Logs may contain addresses and durations.

@@ -175,8 +175,8 @@ word! {
         /// output and error, process id, the seed of the client's first process, and the alarm as in `Exec`. The bytes
         /// are the servers' ports. The first process also gets the lifeline's descriptor.
         Welcome,
-        /// To a process: milliseconds since the client's start, whether the newest thread runs first, and a number that
-        /// no other running client has. The bytes are the last `Bindings`.
+        /// To a process: milliseconds since the client's start, whether the newest thread runs first, a number that no
+        /// other running client has, and whether it may skip finalisers. The bytes are the last `Bindings`.
         Resume,
         /// From a process that waits for `Resume`: its next deadline, whether it has run since the last one, and
         /// whether it stopped only to be copied.
@@ -209,6 +209,8 @@ word! {
         Path,
         /// From a process: a [`Usage`], and the inode and the birth time in nanoseconds of the file.
         File,
+        /// From a process: it does not run all of CPython's finalisers.
+        SkippedFinalisers,
     }
 }
 

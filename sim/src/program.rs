@@ -8,6 +8,8 @@ pub use crate::automaton::bind::{Bind, OWN};
 pub use crate::automaton::classes::Effort;
 #[doc(hidden)]
 pub use crate::automaton::local_operations;
+#[doc(hidden)]
+pub use crate::automaton::table::tree::{branching::Branching, runs_so_far};
 pub use crate::automaton::table::{End, Faults, NodeId};
 pub use crate::automaton::{Automaton, Step};
 pub use crate::client::context::{Context, JoinHandle, SimResource};

@@ -10,6 +10,7 @@ use std::time::Duration;
 use indicatif::{ProgressBar, ProgressStyle};
 use overtake_checker::output::escape;
 use overtake_checker::search::{Progress, now_and_then};
+use overtake_sim::program::runs_so_far;
 
 use super::screen::{bytes, grouped, warn};
 
@@ -93,5 +94,8 @@ fn line(shared: &Shared) -> Option<(String, usize)> {
         of => format!("{}/{of} ", shared.done.load(Ordering::Relaxed)),
     };
     let (names, seen, frontier, held) = (names.join(" + "), grouped(states), grouped(frontier), bytes(held));
-    Some((format!("{count}{names}: {seen} states, depth {depth}, frontier {frontier}, {held}"), states))
+    // This number also rises while clients are verified or run at random.
+    let runs =
+        Some(runs_so_far()).filter(|runs| *runs > 0).map_or(String::new(), |runs| format!("{} runs, ", grouped(runs)));
+    Some((format!("{count}{names}: {runs}{seen} states, depth {depth}, frontier {frontier}, {held}"), states))
 }

@@ -197,7 +197,7 @@ fn findings(checked: &Checked) -> Vec<Written> {
     let unsaved = found.iter().map(|finding| Written {
         trace: finding.trace.clone(),
         cycle: finding.cycle,
-        shortest: finding.cycle == 0 && checked.warnings().is_empty(),
+        shortest: checked.is_shortest(finding),
         preemptions: None,
         file: None,
     });

@@ -6,6 +6,7 @@ use std::fmt;
 use overtake_platform::self_test;
 use overtake_platform::statics::ledger;
 use overtake_sim::program::{NodeId, Program};
+use overtake_sim::runner::Shortcut;
 use overtake_sim::world::World;
 
 use crate::linearizability;
@@ -44,6 +45,10 @@ pub enum Assumption {
     MarksOfSessions,
     /// Clients have reached one simulated server under all of these addresses.
     OneServer(Vec<String>),
+    /// `INFO` is answered in the connection. No client could tell two sets of counters apart.
+    FixedStatistics,
+    /// CPython's finalisers have run in only one replay of each history.
+    SampledFinalisers,
 }
 
 impl fmt::Display for Assumption {
@@ -68,6 +73,10 @@ impl fmt::Display for Assumption {
             Self::OwnConnections => {
                 f.write_str("no client looks for another in `CLIENT LIST`, which shows only its own connections")
             }
+            Self::FixedStatistics => f.write_str(
+                "no client depends on the counters in `INFO`, which is answered at once; two values were tried",
+            ),
+            Self::SampledFinalisers => f.write_str("the finalisers at CPython's exit need no second seed or order"),
             Self::OneServer(addresses) => write!(f, "{} are the same server", addresses.join(" and ")),
             Self::Spared(client) => write!(f, "no fault hits {client}"),
             Self::HitWhile(client, mark) => write!(f, "faults hit {client} only while it has the mark {mark:?}"),
@@ -103,6 +112,7 @@ pub(super) fn of_proof(searched: &World) -> Vec<Assumption> {
         undetectable.push("the order of tasks in this version of tokio");
     }
     let statics = if ledger::has_gaps() { Assumption::SharedStatics } else { Assumption::InitialisedStatics };
+    let relies_on = |shortcut| setup.programs.iter().any(|program| program.relies_on(shortcut));
     let general = [
         (equivalent > 0).then_some(Assumption::EquivalentStates(equivalent)),
         (setup.budget.key_expiries == 0 && searched.ever_had_keys_that_expire()).then_some(no_expiries),
@@ -110,6 +120,8 @@ pub(super) fn of_proof(searched: &World) -> Vec<Assumption> {
         setup.programs.iter().any(Program::is_production_closure).then_some(statics),
         has_marks_of_sessions(searched).then_some(Assumption::MarksOfSessions),
         setup.programs.iter().any(Program::lists_connections).then_some(Assumption::OwnConnections),
+        relies_on(Shortcut::Statistics).then_some(Assumption::FixedStatistics),
+        relies_on(Shortcut::Finalisers).then_some(Assumption::SampledFinalisers),
         (!undetectable.is_empty()).then_some(Assumption::Undetectable(undetectable)),
         Some(Judges::left_out(searched)).filter(|data| !data.is_empty()).map(Assumption::NotCompared),
     ];

@@ -71,6 +71,36 @@ pub(super) fn shortest_paths(
     Err(NoCounterexample::Irreproducible)
 }
 
+/// Like [`shortest_paths`] under a clock, and whether they are the shortest. If that is too expensive to find out, they
+/// are the shortest that the partial-order reduction keeps.
+pub(super) fn short_paths(
+    scenario: &Scenario,
+    round: &Round<'_>,
+    options: &Options,
+) -> Result<(Vec<Finding>, bool), NoCounterexample> {
+    // The search multiplies its limit by four.
+    let cap = round.seen.states.saturating_add(scenario.policy().shortest_states / 4);
+    let is_capped = options.reductions.deliver_first && options.limits.states.is_none() && cap < usize::MAX / 8;
+    if is_capped {
+        let capped = Options { limits: Limits { states: Some(cap), ..options.limits.clone() }, ..options.clone() };
+        match shortest_paths(scenario, round, &capped) {
+            Err(NoCounterexample::PathCutOff(Stopped::States)) => {}
+            found => return Ok((found?, true)),
+        }
+        let (world, properties) = (round.searched, scenario.all_properties());
+        let space = WorldSpace::new(world, options.reductions, properties);
+        let paths = shortest(&space, round.seen.violated, &options.limits).map_err(NoCounterexample::PathCutOff)?;
+        let finding = |(id, path): &(usize, _)| {
+            let taken = follow(world, options.reductions, path, &properties[*id])?;
+            confirm(scenario, world, &properties[*id], &taken, 0).ok()
+        };
+        if let Some(findings) = paths.iter().map(finding).collect::<Option<Vec<_>>>().filter(|it| !it.is_empty()) {
+            return Ok((findings, false));
+        }
+    }
+    Ok((shortest_paths(scenario, round, options)?, true))
+}
+
 /// For each `eventually` property, a fair run that never reaches the goal, if there is one.
 pub(super) fn lassos(
     scenario: &Scenario,

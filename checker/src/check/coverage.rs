@@ -36,8 +36,7 @@ pub struct Coverage {
     pub clock_skew: Duration,
     /// The reorderings of ready tasks or `select!` branches in one run.
     pub reorderings: u8,
-    /// The requests in one run that overtake an earlier one to another server or in another ZooKeeper session, if a run
-    /// could have had more.
+    /// The requests in one run that overtake an earlier one of their client, if a run could have had more.
     pub overtakes: Option<u8>,
     /// The sampled streams of random numbers; 0 if no client draws any.
     pub random_streams: usize,
@@ -229,7 +228,8 @@ impl Coverage {
         ];
         let others = others.into_iter().flatten().collect::<Vec<_>>();
         let overtakes = self.overtakes.filter(|_| cuts.overtakes_by_calls).map(|most| {
-            format!("{} overtaking an earlier one of the same client to another server", count(most.into(), "request"))
+            let exceptions = if most == 0 { String::new() } else { format!(", except for {most}") };
+            format!("a client's concurrent requests are served in the order of sending{exceptions}")
         });
         let turns = self.overtakes.filter(|_| !cuts.overtakes_by_sessions.is_empty()).map(|most| {
             format!("a client's sessions take turns in the order of sending, with {}", count(most.into(), "overtake"))

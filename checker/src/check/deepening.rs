@@ -12,8 +12,10 @@ use super::alone::Alone;
 use super::counterexample::{self, Finding, NoCounterexample};
 use super::coverage::Coverage;
 use super::evaluate::{self, Conclusion, Objection};
+use super::factor::Factor;
 use super::inconclusive::Reason;
 use super::levels::{DepthNeed, Level};
+use super::random_runs::{self, Sampled};
 use super::rounds::Round;
 use super::warnings::{Suspects, Warning};
 use super::{Options, Vacuity, has_results, timed_liveness, vacuity};
@@ -40,9 +42,29 @@ struct Passed<'w> {
 enum Outcome<'w> {
     Passed(Box<Passed<'w>>),
     /// The search must be repeated at this level.
-    Repeat(Level<'w>),
+    Repeat(Box<Level<'w>>),
     OverBudget(Seen),
     Decided(Seen, Conclusion),
+}
+
+/// The result of all levels.
+pub(super) struct Deepened {
+    pub seen: Seen,
+    pub conclusion: Conclusion,
+    pub coverage: Option<Coverage>,
+    pub warnings: Vec<Warning>,
+    /// Whether the counterexamples of invariants are the shortest.
+    pub is_shortest: bool,
+    /// Where the counterexample replays, if a random run has found it or it was repeated without a shortcut.
+    pub world_of_finding: Option<World>,
+    pub scenario_of_finding: Option<Scenario>,
+}
+
+impl Deepened {
+    pub fn new(seen: Seen, conclusion: Conclusion) -> Self {
+        let (coverage, warnings, world_of_finding, scenario_of_finding) = Default::default();
+        Self { seen, conclusion, coverage, warnings, is_shortest: true, world_of_finding, scenario_of_finding }
+    }
 }
 
 pub(super) struct Deepening<'a> {
@@ -59,22 +81,67 @@ pub(super) struct Deepening<'a> {
     reductions: Reductions,
     suspects: Suspects,
     warnings: Vec<Warning>,
+    /// Whether the check has had its random runs.
+    has_sampled: &'a mut bool,
+    is_shortest: bool,
+    /// Those of a random run with a violation.
+    sampled: Option<(Scenario, World)>,
 }
 
 impl<'a> Deepening<'a> {
-    pub fn new(scenario: &'a Scenario, world: &'a World, options: &'a Options, alone: &'a Alone) -> Self {
+    pub fn new(
+        scenario: &'a Scenario,
+        world: &'a World,
+        options: &'a Options,
+        alone: &'a Alone,
+        has_sampled: &'a mut bool,
+    ) -> Self {
         let streams = if scenario.draws_numbers() { scenario.streams().len() as u64 } else { 1 };
         let share = if scenario.has_processes() { scenario.policy().process_cost } else { streams };
-        let (start, reductions, (states, suspects, warnings)) =
-            (Instant::now(), options.reductions, Default::default());
-        Self { scenario, world, options, alone, start, states, share, reductions, suspects, warnings }
+        Self {
+            scenario,
+            world,
+            options,
+            alone,
+            start: Instant::now(),
+            states: 0,
+            share,
+            reductions: options.reductions,
+            suspects: Suspects::default(),
+            warnings: Vec::new(),
+            has_sampled,
+            is_shortest: true,
+            sampled: None,
+        }
     }
 
-    pub fn run(mut self) -> (Seen, Conclusion, Option<Coverage>, Vec<Warning>) {
+    pub fn run(mut self) -> Deepened {
         self.world.automaton().verify_on(self.options.limits.threads);
-        let (seen, conclusion, coverage) = self.deepen();
+        let (seen, mut conclusion, coverage) = self.deepen();
         self.world.automaton().unpark();
-        (seen, conclusion, coverage, self.warnings)
+        if let Conclusion::Undecided(Reason::CutOff { factor, .. }) = &mut conclusion {
+            *factor = Some(self.largest_factor());
+        }
+        let Self { warnings, is_shortest, sampled, .. } = self;
+        let (scenario_of_finding, world_of_finding) = sampled.unzip();
+        Deepened { seen, conclusion, coverage, warnings, is_shortest, world_of_finding, scenario_of_finding }
+    }
+
+    fn largest_factor(&self) -> Factor {
+        let selection = self.world.selection().expect("the world has a clock");
+        Factor::largest(self.scenario, self.world, &selection, self.states > self.world.automaton().observed())
+    }
+
+    fn over_budget(
+        &self,
+        seen: Seen,
+        level: &Level<'_>,
+        has_covered_prompt: bool,
+    ) -> (Seen, Conclusion, Option<Coverage>) {
+        let depths = (0..self.scenario.size()).map(|slot| level.selection.max_steps(slot));
+        let (runs, depth) = (self.world.automaton().runs(), depths.max().unwrap_or_default());
+        let (states, factor) = (seen.states, self.largest_factor());
+        (seen, Conclusion::Undecided(Reason::OverBudget { runs, states, depth, has_covered_prompt, factor }), None)
     }
 
     fn deepen(&mut self) -> (Seen, Conclusion, Option<Coverage>) {
@@ -84,7 +151,7 @@ impl<'a> Deepening<'a> {
             match self.search(&level) {
                 Outcome::Decided(seen, conclusion) => return (seen, conclusion, None),
                 Outcome::Repeat(again) => {
-                    level = again;
+                    level = *again;
                     continue;
                 }
                 Outcome::OverBudget(seen) if level.is_required => {
@@ -92,11 +159,7 @@ impl<'a> Deepening<'a> {
                         level = shallower;
                         continue;
                     }
-                    let depths = (0..self.scenario.size()).map(|slot| level.selection.max_steps(slot));
-                    let (runs, depth) = (self.world.automaton().runs(), depths.max().unwrap_or_default());
-                    let has_covered_prompt = passed.is_some();
-                    let reason = Reason::OverBudget { runs, states: seen.states, depth, has_covered_prompt };
-                    return (seen, Conclusion::Undecided(reason), None);
+                    return self.over_budget(seen, &level, passed.is_some());
                 }
                 Outcome::OverBudget(_) if passed.as_ref().is_some_and(|it: &Passed<'_>| it.level.covers_defaults()) => {
                     break;
@@ -122,7 +185,7 @@ impl<'a> Deepening<'a> {
         while let Some(side) = sides.pop() {
             match self.search(&side) {
                 Outcome::Decided(seen, conclusion) => return (seen, conclusion, None),
-                Outcome::Repeat(again) => sides.push(again),
+                Outcome::Repeat(again) => sides.push(*again),
                 Outcome::Passed(_) | Outcome::OverBudget(_) => {}
             }
         }
@@ -131,19 +194,60 @@ impl<'a> Deepening<'a> {
 
     /// Comes last, because it multiplies the histories most. The other bounds stay as they are.
     fn raise_overtakes(&mut self, mut passed: Passed<'a>) -> (Seen, Conclusion, Option<Coverage>) {
-        let mut next = passed.level.with_more_overtakes(&passed.cuts, self.share * self.spent());
+        let mut next = self.more_overtakes(&passed);
         while let Some(level) = next.take() {
             match self.search(&level) {
                 Outcome::Decided(seen, conclusion) => return (seen, conclusion, None),
-                Outcome::Repeat(again) => next = Some(again),
+                Outcome::Repeat(again) => next = Some(*again),
+                Outcome::OverBudget(seen) if level.is_required => return self.over_budget(seen, &level, true),
                 Outcome::OverBudget(_) => {}
                 Outcome::Passed(complete) => {
                     passed = *complete;
-                    next = passed.level.with_more_overtakes(&passed.cuts, self.share * self.spent());
+                    next = self.more_overtakes(&passed);
                 }
             }
         }
+        if passed.cuts.overtakes
+            && passed.level.selection.overtakes == Some(0)
+            && self.scenario.time().overtakes.is_none()
+        {
+            self.suspects.add(Leniency::SendingOrder, &passed.level.selection);
+        }
         self.conclude(passed)
+    }
+
+    /// A strict scenario needs all orders. Those between several servers or sessions are too many to try, and the
+    /// search of a process is never exhaustive.
+    fn more_overtakes(&self, passed: &Passed<'a>) -> Option<Level<'a>> {
+        let has_peers = self.world.config().stores.iter().any(|server| server.instances() > 1);
+        let is_required = self.scenario.is_strict()
+            && !self.scenario.has_processes()
+            && !has_peers
+            && passed.cuts.overtakes_by_sessions.is_empty();
+        passed.level.with_more_overtakes(&passed.cuts, self.share * self.spent(), is_required)
+    }
+
+    /// What the observations and the states of a search may cost before the random runs, if that is less than its
+    /// budget.
+    fn budgets_before_random_runs(&self, budget: u64) -> Option<[u64; 2]> {
+        let (after, observed) = (self.scenario.policy().random_runs_after, self.world.automaton().observed());
+        let cost = if self.scenario.has_processes() { self.scenario.policy().process_cost } else { 1 };
+        let budgets = [(after / cost).saturating_sub(observed), after].map(|left| left.min(budget));
+        (!*self.has_sampled && !self.options.limits.every_property && budgets != [budget; 2]).then_some(budgets)
+    }
+
+    /// Interrupts the search of a level for the random runs.
+    fn sample(&mut self, level: &Level<'a>, seen: Seen) -> Outcome<'a> {
+        *self.has_sampled = true;
+        self.world.automaton().unpark();
+        let limits = self.options.limits.since(self.start);
+        let Some(Sampled { scenario, world, finding }) =
+            random_runs::sample(self.scenario, self.alone, &level.selection, &limits)
+        else {
+            return Outcome::Repeat(Box::new(level.clone()));
+        };
+        (self.is_shortest, self.sampled) = (false, Some((scenario, world)));
+        Outcome::Decided(Seen { stopped: Some(Stopped::Violation), ..seen }, Conclusion::Falsified(vec![finding]))
     }
 
     fn spent(&self) -> u64 {
@@ -154,14 +258,16 @@ impl<'a> Deepening<'a> {
         let (world, automaton) = (self.world, self.world.automaton());
         let learnt = || (automaton.orders_of_lists(), automaton.names_return(), automaton.reordering_sites());
         let (before, budget) = (learnt(), level.budget(self.spent(), self.share));
-        let mut selection = level.selection.clone();
-        selection.max_observed = automaton.observed() + budget;
+        let until_random_runs = self.budgets_before_random_runs(budget);
+        let ([of_observations, of_states], mut selection) =
+            (until_random_runs.unwrap_or([budget; 2]), level.selection.clone());
+        selection.max_observed = automaton.observed() + of_observations;
         world.select(selection.clone());
 
         // Clients run one at a time, and one thread meets them in the same order every time.
         let limits = Limits { threads: 1, ..self.options.limits.since(self.start) };
         let states_per_observation = self.scenario.policy().states_per_observation;
-        let max_states = (budget * states_per_observation) as usize;
+        let max_states = (of_states * states_per_observation) as usize;
         let capped =
             Limits { states: Some(limits.states.map_or(max_states, |it| it.min(max_states))), ..limits.clone() };
         let space = WorldSpace::new(world, self.reductions, self.scenario.all_properties());
@@ -169,33 +275,33 @@ impl<'a> Deepening<'a> {
         let seen = breadth_first(&space, &capped);
         if space.leaves_out(seen.reached) {
             self.reductions.deliver_first = false;
-            return Outcome::Repeat(level.clone());
+            return Outcome::Repeat(Box::new(level.clone()));
         }
         self.states += seen.states as u64 / states_per_observation;
         self.suspects.note(world, &selection);
         let is_over_budget = space.is_too_dear() || seen.stopped == Some(Stopped::States) && seen.states >= max_states;
         if is_over_budget && seen.violated == 0 && world.error().is_none() {
-            return Outcome::OverBudget(seen);
+            return if until_random_runs.is_some() { self.sample(level, seen) } else { Outcome::OverBudget(seen) };
         }
 
         let cuts = world.cuts();
         selection.max_observed = u64::MAX;
         world.select(selection);
-        let options = Options { limits, ..self.options.clone() };
+        let options = Options { limits, reductions: self.reductions };
         match self.evaluate(&options, &Round { concrete: world, searched: world, seen: &seen, space: &space }) {
             Err(Objection::Violated(findings)) => Outcome::Decided(seen, Conclusion::Falsified(findings)),
             Err(Objection::Undecided(reason)) => Outcome::Decided(seen, Conclusion::Undecided(reason)),
-            _ if learnt() != before => Outcome::Repeat(level.clone()),
+            _ if learnt() != before => Outcome::Repeat(Box::new(level.clone())),
             // A run that seemed to have stalled has not, or not at the time at which a replay says so.
             Err(Objection::Spurious) => match level.with_patience() {
-                Some(patient) => Outcome::Repeat(patient),
+                Some(patient) => Outcome::Repeat(Box::new(patient)),
                 None => Outcome::Decided(seen, Conclusion::Undecided(Reason::Irreproducible)),
             },
             Ok(()) => Outcome::Passed(Box::new(Passed { level: level.clone(), cuts, seen, space })),
         }
     }
 
-    fn evaluate(&self, options: &Options, round: &Round<'_>) -> Result<(), Objection> {
+    fn evaluate(&mut self, options: &Options, round: &Round<'_>) -> Result<(), Objection> {
         let is_checkable = || evaluate::clients_are_checkable(options, round);
         is_checkable()?;
         let findings = match round.seen.violated {
@@ -203,7 +309,10 @@ impl<'a> Deepening<'a> {
                 evaluate::search_is_complete(round)?;
                 timed_liveness::counterexamples(self.scenario, round, options)
             }
-            _ => counterexample::shortest_paths(self.scenario, round, options),
+            _ => counterexample::short_paths(self.scenario, round, options).map(|(findings, is_shortest)| {
+                self.is_shortest = is_shortest;
+                findings
+            }),
         };
         // The clients' behaviour was recorded beside parked clients, and with renamed ids.
         match &findings {

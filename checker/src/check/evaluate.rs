@@ -123,7 +123,7 @@ pub(super) fn clients_are_checkable(options: &Options, round: &Round<'_>) -> Res
         Some(ProgramError::Stopped) => {
             let is_interrupted = options.limits.stop.load(Ordering::Relaxed);
             let limit = if is_interrupted { Stopped::Interrupted } else { Stopped::Time };
-            Err(Reason::CutOff { limit, states: round.seen.states, growing: None })
+            Err(Reason::CutOff { limit, states: round.seen.states, growing: None, factor: None })
         }
         Some(error) => Err(Reason::Client(error.clone())),
     }
@@ -133,5 +133,5 @@ pub(super) fn search_is_complete(round: &Round<'_>) -> Result<(), Reason> {
     let Some(limit) = round.seen.stopped else { return Ok(()) };
     // Under a clock the bound on each client's steps keeps versions from growing.
     let growing = if round.concrete.has_clock() { None } else { growth::unbounded_version(round.concrete) };
-    Err(Reason::CutOff { limit, states: round.seen.states, growing })
+    Err(Reason::CutOff { limit, states: round.seen.states, growing, factor: None })
 }

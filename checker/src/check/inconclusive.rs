@@ -5,6 +5,7 @@ use overtake_platform::advice::{Setting, Source};
 use overtake_sim::program::ProgramError;
 
 use super::Verdict;
+use super::factor::Factor;
 use super::vacuity::Vacuity;
 use crate::search::Stopped;
 
@@ -15,6 +16,7 @@ pub(crate) enum Reason {
         limit: Stopped,
         states: usize,
         growing: Option<String>,
+        factor: Option<Factor>,
     },
     /// The search for a fair cycle was cut off.
     LivenessCutOff {
@@ -34,6 +36,7 @@ pub(crate) enum Reason {
         depth: u16,
         /// The search without late starts and long work was complete.
         has_covered_prompt: bool,
+        factor: Factor,
     },
     /// The scenario is strict, and holds only within these bounds.
     NotExhaustive(Vec<String>),
@@ -60,8 +63,14 @@ impl Reason {
     pub(crate) fn message(&self, source: Source) -> String {
         let cut_off = |limit, evidence| cut_off(limit, evidence, source);
         let diagnostic = match self {
-            Self::CutOff { limit, states, growing: None } => cut_off(*limit, format!("{states} states were explored")),
-            Self::CutOff { limit, states, growing: Some(name) } => Diagnostic {
+            Self::CutOff { limit, states, factor: Some(Factor { evidence, help }), .. } => {
+                let diagnostic = cut_off(*limit, format!("{states} states were explored; {evidence}"));
+                Diagnostic { help: format!("{}; try {help}", diagnostic.help), ..diagnostic }
+            }
+            Self::CutOff { limit, states, growing: None, .. } => {
+                cut_off(*limit, format!("{states} states were explored"))
+            }
+            Self::CutOff { limit, states, growing: Some(name), .. } => Diagnostic {
                 help: format!("bound the loop that writes {name}"),
                 ..cut_off(*limit, format!("{states} states were explored; the version of {name} rises without bound"))
             },
@@ -76,19 +85,16 @@ impl Reason {
                 format!("a counter or a log keeps growing, so {count} states were assumed equivalent to others"),
                 "bound what grows, or accept the assumption with `.memory_may_grow()`",
             ),
-            Self::OverBudget { runs, states, depth, has_covered_prompt } => {
-                let (covered, lower) = match has_covered_prompt {
-                    true => (
-                        "no violation exists while nobody starts late and work takes no time",
-                        source.set(Setting::Time("long-waits"), 0),
-                    ),
-                    false => ("no search was complete", source.set(Setting::Depth, depth / 2)),
+            Self::OverBudget { runs, states, depth, has_covered_prompt, factor: Factor { evidence, help } } => {
+                let covered = match has_covered_prompt {
+                    true => "no violation exists while nobody starts late, work takes no time and no request overtakes",
+                    false => "no search was complete",
                 };
-                let pause = source.name(Setting::Time("longest-pause"));
+                let spent = format!("{runs} runs and {states} states did not cover {depth} steps of each client");
                 Diagnostic::new(
                     "search stopped: budget spent",
-                    format!("{runs} runs and {states} states did not cover {depth} steps of each client; {covered}"),
-                    format!("lower a bound: {lower}, a shorter {pause}, or fewer clients or faults"),
+                    format!("{spent}; {covered}\n{evidence}"),
+                    format!("lower a bound: {help}"),
                 )
             }
             Self::NotExhaustive(bounds) => Diagnostic::new(

@@ -3,6 +3,7 @@
 use overtake_sim::world::{Cuts, Selection};
 
 use super::alone::Alone;
+use crate::property::Property;
 use crate::scenario::{Policy, Scenario, TimeSettings};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -19,7 +20,7 @@ enum Stage {
     Slow(usize),
     /// A search for violations at further instants, which changes no bound.
     Side,
-    /// More requests overtake one to another server or session.
+    /// More requests overtake an earlier one of their client.
     Overtaking,
 }
 
@@ -42,6 +43,8 @@ pub(super) struct Level<'a> {
     settings: TimeSettings,
     /// The estimated cost of the histories in which a ZooKeeper session overtakes another.
     cost_of_sessions: u64,
+    /// The depth of the last required level.
+    required_depth: u16,
     /// Whether a verdict needs this search to be complete.
     pub is_required: bool,
     pub selection: Selection,
@@ -60,7 +63,8 @@ impl<'a> Level<'a> {
         let idle_together = alone.idle.saturating_mul(alone.lengths.len() as u32);
         selection.max_idle = Selection::MAX_IDLE + idle_together.min(Selection::MAX_IDLE_ALONE);
         selection.reorderings = settings.reorderings.unwrap_or(1);
-        selection.overtakes = Some(settings.overtakes.unwrap_or(0));
+        selection.overtakes = Some(0);
+        selection.is_monotone = scenario.all_properties().iter().all(Property::is_monotone);
         (selection.long_waits, selection.wait_idle) = (0, policy.short_wait);
         // A client that is idle for long before it ends must not be taken to have stalled.
         if alone.idle < policy.short_patience {
@@ -68,12 +72,13 @@ impl<'a> Level<'a> {
         }
         let states_waits = settings.work.is_some() || settings.start_window.is_some() || settings.long_waits.is_some();
         selection.waits_beside_pauses = states_waits || !has_pauses;
-        Self { stage: Stage::Prompt, policy, alone, settings, cost_of_sessions: 0, is_required: true, selection }
+        let (stage, required_depth) = (Stage::Prompt, selection.depth);
+        Self { stage, policy, alone, settings, cost_of_sessions: 0, required_depth, is_required: true, selection }
     }
 
-    /// Whether a complete search at this level covers the default bounds.
+    /// Whether a complete search at this level covers the default bounds, and those that are stated.
     pub fn covers_defaults(&self) -> bool {
-        self.stage > Stage::Prompt
+        self.stage > Stage::Prompt && self.selection.overtakes >= self.settings.overtakes
     }
 
     /// What the search may cost, if so much was spent before it and there are so many streams of random numbers.
@@ -112,7 +117,8 @@ impl<'a> Level<'a> {
 
     /// The level after this complete one.
     pub fn next(&self, cuts: &Cuts, clients: usize, spent: u64, depth_need: DepthNeed) -> Option<Self> {
-        let mut next = Self { is_required: false, ..self.clone() };
+        let required_depth = if self.is_required { self.selection.depth } else { self.required_depth };
+        let mut next = Self { is_required: false, required_depth, ..self.clone() };
         let (depth, policy) = (self.selection.depth, self.policy);
         let may_deepen = cuts.depth && self.settings.depth.is_none() && depth < policy.max_depth;
         // A stated length must be covered, even if another client needs many steps meanwhile.
@@ -127,6 +133,15 @@ impl<'a> Level<'a> {
         }
         if self.stage == Stage::Prompt {
             return Some(self.with_default_bounds(cuts));
+        }
+        if let (Some(most), Some(stated)) = (self.selection.overtakes, self.settings.overtakes)
+            && most < stated
+        {
+            // Most bugs need few, and each further one multiplies the histories.
+            next.selection.overtakes =
+                Some(if cuts.overtakes { most.saturating_mul(2).clamp(1, stated) } else { stated });
+            next.selection.depth = required_depth;
+            return Some(Self { is_required: true, ..next });
         }
         if !self.selection.waits_beside_pauses {
             (next.stage, next.selection.waits_beside_pauses) = (Stage::Combined, true);
@@ -147,15 +162,15 @@ impl<'a> Level<'a> {
         (spent < self.policy.stage_budget).then_some(next)
     }
 
-    /// This complete level with more overtaking requests, if it has left some out.
-    pub fn with_more_overtakes(&self, cuts: &Cuts, spent: u64) -> Option<Self> {
+    /// This complete level with more overtaking requests, if it has left some out. `is_required` asks for all orders.
+    pub fn with_more_overtakes(&self, cuts: &Cuts, spent: u64, is_required: bool) -> Option<Self> {
         let most = self.selection.overtakes.filter(|_| cuts.overtakes && self.settings.overtakes.is_none())?;
-        let mut next = Self { stage: Stage::Overtaking, is_required: false, ..self.clone() };
+        let mut next = Self { stage: Stage::Overtaking, is_required, ..self.clone() };
         next.selection.overtakes = Some(most.checked_mul(2)?.max(1));
         let run =
             u64::from(self.alone.lengths.iter().flatten().copied().max().unwrap_or(0)) + u64::from(self.alone.idle);
         next.cost_of_sessions = cuts.overtakes_by_sessions.len() as u64 * self.policy.runs_per_overtake * run;
-        (most == 0 || spent < self.policy.stage_budget).then_some(next)
+        (is_required || most == 0 || spent < self.policy.overtake_budget).then_some(next)
     }
 
     /// Whether this level has the default bounds, and at most combines them with pauses.

@@ -2,7 +2,8 @@
 //!
 //! [`check`] validates the scenario, searches it once for each sampled stream of random numbers, and rechecks a small
 //! proof without shortcuts. A search of models consists of `rounds`, and `evaluate` decides what the last one shows.
-//! Production code is first followed `alone`, then searched by iterative `deepening`, and a pass may have `warnings`.
+//! Production code is first followed `alone`, then searched by iterative `deepening` with some `random_runs` in
+//! between, and a pass may have `warnings`.
 
 mod alone;
 mod assumptions;
@@ -11,10 +12,13 @@ mod coverage;
 mod deepening;
 mod error;
 mod evaluate;
+mod exact;
+mod factor;
 mod growth;
 mod help;
 mod inconclusive;
 mod levels;
+mod random_runs;
 mod rounds;
 mod timed_liveness;
 mod vacuity;
@@ -25,7 +29,7 @@ use std::time::Instant;
 
 use overtake_platform::{Refusal, panics};
 use overtake_sim::program::{NodeId, ProgramError};
-use overtake_sim::runner::Profile;
+use overtake_sim::runner::{Profile, Shortcut, Shortcuts};
 use overtake_sim::world::{Reductions, World};
 
 use self::alone::Alone;
@@ -33,7 +37,7 @@ pub use self::assumptions::Assumption;
 pub(crate) use self::counterexample::finding;
 pub use self::counterexample::{Finding, named_faults};
 pub use self::coverage::Coverage;
-use self::deepening::Deepening;
+use self::deepening::{Deepened, Deepening};
 pub(crate) use self::error::CheckError;
 pub use self::error::guarded;
 use self::evaluate::{Conclusion, evaluate};
@@ -73,7 +77,7 @@ pub fn check(scenario: &Scenario, options: &Options) -> Result<Checked, String> 
 pub(crate) fn try_check(scenario: &Scenario, options: &Options) -> Result<Checked, CheckError> {
     panics::catch(|| {
         let start = Instant::now();
-        let scenario = with_default_goal(scenario);
+        let scenario = with_default_goal(scenario).with_shortcuts(Shortcuts::ALL);
         validate(&scenario)?;
         let alone = follow_alone(&scenario, options)?;
         let mut checked = search_each_random_stream(&scenario, &options.since(start), &alone)?;
@@ -125,10 +129,13 @@ fn has_results(world: &World) -> bool {
 fn search_each_random_stream(scenario: &Scenario, options: &Options, alone: &Alone) -> Result<Checked, CheckError> {
     let start = Instant::now();
     let (mut done, mut weakest, mut warnings) = (Vec::new(), None, Vec::<Warning>::new());
-    let mut stream = 0;
+    let (mut stream, mut has_sampled) = (0, false);
     loop {
         scenario.select_stream(stream);
-        let checked = search(scenario, &options.since(start), alone, Scope::Usual)?;
+        let had_drawn = scenario.has_drawn();
+        let checked = search(scenario, &options.since(start), alone, Scope::Usual, &mut has_sampled)?;
+        // Random runs have fresh streams only once a program is known to draw from them.
+        has_sampled &= had_drawn == scenario.has_drawn();
         // A program revealed a source of nondeterminism, and is run accordingly from now on.
         if matches!(checked.world.error(), Some(ProgramError::LearntMore { .. })) {
             continue;
@@ -142,8 +149,7 @@ fn search_each_random_stream(scenario: &Scenario, options: &Options, alone: &Alo
         }
         // The pass reports the bounds of the stream that has covered least.
         let strength = |checked: &Checked| checked.coverage.as_ref().map(Coverage::strength);
-        let is_expensive =
-            scenario.has_processes() && checked.world.automaton().observed() > scenario.policy().resample_budget;
+        let is_expensive = scenario.has_processes() && is_too_expensive_to_repeat(scenario, &checked.world);
         let mut checked = weakest.take().filter(|other| strength(other) < strength(&checked)).unwrap_or(checked);
         checked.warnings.clone_from(&warnings);
         let next = scenario.streams().into_iter().find(|stream| !done.contains(stream));
@@ -158,6 +164,11 @@ fn search_each_random_stream(scenario: &Scenario, options: &Options, alone: &Alo
     }
 }
 
+fn is_too_expensive_to_repeat(scenario: &Scenario, world: &World) -> bool {
+    let cost = if scenario.relies_on(Shortcut::JvmSeed) { scenario.policy().jvm_cost } else { 1 };
+    cost * world.automaton().observed() > scenario.policy().resample_budget
+}
+
 /// Searches a small proof again in [`Scope::Recheck`], and with concrete sequence numbers. Renumbering preserves their
 /// order, but neither their values nor their distances across parents.
 fn recheck_small_proof(scenario: &Scenario, checked: Checked, options: &Options) -> Result<Checked, CheckError> {
@@ -168,11 +179,18 @@ fn recheck_small_proof(scenario: &Scenario, checked: Checked, options: &Options)
     }
     let limits = Limits { states: Some(8 * MAX_STATES_TO_RECHECK), ..options.limits.clone() };
     let reductions = Reductions { renumber: false, ..options.reductions };
-    let again = search(scenario, &Options { reductions, limits }, &Alone::default(), Scope::Recheck)?;
+    let again = search(scenario, &Options { reductions, limits }, &Alone::default(), Scope::Recheck, &mut true)?;
     Ok(if matches!(again.verdict, Verdict::Falsified(_)) { again } else { checked })
 }
 
-fn search(scenario: &Scenario, options: &Options, alone: &Alone, scope: Scope) -> Result<Checked, CheckError> {
+/// `has_sampled` says whether the check has had its random runs.
+fn search(
+    scenario: &Scenario,
+    options: &Options,
+    alone: &Alone,
+    scope: Scope,
+    has_sampled: &mut bool,
+) -> Result<Checked, CheckError> {
     let (start, end) = (Instant::now(), options.limits.end());
     let world = options.limits.around(|| scenario.try_world_until(Some(&end))).map_err(CheckError::InvalidScenario)?;
     world.automaton().ends(end);
@@ -181,15 +199,25 @@ fn search(scenario: &Scenario, options: &Options, alone: &Alone, scope: Scope) -
         world.automaton().coalesce();
         world.automaton().list_in_any_order();
     }
-    let (seen, conclusion, classes, coverage, warnings) = if world.has_clock() {
-        let (seen, conclusion, coverage, warnings) =
-            Deepening::new(scenario, &world, &options.since(start), alone).run();
-        (seen, conclusion, None, coverage, warnings)
+    let (deepened, classes) = if world.has_clock() {
+        let mut deepened = Deepening::new(scenario, &world, &options.since(start), alone, has_sampled).run();
+        let found_in = deepened.scenario_of_finding.take().unwrap_or_else(|| scenario.clone());
+        if found_in.relies_on(Shortcut::Statistics) {
+            let Some(confirmed) = exact::confirm(&found_in, deepened) else {
+                scenario.give_up(Shortcut::Statistics);
+                return search(scenario, &options.since(start), alone, scope, &mut false);
+            };
+            deepened = confirmed;
+        }
+        (deepened, None)
     } else {
         let rounds = Rounds::new(&world, scenario.all_properties(), options);
         let (seen, conclusion, classes) = rounds.run(|round| evaluate(scenario, &options.since(start), round, scope));
-        (seen, conclusion, classes, None, Vec::new())
+        (Deepened::new(seen, conclusion), classes)
     };
+    let Deepened { seen, conclusion, coverage, warnings, is_shortest, world_of_finding, .. } = deepened;
+    let (program_runs, run_time) = (world.automaton().runs(), world.automaton().run_time());
+    let world = world_of_finding.unwrap_or(world);
     let searched = classes.as_ref().unwrap_or(&world);
     let (verdict, reason, assumptions) = match conclusion {
         Conclusion::Proved => (Verdict::Proved, None, assumptions::of_proof(searched)),
@@ -207,8 +235,9 @@ fn search(scenario: &Scenario, options: &Options, alone: &Alone, scope: Scope) -
         assumptions,
         coverage,
         collision_odds: collision_odds(seen.states),
-        program_runs: world.automaton().runs(),
-        run_time: world.automaton().run_time(),
+        program_runs,
+        run_time,
+        is_shortest,
         taken_to_be_alike: searched.automaton().taken_to_be_alike(),
         seen,
         world,

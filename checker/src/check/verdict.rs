@@ -91,6 +91,7 @@ pub struct Checked {
     pub(super) classes: Option<World>,
     pub(super) assumptions: Vec<Assumption>,
     pub(super) warnings: Vec<Warning>,
+    pub(super) is_shortest: bool,
     pub(super) failure_alone: Option<String>,
     /// Advice, by the name of a violated property.
     pub(super) help: Vec<(&'static str, String)>,
@@ -111,6 +112,12 @@ impl Checked {
         } else {
             self.verdict.word()
         }
+    }
+
+    /// Whether no shorter run than this counterexample violates its property within the bounds that were searched. That
+    /// is not known for a cycle, a denied warning, or the finding of a random run.
+    pub fn is_shortest(&self, finding: &Finding) -> bool {
+        self.is_shortest && finding.cycle == 0 && self.warnings.is_empty()
     }
 
     /// The assumptions of a proof, besides the scenario's [bounds](crate::Scenario::bounds). Other verdicts have none.

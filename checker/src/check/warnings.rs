@@ -15,8 +15,8 @@ use crate::search::{Limits, Stopped, shortest};
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Warning {
-    /// A stable name: `output`, `left-out`, `random`, `timestamp`, `expiry`, `own-concurrency`, `uncaught` or
-    /// `hidden-mark`.
+    /// A stable name: `output`, `left-out`, `random`, `timestamp`, `expiry`, `own-concurrency`, `uncaught`,
+    /// `hidden-mark` or `sending-order`.
     pub kind: &'static str,
     /// The strict property that does not hold.
     pub property: &'static str,
@@ -46,9 +46,13 @@ impl Suspects {
     pub fn note(&mut self, world: &World, selection: &Selection) {
         for leniency in Leniency::ALL {
             if self.0.iter().all(|(known, _)| *known != leniency) && leniency.was_met(world) {
-                self.0.push((leniency, selection.clone()));
+                self.add(leniency, selection);
             }
         }
+    }
+
+    pub fn add(&mut self, leniency: Leniency, selection: &Selection) {
+        self.0.push((leniency, selection.clone()));
     }
 
     /// Repeats those searches for the strict properties. The histories are known, so no client has to run.
@@ -92,7 +96,7 @@ fn find(
 ) -> Result<Option<Finding>, Stopped> {
     let (properties, mut selection) = ([leniency.property()], selection.clone());
     selection.max_observed = u64::MAX;
-    for reductions in [reductions, Reductions::NONE] {
+    for reductions in [reductions, Reductions { deliver_first: false, ..reductions }, Reductions::NONE] {
         world.select(selection.clone());
         let Some((_, path)) = shortest(&WorldSpace::new(world, reductions, &properties), 1, limits)?.pop() else {
             return Ok(None);

@@ -16,7 +16,7 @@ use tiny_http::{Header, Request, Response, Server};
 
 use crate::check::named_faults;
 use crate::finding::replay::{Stale, Taken, enabled, judge, replay};
-use crate::finding::stored::replay_stored;
+use crate::finding::stored::{Replayed, replay_stored};
 use crate::finding::trace::Trace;
 use crate::hunt::reveals_nondeterminism;
 use crate::property::{Kind, Property};
@@ -61,11 +61,19 @@ pub fn explore_with_wording(
     ready: impl FnOnce(&str),
 ) -> Result<Infallible, ExploreError> {
     // Only runs reveal how production code must be run, for example in processes.
-    match trace {
-        _ if !scenario.has_clock() => {}
-        Some(trace) => drop(replay_stored(std::slice::from_ref(scenario), trace)),
-        None => while reveals_nondeterminism(scenario).map_err(ExploreError::Scenario)? {},
-    }
+    let reproduced = match trace {
+        _ if !scenario.has_clock() => None,
+        Some(trace) => match replay_stored(std::slice::from_ref(scenario), trace).map(|replay| replay.outcome) {
+            Ok(Replayed::Violates(run) | Replayed::ForAnotherReason(run, _)) => Some(run.scenario),
+            _ => None,
+        },
+        None => {
+            while reveals_nondeterminism(scenario).map_err(ExploreError::Scenario)? {}
+            None
+        }
+    };
+    // That one has the random numbers of the trace.
+    let scenario = reproduced.as_ref().unwrap_or(scenario);
     // A trace from a release without the shared clock may replay only without it.
     let clockless = scenario.without_clock();
     let replays = |scenario: &Scenario, trace: &Trace| {

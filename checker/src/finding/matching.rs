@@ -24,7 +24,7 @@ const MAX_IMPLICIT_STEPS: usize = 512;
 
 /// A run that corresponds to a trace.
 #[derive(Default)]
-pub(super) struct Matched {
+pub(crate) struct Matched {
     pub taken: Vec<Taken>,
     /// How many of the last steps repeat for ever.
     pub cycle: usize,
@@ -34,8 +34,8 @@ pub(super) struct Matched {
 
 /// Takes the steps that have the recorded text, or else the recorded [`Shape`].
 ///
-/// Steps that an earlier release did not record are filled in.
-pub(super) fn equivalent(world: &World, trace: &Trace) -> Result<Matched, Stale> {
+/// Steps that an earlier release or a shortcut did not record are filled in.
+pub(crate) fn equivalent(world: &World, trace: &Trace) -> Result<Matched, Stale> {
     let recorded = trace.all_steps();
     allow_rare_steps(world, &recorded);
     let mut engine = Engine::new(world, Reductions::NONE);

@@ -9,8 +9,12 @@ use crate::property::Property;
 use crate::property::final_data::without_advice;
 use crate::scenario::Scenario;
 use overtake_platform::Diagnostic;
-use overtake_sim::program::ProgramError;
+use overtake_sim::program::{Program, ProgramError};
+use overtake_sim::runner::{Shortcut, Shortcuts};
 use overtake_sim::world::{Budget, Fault, MOST_CLIENTS, World};
+
+/// Precedes the number of a stream at the end of the line `found by`.
+const STREAM: &str = " in random stream ";
 
 /// The outcome of replaying a trace, with the resulting run.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -135,7 +139,7 @@ pub(crate) fn translate(scenario: &Scenario, trace: &Trace) -> Translated {
 
 /// Replays a trace within the bounds that the scenario has.
 pub(crate) fn replay_in(scenario: &Scenario, translated: &Translated) -> Result<Replay<Run>, String> {
-    let replay = replay_in_any_stream(scenario, translated)?;
+    let replay = replay_with_either_seed(scenario, translated)?;
     // Releases without a clock fired timers at any moment, and their traces do not say so.
     let has_times = translated.trace.all_steps().iter().any(|step| World::is_timed_step(step));
     if replay.reproduced || has_times || !scenario.has_clock() {
@@ -145,7 +149,41 @@ pub(crate) fn replay_in(scenario: &Scenario, translated: &Translated) -> Result<
     Ok(if clockless.reproduced { clockless } else { replay })
 }
 
+/// A check seeds a JVM in another way than hunts and earlier releases. A trace does not say where it comes from.
+fn replay_with_either_seed(scenario: &Scenario, translated: &Translated) -> Result<Replay<Run>, String> {
+    let scenario = scenario.clone().with_shortcuts(Shortcuts::OF_TRACES);
+    let first = replay_in_any_stream(&scenario, translated)?;
+    if first.reproduced || !scenario.relies_on(Shortcut::JvmSeed) {
+        return Ok(first);
+    }
+    let exact = scenario.with_programs(Program::unlearnt).with_shortcuts(Shortcuts::NONE);
+    let second = replay_in_any_stream(&exact, translated)?;
+    let reach = |replay: &Replay<Run>| match &replay.outcome {
+        Replayed::Stale(stale) => (false, stale.number),
+        _ => (replay.reproduced, usize::MAX),
+    };
+    Ok(if reach(&second) > reach(&first) { second } else { first })
+}
+
+/// Notes in the trace that it needs a stream of random numbers that no search uses.
+pub(crate) fn record_stream(trace: &mut Trace, stream: u64) {
+    let command = Some(trace.found_by.clone()).filter(|command| !command.is_empty());
+    trace.found_by =
+        format!("{}{STREAM}{stream}", command.unwrap_or_else(|| format!("check --clients {}", trace.clients)));
+}
+
 fn replay_in_any_stream(scenario: &Scenario, translated: &Translated) -> Result<Replay<Run>, String> {
+    if let Some(stream) = translated.trace.found_by.rsplit_once(STREAM).and_then(|(_, number)| number.parse().ok()) {
+        // The clients share the stream, unless they were known to depend on it.
+        let shared = scenario.with_programs(Program::unlearnt).detached(Some(stream));
+        let mut replay = replay_in_stream(&shared, translated)?;
+        if let Some(own) = shared.with_stream(stream).filter(|_| !replay.reproduced) {
+            replay = replay_in_stream(&own, translated)?;
+        }
+        if replay.reproduced {
+            return Ok(replay);
+        }
+    }
     let first = replay_in_stream(scenario, translated)?;
     if first.reproduced || matches!(first.outcome, Replayed::NotCheckable(_)) {
         return Ok(first);

@@ -2,7 +2,8 @@
 
 use overtake_platform::advice::{Setting, Source};
 use overtake_sim::program::{NodeId, Program};
-use overtake_sim::world::{View, World};
+use overtake_sim::world::looks::Looks;
+use overtake_sim::world::{ClientView, View, World};
 
 use super::Property;
 use super::final_data::{self, Judges};
@@ -26,10 +27,12 @@ pub(crate) enum Leniency {
     Uncaught,
     /// A critical section that begins and ends without a wait overlaps no other.
     HiddenMark,
+    /// A client's concurrent requests are served in the order of sending, because one exception was too expensive.
+    SendingOrder,
 }
 
 impl Leniency {
-    pub const ALL: [Self; 8] = [
+    pub const ALL: [Self; 9] = [
         Self::Output,
         Self::LeftOut,
         Self::Random,
@@ -38,11 +41,12 @@ impl Leniency {
         Self::OwnConcurrency,
         Self::Uncaught,
         Self::HiddenMark,
+        Self::SendingOrder,
     ];
 
     /// Whether it is part of the comparison with serial orders.
     pub fn is_serial(self) -> bool {
-        !matches!(self, Self::Uncaught | Self::HiddenMark)
+        !matches!(self, Self::Uncaught | Self::HiddenMark | Self::SendingOrder)
     }
 
     pub fn kind(self) -> &'static str {
@@ -55,6 +59,7 @@ impl Leniency {
             Self::Expiry => "expiry",
             Self::Uncaught => "uncaught",
             Self::HiddenMark => "hidden-mark",
+            Self::SendingOrder => "sending-order",
         }
     }
 
@@ -69,13 +74,17 @@ impl Leniency {
             Self::Expiry => "no expiry has to explain a value",
             Self::Uncaught => "no thread dies of an exception",
             Self::HiddenMark => "a holder can be seen",
+            Self::SendingOrder => "a client's requests have only one order",
         }
     }
 
     pub fn property(self) -> Property {
         match self {
-            Self::Uncaught => Property::always(self.name(), "", no_thread_dies).seen_to_fail().symmetric(),
-            Self::HiddenMark => Property::always(self.name(), "", no_mark_is_hidden).seen_to_fail().symmetric(),
+            Self::Uncaught => Property::always(self.name(), "", no_thread_dies).seen_to_fail().symmetric().monotone(),
+            Self::HiddenMark => {
+                Property::always(self.name(), "", no_mark_is_hidden).seen_to_fail().symmetric().monotone()
+            }
+            Self::SendingOrder => Property::always(self.name(), "", nothing_is_concurrent).seen_to_fail().symmetric(),
             _ => final_data::strictly(self),
         }
     }
@@ -87,6 +96,8 @@ impl Leniency {
         match self {
             Self::Uncaught => states().any(|state| state.output().uncaught.is_some()),
             Self::HiddenMark => states().any(|state| state.output().has_hidden_mark),
+            // The bounds of the pass decide that.
+            Self::SendingOrder => false,
             _ => Judges::has_needed(world, self),
         }
     }
@@ -117,6 +128,10 @@ impl Leniency {
                 format!("run each task as a client of its own, or state what must hold with {check}"),
             ),
             Self::Uncaught => "handle the exception in its thread, or let it fail the client".into(),
+            Self::SendingOrder => {
+                let [one, none] = [1, 0].map(|most| source.set(Setting::Time("overtakes"), most));
+                format!("search one exception with {one}, which may take long, or accept the bound with {none}")
+            }
         }
     }
 }
@@ -134,6 +149,17 @@ fn no_mark_is_hidden(view: &View<'_>) -> Result<(), String> {
     match view.clients().find(|client| client.output().is_some_and(|output| output.has_hidden_mark)) {
         Some(client) => {
             Err(format!("{} set and removed the mark `holds` at once, so it was not seen to hold", client.name()))
+        }
+        None => Ok(()),
+    }
+}
+
+fn nothing_is_concurrent(view: &View<'_>) -> Result<(), String> {
+    // The partial-order reduction keeps a state in which a client has just sent its requests.
+    let calls = |client: &ClientView<'_>| Looks::default().note(|| client.statuses().len());
+    match view.clients().find(|client| calls(client) > 1 || client.has_several_sessions()) {
+        Some(client) => {
+            Err(format!("{} has concurrent requests, and only the order of sending was searched", client.name()))
         }
         None => Ok(()),
     }

@@ -1,5 +1,6 @@
 //! Properties: invariants, liveness and reachability goals.
 
+mod declarations;
 pub(crate) mod final_data;
 pub(crate) mod leniency;
 mod outcome;

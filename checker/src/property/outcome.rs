@@ -22,6 +22,7 @@ pub fn no_program_fails() -> Property {
     .even_without(&[FAILED])
     .seen_to_fail()
     .symmetric()
+    .monotone()
 }
 
 /// No program panics.
@@ -38,12 +39,13 @@ pub fn no_program_panics() -> Property {
     .even_without(&[PANICKED])
     .seen_to_fail()
     .symmetric()
+    .monotone()
 }
 
 /// All clients are done in some state. This is the default for a scenario without a `sometimes` property.
 pub fn everybody_is_done() -> Property {
     let done = |view: &View<'_>| view.everybody_is_done() && !view.clients().any(|client| client.is_crashed());
-    Property::sometimes(EVERYBODY_IS_DONE, done).symmetric()
+    Property::sometimes(EVERYBODY_IS_DONE, done).symmetric().monotone()
 }
 
 const EVERYBODY_IS_DONE: &str = "everybody is done";

@@ -1,8 +1,5 @@
 //! What a scenario must provide for a property to mean anything.
 
-use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError};
-
 use overtake_sim::program::{NodeId, ProgramState};
 use overtake_sim::world::World;
 
@@ -42,42 +39,21 @@ pub(crate) enum Unused {
     RecordedCalls,
 }
 
-/// Requirements by the address of a property's closure.
-///
-/// Users can build a `Property` with a struct literal, so it cannot gain a field. Each entry keeps its closure alive,
-/// which prevents the address from being reused.
-static DECLARED: Mutex<BTreeMap<usize, (Kind, Requirement)>> = Mutex::new(BTreeMap::new());
-
-impl Kind {
-    /// The address and the reference count of the closure.
-    fn closure(&self) -> Option<(usize, usize)> {
-        match self {
-            Self::Always(check) | Self::AtRest(check) => Some((Arc::as_ptr(check).addr(), Arc::strong_count(check))),
-            Self::Sometimes(goal) | Self::Eventually(goal) => Some((Arc::as_ptr(goal).addr(), Arc::strong_count(goal))),
-            Self::AtMostNotified(_) => None,
-        }
-    }
-}
-
 impl Property {
     /// Declares what the property and its clones read, replacing any earlier declaration.
     ///
     /// A scenario that lacks it is refused with an error. [`at_most_notified`](Self::at_most_notified) always requires
     /// ZooKeeper.
     pub fn requires(self, requirement: Requirement) -> Self {
-        if let Some((address, _)) = self.kind.closure() {
-            let mut declared = DECLARED.lock().unwrap_or_else(PoisonError::into_inner);
-            if declared.len().is_power_of_two() {
-                declared.retain(|_, (kind, _)| kind.closure().is_some_and(|(_, references)| references > 1));
-            }
-            declared.insert(address, (self.kind.clone(), requirement));
-        }
-        self
+        self.declare(|declared| declared.requirement = Some(requirement))
     }
 
     pub(crate) fn requirement(&self) -> Option<Requirement> {
-        let Some((address, _)) = self.kind.closure() else { return Some(Requirement::ZooKeeper) };
-        DECLARED.lock().unwrap_or_else(PoisonError::into_inner).get(&address).map(|(_, requirement)| *requirement)
+        if matches!(self.kind, Kind::AtMostNotified(_)) {
+            Some(Requirement::ZooKeeper)
+        } else {
+            self.declared().requirement
+        }
     }
 
     /// What the property requires and no program in the searched world used.

@@ -22,6 +22,7 @@ use overtake_platform::advice::Source;
 use overtake_recipes::CreateMode;
 use overtake_sim::program::machine::Machine;
 use overtake_sim::program::{Context, Naming, Program, ProgramResult};
+use overtake_sim::runner::Shortcuts;
 use overtake_sim::world::ClientSetup;
 use overtake_sim::zookeeper::ensemble::Quirks;
 
@@ -111,6 +112,8 @@ pub struct Scenario {
     tracks_locks: bool,
     /// Production code runs without the shared clock.
     is_clockless: bool,
+    /// Those that the runs of the clients may take.
+    shortcuts: Shortcuts,
     naming: Naming,
     calls_are_steps: bool,
     zxids: bool,

@@ -46,16 +46,36 @@ pub struct Policy {
     pub combined_factor: u64,
     /// The search with one overtaking request is always tried. All streams of random numbers share this budget for it.
     pub first_overtake_budget: u64,
+    /// More of them are tried while less than this is spent.
+    pub overtake_budget: u64,
     /// How many runs each point is expected to add at which a ZooKeeper session can overtake another.
     pub runs_per_overtake: u64,
     /// A search beyond the default bounds is abandoned when it has cost this much.
     pub optional_budget: u64,
     /// Processes get another stream of random numbers if the last one has cost at most this much.
     pub resample_budget: u64,
+    /// That budget is divided by this for a JVM.
+    pub jvm_cost: u64,
     /// The budgets for raising bounds are divided by this for processes, whose observations are more expensive.
     pub process_cost: u64,
     /// This many states cost as much as one observation.
     pub states_per_observation: u64,
+
+    /// Random runs begin when the states of one search, or the observations of all, have cost this much.
+    pub random_runs_after: u64,
+    /// How many runs there are, in all streams of random numbers together.
+    pub random_runs: u64,
+    /// How many of those streams are used by no search.
+    pub fresh_streams: usize,
+    /// The depth of a random run.
+    pub random_depth: u16,
+    /// No further run begins when the runs have cost this much.
+    pub random_budget: u64,
+    /// What shrinking their counterexample may cost.
+    pub shrink_budget: u64,
+    /// The search for the shortest counterexample has no partial-order reduction, and is abandoned when it has this
+    /// many states more than four times those of the search that has found the violation.
+    pub shortest_states: usize,
 }
 
 impl Default for Policy {
@@ -80,11 +100,27 @@ impl Default for Policy {
             side_budget: 3_000,
             combined_factor: 3,
             first_overtake_budget: 64_000,
+            overtake_budget: 16_000,
             runs_per_overtake: 3,
             optional_budget: 16_000,
             resample_budget: 8_000,
+            jvm_cost: 4,
             process_cost: 4,
             states_per_observation: 8,
+            random_runs_after: 8_000,
+            random_runs: 12,
+            fresh_streams: 2,
+            random_depth: 256,
+            random_budget: 6_000,
+            shrink_budget: 4_000,
+            shortest_states: 100_000,
         }
+    }
+}
+
+impl Policy {
+    /// The same for a check whose counterexample must be the shortest.
+    pub(crate) fn only_shortest(self) -> Self {
+        Self { random_runs_after: u64::MAX, shortest_states: usize::MAX, ..self }
     }
 }

@@ -105,7 +105,7 @@ impl Scenario {
             let late = view.clients().find(|client| client.running_for() > limit);
             late.map_or(Ok(()), |client| Err(format!("{} is still running after {limit:?}", client.name())))
         });
-        self.property(in_time.seen_to_fail().symmetric())
+        self.property(in_time.seen_to_fail().symmetric().monotone())
     }
 
     /// The maximum number of late starts, and of `work()` steps that take time, in one run. All others take no time.
@@ -123,11 +123,11 @@ impl Scenario {
         self
     }
 
-    /// How many requests in one run may overtake an earlier one that their client has sent to another Redis or
-    /// memcached server, or in another ZooKeeper session. The rest are served and answered in the order of sending. A
-    /// session that has overtaken may run ahead for any number of requests.
+    /// How many requests in one run may overtake an earlier one of the same client, on another connection or in another
+    /// ZooKeeper session. The rest are served and answered in the order of sending. A session that has overtaken may
+    /// run ahead for any number of requests.
     ///
-    /// By default this is 0, and more while that is cheap.
+    /// By default 1 is tried, and more while that is cheap. A pass that has covered only 0 has a warning.
     pub fn overtakes(mut self, most: u8) -> Self {
         self.time.overtakes = Some(most);
         self

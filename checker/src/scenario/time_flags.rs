@@ -70,7 +70,7 @@ impl TimeFlag {
         },
         Self {
             name: "overtakes",
-            help: "Requests in one run that overtake one to another server or session [default: 0, more if cheap]",
+            help: "Requests in one run that overtake an earlier one of their client [default: 1, more if cheap]",
             method: Method::Count(Scenario::overtakes, |time| time.overtakes),
         },
         Self {

@@ -1,7 +1,8 @@
 //! What a scenario comes to: its bounds in words, and the world that is searched.
 
 use overtake_sim::names::Text;
-use overtake_sim::program::{End, Naming};
+use overtake_sim::program::{End, Naming, Program};
+use overtake_sim::runner::{Shortcut, Shortcuts};
 use overtake_sim::stores::Stores;
 use overtake_sim::world::{ClientSetup, Config as WorldConfig, Fault, Setup, World};
 use overtake_sim::zookeeper::{Config, ZooKeeper};
@@ -59,6 +60,37 @@ impl Scenario {
                 copy.get_or_insert_with(|| self.clone()).groups[at].program = program;
             }
         }
+        copy
+    }
+
+    /// Whether a program has drawn random numbers, even without effect.
+    pub(crate) fn has_drawn(&self) -> bool {
+        self.groups.iter().any(|group| group.program.has_drawn() || group.program.draws_numbers())
+    }
+
+    /// A copy whose programs [learn by themselves](Program::detached), and draw from this stream if there is one.
+    pub(crate) fn detached(&self, stream: Option<u64>) -> Self {
+        let copy = self.with_programs(Program::detached);
+        stream.into_iter().for_each(|stream| copy.select_stream(stream));
+        copy
+    }
+
+    pub(crate) fn with_shortcuts(self, shortcuts: Shortcuts) -> Self {
+        Self { shortcuts, ..self }
+    }
+
+    /// Whether the runs of any program have taken this shortcut, and still do.
+    pub(crate) fn relies_on(&self, shortcut: Shortcut) -> bool {
+        self.groups.iter().any(|group| group.program.relies_on(shortcut))
+    }
+
+    pub(crate) fn give_up(&self, shortcut: Shortcut) {
+        self.groups.iter().for_each(|group| group.program.give_up(shortcut));
+    }
+
+    pub(crate) fn with_programs(&self, change: impl Fn(&Program) -> Program) -> Self {
+        let mut copy = self.clone();
+        copy.groups.iter_mut().for_each(|group| group.program = change(&group.program));
         copy
     }
 
@@ -125,6 +157,7 @@ impl Scenario {
         self.enable_features(&mut stores);
         self.share_wall_clock();
         let (mut clients, mut programs) = (Vec::new(), Vec::new());
+        let shortcuts = if self.has_clock() { self.shortcuts } else { Shortcuts::NONE };
         let has_rivals = self.size() > 1 || budget.restarts > 0;
         for group in &self.groups {
             let program = match only_stores {
@@ -133,7 +166,7 @@ impl Scenario {
             };
             for at in 0..group.count {
                 if at == 0 || program.draws_numbers() {
-                    programs.push(program.clone().with_rivals(has_rivals));
+                    programs.push(program.clone().with_rivals(has_rivals).with_shortcuts(shortcuts));
                 }
                 let name = match group.setup.name.as_str() {
                     "client" => format!("client {}", clients.len() + 1),

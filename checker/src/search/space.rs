@@ -319,8 +319,10 @@ impl WorldWorker<'_> {
         let open = !facts.met.load(Relaxed);
         for Judged { id, property, .. } in self.judged.iter().filter(|it| open >> it.id & 1 == 1) {
             let Kind::Eventually(goal) = &property.kind else { continue };
+            let meets = |row: &[u32]| goal(&world.view(row));
             let is_met = crashed < world.setup().clients.len()
-                && Looks::default().note(|| self.engine.any_arrangement(row, |row| goal(&world.view(row))));
+                && Looks::default()
+                    .note(|| if property.symmetric { meets(row) } else { self.engine.any_arrangement(row, meets) });
             facts.met.fetch_or(u64::from(is_met) << *id, Relaxed);
         }
     }
@@ -413,12 +415,14 @@ impl Worker for WorldWorker<'_> {
                 true => is_hit(row),
                 false => engine.any_arrangement(row, is_hit),
             });
-            let is_at_rest = matches!(property.kind, Kind::AtRest(_));
+            // A crash that the reduction has postponed leaves a further request in flight.
+            let may_postpone = || world.has_clock() && world.setup().budget.crashes > 0;
+            let is_kept = || matches!(property.kind, Kind::AtRest(_)) && !may_postpone();
             match (hit, reach) {
                 (true, Some(_)) => self.reached |= 1 << *id,
                 (true, None) => violated |= 1 << *id,
                 // The reduction keeps every quiescent state, but one of them also stands for states that it skips.
-                (false, _) if looks.details && !is_at_rest && engine.reductions().deliver_first => {
+                (false, _) if looks.details && !is_kept() && engine.reductions().deliver_first => {
                     facts.reads_hidden.fetch_or(1 << *id, Relaxed);
                 }
                 (false, _) => {}

@@ -10,6 +10,7 @@ mod monitor;
 mod outages;
 mod pct;
 mod random;
+mod spread;
 mod timed;
 mod timing;
 
@@ -19,6 +20,7 @@ pub(crate) use clocks::causes;
 pub use monitor::Monitor;
 pub(crate) use pct::pct;
 pub use random::random_walk;
+pub(crate) use spread::{retrace, spread_walk};
 pub(crate) use timed::in_conditions;
 pub use timed::in_time;
 pub use timing::Timing;

@@ -33,22 +33,21 @@ pub fn random_walk(mut execution: Execution<'_, '_>, seed: u64) -> Run {
         } else {
             match &paces {
                 None => rng.pick(due),
-                Some(paces) => pick_at_paces(&mut rng, due, paces),
+                Some(paces) => pick_by_weight(&mut rng, due, |it| it.client().map_or(PACES[1], |slot| paces[slot])),
             }
         };
         execution.take(step);
     }
 }
 
-/// Any of them, each as likely as its client is quick.
-fn pick_at_paces(rng: &mut Rng, steps: &[Step], paces: &[u64; MOST_CLIENTS]) -> Step {
-    let pace = |step: &Step| step.client().map_or(PACES[1], |slot| paces[slot]);
-    let mut at = rng.below(steps.iter().map(pace).sum());
+/// One of the steps, with a probability in proportion to its weight.
+pub(super) fn pick_by_weight(rng: &mut Rng, steps: &[Step], weight: impl Fn(&Step) -> u64) -> Step {
+    let mut at = rng.below(steps.iter().map(&weight).sum());
     for step in steps {
-        match at.checked_sub(pace(step)) {
+        match at.checked_sub(weight(step)) {
             Some(rest) => at = rest,
             None => return *step,
         }
     }
-    unreachable!("the number drawn is below the sum of the paces")
+    unreachable!("the number drawn is below the sum of the weights")
 }

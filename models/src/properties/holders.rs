@@ -70,6 +70,7 @@ pub fn at_most_one_live_holder() -> Property {
     .seen_to_fail()
     .where_marked(&["holds"], 2)
     .symmetric()
+    .monotone()
 }
 
 /// At most one client believes that it holds the lock, whatever the server says. A lock with leases violates this when
@@ -89,6 +90,7 @@ pub fn at_most_one_believer() -> Property {
     .seen_to_fail()
     .where_marked(&["holds"], 2)
     .symmetric()
+    .monotone()
 }
 
 /// While a holder's sessions are alive on the server, its lock node exists and belongs to one of them.
@@ -113,6 +115,7 @@ pub fn holder_owns_a_live_node() -> Property {
     .seen_to_fail()
     .where_marked(&["holds"], 1)
     .symmetric()
+    .monotone()
     .requires(Requirement::MarkedNodes)
 }
 
@@ -141,6 +144,7 @@ pub fn grants_in_order_of_creation() -> Property {
     .seen_to_fail()
     .where_marked(&["holds"], 1)
     .symmetric()
+    .monotone()
     .requires(Requirement::MarkedNodes)
 }
 
@@ -163,6 +167,7 @@ pub fn nobody_takes_anothers_key() -> Property {
     })
     .seen_to_fail()
     .symmetric()
+    .monotone()
     .requires(Requirement::ExpiringKeys)
 }
 
@@ -180,6 +185,7 @@ pub fn no_more_live_leases_than(permits: usize) -> Property {
     .seen_to_fail()
     .where_marked(&["holds"], permits + 1)
     .symmetric()
+    .monotone()
 }
 
 /// In a quiescent state, no client waits for a lease (mark `wants`) while a permit is free.

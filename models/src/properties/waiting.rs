@@ -36,6 +36,8 @@ pub fn nobody_waits_forever() -> Property {
 pub fn everybody_ends() -> Property {
     Property::eventually("everybody ends", "CURATOR-645; ZooKeeper recipes: Locks", |view| view.everybody_is_done())
         .seen_to_fail()
+        .symmetric()
+        .monotone()
 }
 
 /// No thundering herd: a release, or the end of a session, wakes at most this many clients.

@@ -6,6 +6,7 @@
 #![allow(unsafe_code, reason = "system calls, signal frames and stacks")]
 
 pub mod context;
+mod cpython;
 mod exports;
 mod gate;
 mod heap;

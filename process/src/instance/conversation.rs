@@ -111,6 +111,7 @@ impl Instance {
                     let table = self.progress.table.answer([words[0], words[1], words[2], words[3]]);
                     channel.send(&Frame::new(Tag::Processes, []).with_bytes(table), None);
                 }
+                Tag::SkippedFinalisers => reaction.has_skipped_finalisers = true,
                 Tag::Bindings => self.progress.bindings = bytes,
                 Tag::Refused => {
                     let obstacle = Obstacle::from_word(words[0]).expect("both sides are built together");
@@ -138,7 +139,10 @@ impl Instance {
     }
 
     fn resume(&self, at: usize, turn: &Turn) {
-        let frame = Frame::new(Tag::Resume, [turn.now, turn.is_newest_first.into(), self.namespace]);
+        let frame = Frame::new(
+            Tag::Resume,
+            [turn.now, turn.is_newest_first.into(), self.namespace, turn.may_skip_finalisers.into()],
+        );
         self.processes[at].channel.send(&frame.with_bytes(&self.progress.bindings[..]), None);
     }
 

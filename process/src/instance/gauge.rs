@@ -12,6 +12,11 @@ pub struct Gauge {
 }
 
 impl Gauge {
+    /// A gauge whose first reads return this estimate.
+    pub fn estimating(value: usize) -> Self {
+        Self { value, uses: MIN_USES, left: MIN_USES }
+    }
+
     pub fn read(&mut self, measure: impl FnOnce() -> usize) -> usize {
         if self.left == 0 {
             let before = std::mem::replace(&mut self.value, measure());

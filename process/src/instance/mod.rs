@@ -16,7 +16,7 @@ mod table;
 
 use std::collections::BTreeMap;
 use std::os::fd::{AsFd, OwnedFd};
-use std::sync::Arc;
+use std::sync::{Arc, PoisonError};
 
 use overtake_platform::Refusal;
 use overtake_sim::runner::Allowance;
@@ -91,7 +91,8 @@ pub struct Instance {
     namespace: u64,
     lineage: Arc<Lineage>,
     unwelcomed: Option<Unwelcomed>,
-    memory: Gauge,
+    /// `None` for a copy that has not been measured yet.
+    memory: Option<Gauge>,
     limits: Limits,
 }
 
@@ -125,7 +126,7 @@ impl Instance {
             lineage: lineage.into(),
             unwelcomed: Some(unwelcomed),
             limits: Limits::new(Allowance::default(), command.memory),
-            memory: Gauge::default(),
+            memory: Some(Gauge::default()),
             status: None,
         })
     }
@@ -141,7 +142,9 @@ impl Instance {
 
     /// The bytes that the client occupies. Measuring that takes as long as several turns, so the value may be old.
     pub fn memory(&mut self) -> usize {
-        self.memory.read(|| self.processes.iter().map(|process| child::memory(process.id)).sum())
+        let measure = || self.processes.iter().map(|process| child::memory(process.id)).sum();
+        let of_new_copy = || self.lineage.new_copies.lock().unwrap_or_else(PoisonError::into_inner).read(measure);
+        self.memory.get_or_insert_with(|| Gauge::estimating(of_new_copy())).read(measure)
     }
 
     /// An independent client in the same state; `None` if it has several processes, or state that cannot be copied.
@@ -180,7 +183,7 @@ impl Instance {
             lineage: self.lineage.clone(),
             unwelcomed: None,
             limits: self.limits.clone(),
-            memory: Gauge::default(),
+            memory: None,
             status: None,
         })
     }

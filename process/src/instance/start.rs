@@ -6,7 +6,7 @@ use std::io::{self, Write};
 use std::os::fd::{AsRawFd, OwnedFd};
 use std::os::unix::fs::{FileExt, MetadataExt};
 use std::os::unix::process::CommandExt;
-use std::sync::OnceLock;
+use std::sync::{Mutex, OnceLock};
 
 use overtake_platform::Refusal;
 use rustix::fs::{MemfdFlags, memfd_create};
@@ -17,6 +17,7 @@ use overtake_host::registry;
 
 use super::channel::Channel;
 use super::child::Child;
+use super::gauge::Gauge;
 use super::{executable, fork, probe, refusals};
 use crate::Command;
 use crate::wire::MIN_DESCRIPTORS;
@@ -26,6 +27,8 @@ const PROBE: &[u8] = include_bytes!(concat!(env!("OUT_DIR"), "/probe"));
 
 /// A run is short and is copied often, so the optimising compiler does not pay.
 const JAVA_OPTIONS: &str = "-XX:TieredStopAtLevel=1 -XX:-UsePerfData";
+/// Otherwise `ThreadLocalRandom` is seeded from the wall clock, and each late start needs another tree of histories.
+const JAVA_SEED: &str = "-Djava.util.secureRandomSeed=true";
 
 /// What determines a client's behaviour, besides its command and its turns.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -38,6 +41,8 @@ pub struct Launch {
     pub ports: Vec<u16>,
     /// Whether another client may use the same files. Runs without one are not reviewed, so they must not be shared.
     pub has_rivals: bool,
+    /// Whether a JVM seeds its generators from random bytes.
+    pub seeds_jvm: bool,
 }
 
 impl Launch {
@@ -54,6 +59,8 @@ pub struct Lineage {
     pub is_confined: bool,
     /// The device and the inodes of the files that stand for standard output and error.
     pub streams: [u64; 3],
+    /// The memory of a copy after its first turn. Most copies live for a few turns, and only some are measured.
+    pub(super) new_copies: Mutex<Gauge>,
     /// The write end of a pipe. When it closes, even because the checker is killed, the kernel kills all processes.
     _lifeline: OwnedFd,
 }
@@ -113,7 +120,13 @@ pub fn start(command: &Command, launch: &Launch) -> Result<Started, Refusal> {
         let ((channel, far_end), (lifeline, held)) = (Channel::pair()?, pipe_with(PipeFlags::CLOEXEC)?);
         let streams = [far_end, stdout.into(), stderr.try_clone()?.into()];
         let is_confined = command.closure.as_ref().is_some_and(|closure| closure.is_confined);
-        let lineage = Lineage { launch: launch.clone(), is_confined, streams: inodes, _lifeline: held };
+        let lineage = Lineage {
+            launch: launch.clone(),
+            is_confined,
+            streams: inodes,
+            new_copies: Mutex::default(),
+            _lifeline: held,
+        };
         Ok((
             embedded(&LIBRARY_FILE, LIBRARY)?,
             streams,
@@ -160,7 +173,8 @@ fn execute(command: &Command, launch: &Launch, library: &str, streams: [OwnedFd;
     registry::entries().flat_map(|entry| entry.endpoint().variables()).for_each(|name| _ = process.env_remove(name));
     process.envs(launch.addresses.iter().cloned()).env("PYTHONUNBUFFERED", "1");
     process.envs(command.environment.iter().cloned());
-    process.env("JAVA_TOOL_OPTIONS", prefixed(JAVA_OPTIONS, " ", "JAVA_TOOL_OPTIONS"));
+    let java_options = if launch.seeds_jvm { format!("{JAVA_OPTIONS} {JAVA_SEED}") } else { JAVA_OPTIONS.into() };
+    process.env("JAVA_TOOL_OPTIONS", prefixed(&java_options, " ", "JAVA_TOOL_OPTIONS"));
     process.env("LD_PRELOAD", prefixed(library, ":", "LD_PRELOAD"));
     Child::spawn(process).map_err(|error| {
         let help =

@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 use super::bind::Bind;
+use super::table::tree::branching::Branching;
 use super::table::{Faults, Launch, NodeId, Table};
 use super::{Automaton, Step};
 use crate::client::observation::{Observation, Operation};
@@ -55,6 +56,17 @@ impl Automaton {
     /// The same state, whose next observation comes at that time and is handled in that order.
     pub(crate) fn prepare(&self, node: NodeId, at: u64, reordering: Option<Reordering>) -> NodeId {
         self.table.prepare(node, at, reordering)
+    }
+
+    /// Records that a client was still at the node at this time.
+    pub(crate) fn note_time(&self, node: NodeId, time: u64) {
+        self.table.note_time(node, time);
+    }
+
+    /// What has caused the most histories, and the percentage of the histories that it has a part in.
+    #[doc(hidden)]
+    pub fn most_common_branching(&self) -> Option<(Branching, usize)> {
+        self.table.tree.as_ref()?.most_common_branching()
     }
 
     /// When the timer at this index really fires, if nothing else happens before. This runs the client ahead.

@@ -6,7 +6,7 @@ mod nondeterminism;
 mod shared_state;
 mod start;
 mod substitution;
-mod tree;
+pub(crate) mod tree;
 
 use std::hash::BuildHasher;
 use std::sync::atomic::{AtomicBool, AtomicU8, AtomicU64, AtomicUsize, Ordering};

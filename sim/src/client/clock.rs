@@ -8,8 +8,8 @@ use overtake_platform::environment;
 use super::context::Context;
 use super::observation::Observation;
 use super::operations::{Inner, Kind};
-use crate::runner::ProcessSetup;
 use crate::runner::live_client::{Input, LocalTime, Renewal, Reordering};
+use crate::runner::{ProcessSetup, Shortcut};
 use crate::time::duration::MILLISECOND;
 
 #[derive(Debug, Default)]
@@ -97,6 +97,21 @@ impl Context {
     /// Records that the client has asked a server for its connections, and was shown only its own.
     pub fn note_listing(&self) {
         self.inner.borrow().learnt.iter().for_each(|learnt| learnt.note_listing());
+    }
+
+    /// Whether this run may take the shortcut.
+    pub fn may_take(&self, shortcut: Shortcut) -> bool {
+        self.inner.borrow().shortcuts.contains(shortcut)
+    }
+
+    /// Records that it has.
+    pub fn note_shortcut(&self, shortcut: Shortcut) {
+        self.inner.borrow().learnt.iter().for_each(|learnt| learnt.taken.insert(shortcut));
+    }
+
+    /// Whether this run gets other values than the search for what a client must not depend on.
+    pub fn is_disguised(&self) -> bool {
+        self.inner.borrow().disguise.is_worn()
     }
 
     /// Records the name under which the client has reached a server.

@@ -4,8 +4,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
+use crate::runner::shortcuts::{SharedShortcuts, Shortcut, Shortcuts};
+
 /// See [`Learnt::setup`].
-pub(crate) type Setup = (bool, bool, bool, usize);
+pub(crate) type Setup = (bool, bool, bool, usize, Shortcuts);
 
 /// The facts known about one program.
 #[derive(Debug, Default)]
@@ -39,6 +41,9 @@ pub(crate) struct Learnt {
     has_turned: AtomicBool,
     /// The stream of random numbers in use.
     pub stream: AtomicU64,
+    /// The shortcuts that a run has taken, and those that the client can tell from exact runs.
+    pub taken: SharedShortcuts,
+    pub refuted: SharedShortcuts,
 }
 
 impl Learnt {
@@ -59,7 +64,40 @@ impl Learnt {
 
     /// The facts that decide how a run is set up.
     pub fn setup(&self) -> Setup {
-        (self.draws(), self.reads_wall_clock(), self.shares_statics(), self.constants())
+        (self.draws(), self.reads_wall_clock(), self.shares_statics(), self.constants(), self.refuted.get())
+    }
+
+    /// The same facts about how a run is set up, for runs whose discoveries must not reach these.
+    pub fn detached(&self) -> Self {
+        let copy = |flag: &AtomicBool| AtomicBool::new(flag.load(Ordering::Relaxed));
+        let detached = Self {
+            draws: copy(&self.draws),
+            has_drawn: copy(&self.has_drawn),
+            has_many_ids: copy(&self.has_many_ids),
+            reads_wall_clock: copy(&self.reads_wall_clock),
+            shares_statics: copy(&self.shares_statics),
+            has_begun: copy(&self.has_begun),
+            has_turned: copy(&self.has_turned),
+            constants: Mutex::new(self.constants.lock().expect("constants").clone()),
+            stream: AtomicU64::new(self.stream.load(Ordering::Relaxed)),
+            ..Self::default()
+        };
+        detached.refuted.extend(self.refuted.get());
+        detached
+    }
+
+    /// Gives up a shortcut that a run has taken. Returns `false` if there is nothing to give up.
+    pub fn refute(&self, shortcut: Shortcut) -> bool {
+        let is_taken = self.relies_on(shortcut);
+        if is_taken {
+            self.refuted.insert(shortcut);
+        }
+        is_taken
+    }
+
+    /// Whether a run has taken the shortcut, and the client was not seen to depend on that.
+    pub fn relies_on(&self, shortcut: Shortcut) -> bool {
+        self.taken.get().without(self.refuted.get()).contains(shortcut)
     }
 
     /// Whether the client has its own stream only to draw many UUIDs from it.

@@ -20,7 +20,7 @@ use super::remote::Link;
 use super::uuids;
 use crate::fenced_write::Effect;
 use crate::names::{OwnerId, Text};
-use crate::runner::ProcessSetup;
+use crate::runner::{ProcessSetup, Shortcuts};
 use crate::time::duration::MILLISECOND;
 use crate::zookeeper::{Request, Response, WatchTable};
 use overtake_stores::HashTable;
@@ -91,6 +91,13 @@ pub(crate) struct Disguise {
     pub jitter: u32,
 }
 
+impl Disguise {
+    /// Whether the values differ from those that the search gives.
+    pub fn is_worn(self) -> bool {
+        self.untracked_zxid != 0
+    }
+}
+
 #[derive(Default)]
 pub(crate) struct Inner {
     pub slot: usize,
@@ -134,6 +141,8 @@ pub(crate) struct Inner {
     pub clock: Option<SharedClock>,
     /// Set if the client is an operating-system process.
     pub process: Option<ProcessSetup>,
+    /// Those that this run may take.
+    pub shortcuts: Shortcuts,
     /// Requests made since the last observation.
     pub sent: Vec<usize>,
     /// Number of operations made.

@@ -13,7 +13,8 @@ use super::closure::Closure;
 use super::executor::{Execution, Polling};
 use super::parked::Parked;
 use super::{
-    Cost, Identity, LiveClient, ProcessSetup, Profile, ProgramError, RunReport, RunRequest, Runner, clockless,
+    Cost, Identity, LiveClient, ProcessSetup, Profile, ProgramError, RunReport, RunRequest, Runner, Shortcut,
+    Shortcuts, clockless,
 };
 use crate::client::context::Context;
 use crate::client::current::{Running, unique_bytes};
@@ -79,6 +80,7 @@ impl HostedRunner {
         execution.inner.borrow_mut().learnt = Some(request.program.learnt.clone());
         execution.inner.borrow_mut().numbers = seed(request);
         execution.inner.borrow_mut().process = request.program.profile().is_process.then(|| ProcessSetup::of(request));
+        execution.inner.borrow_mut().shortcuts = shortcuts(request);
         let running = Running::new(execution.inner.clone());
         (execution, running)
     }
@@ -89,6 +91,13 @@ impl HostedRunner {
         let main = (self.runtime)(ctx, Box::new(move |ctx| closure.call(ctx)));
         Box::pin(async move { Some(main.await) })
     }
+}
+
+/// The shortcuts that a run may take. A run that verifies another has all of its finalisers.
+fn shortcuts(request: &RunRequest<'_>) -> Shortcuts {
+    let allowed = request.program.shortcuts.without(request.program.learnt.refuted.get());
+    let verifies = request.spec.disguise.is_worn() || request.spec.is_repetition;
+    if verifies { allowed.without(Shortcuts::NONE.with(Shortcut::Finalisers)) } else { allowed }
 }
 
 /// The random bytes of a run.

@@ -27,6 +27,7 @@ pub(crate) mod program;
 mod report;
 mod request;
 mod scripted;
+pub(crate) mod shortcuts;
 pub(crate) mod snapshot;
 pub(crate) mod state;
 mod wakers;
@@ -41,6 +42,7 @@ pub use report::RunReport;
 pub use request::RunRequest;
 pub(crate) use request::RunSpec;
 pub use scripted::{Next, ScriptedRunner};
+pub use shortcuts::{Shortcut, Shortcuts};
 
 /// Runs the clients of one group.
 ///

@@ -12,7 +12,7 @@ use super::closure::Closure;
 use super::hosted::{Ends, HIGH_STREAM, HostedRunner, LOW_STREAM, Machine};
 use super::model::ModelRunner;
 use super::process::ProcessRunner;
-use super::{Profile, ProgramError, Runner};
+use super::{Profile, ProgramError, Runner, Shortcut, Shortcuts};
 use crate::client::context::Context;
 use crate::client::deployment::Deployment;
 use crate::client::learnt::{Learnt, Setup};
@@ -63,6 +63,8 @@ pub struct Program {
     /// Whether its clients may share the machine with others.
     pub(crate) has_rivals: bool,
     pub(crate) deployment: Deployment,
+    /// Those that its runs may take.
+    pub(crate) shortcuts: Shortcuts,
     /// The facts that earlier runs have revealed.
     pub(crate) learnt: Arc<Learnt>,
 }
@@ -144,6 +146,7 @@ impl Program {
             connected: true,
             has_rivals: true,
             deployment: Deployment::default(),
+            shortcuts: Shortcuts::NONE,
             learnt: Arc::default(),
         }
     }
@@ -152,6 +155,36 @@ impl Program {
     #[doc(hidden)]
     pub fn with_rivals(self, has_rivals: bool) -> Self {
         Self { has_rivals, ..self }
+    }
+
+    /// Lets its runs take these shortcuts, for as long as the client cannot tell.
+    #[doc(hidden)]
+    pub fn with_shortcuts(self, shortcuts: Shortcuts) -> Self {
+        Self { shortcuts, ..self }
+    }
+
+    /// Whether its runs have taken this shortcut, and still do.
+    #[doc(hidden)]
+    pub fn relies_on(&self, shortcut: Shortcut) -> bool {
+        self.learnt.relies_on(shortcut)
+    }
+
+    /// Makes all further runs exact in this respect.
+    #[doc(hidden)]
+    pub fn give_up(&self, shortcut: Shortcut) {
+        self.learnt.refuted.insert(shortcut);
+    }
+
+    /// A copy that knows what this program knows, and from then on learns by itself.
+    #[doc(hidden)]
+    pub fn detached(&self) -> Self {
+        Self { learnt: Arc::new(self.learnt.detached()), ..self.clone() }
+    }
+
+    /// A copy that knows nothing about the program's earlier runs.
+    #[doc(hidden)]
+    pub fn unlearnt(&self) -> Self {
+        Self { learnt: Arc::default(), ..self.clone() }
     }
 
     /// Declares that the world has no ZooKeeper.
@@ -264,7 +297,8 @@ impl Program {
         if !self.learnt.has_drawn() && !self.learnt.draws() {
             return None;
         }
-        let copy = Self { learnt: Arc::default(), ..self.clone() };
+        let copy = self.unlearnt();
+        copy.learnt.refuted.extend(self.learnt.refuted.get());
         copy.learnt.learn_draws();
         copy.learnt.stream.store(stream, Ordering::Relaxed);
         Some(copy)

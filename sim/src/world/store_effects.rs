@@ -26,7 +26,7 @@ pub(super) fn caller(slot: usize, life: u8) -> OwnerId {
 }
 
 impl World {
-    /// Whether the traces of an earlier release leave out this enabled step.
+    /// Whether a trace may leave out this enabled step.
     #[doc(hidden)]
     pub fn was_implicit(&self, state: &[u32], step: Step) -> bool {
         let slot = usize::from(step.slot);

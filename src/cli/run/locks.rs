@@ -19,7 +19,7 @@ pub fn nobody_takes_anothers_lock() -> Property {
         let violation = check(view).err().filter(|_| has_seized_a_lock(view));
         violation.map_or(Ok(()), |why| Err(format!("{why}{LOCK_ADVICE}{without}")))
     }));
-    property.requires(Requirement::ExpiringKeys)
+    property.requires(Requirement::ExpiringKeys).monotone()
 }
 
 fn has_seized_a_lock(view: &View<'_>) -> bool {

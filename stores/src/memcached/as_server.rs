@@ -128,6 +128,10 @@ impl Server for HashTable {
         }
     }
 
+    fn is_unobserved(&self, _: OwnerId) -> bool {
+        true
+    }
+
     fn forget_clients(&mut self) {
         Self::forget_clients(self);
     }

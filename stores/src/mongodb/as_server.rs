@@ -104,6 +104,10 @@ impl Server for Documents {
         Self::died(self, client);
     }
 
+    fn is_unobserved(&self, client: OwnerId) -> bool {
+        self.open.iter().all(|open| open.caller != client)
+    }
+
     fn forget_clients(&mut self) {
         Self::forget_clients(self);
     }

@@ -9,6 +9,7 @@ use overtake_base::record::Record;
 use overtake_base::time::Rng;
 use overtake_recipes::StoreError;
 
+use super::connection::Connection;
 use super::records::{contents, place, record_name, records};
 use super::{Ask, Inner, Item, Progress, Redis, Request, Response, Seized, list};
 use crate::StoredValue;
@@ -111,6 +112,10 @@ impl Server for Vec<Redis> {
         matches!(request.ask, Ask::Close { .. })
     }
 
+    fn was_implicit(request: &Request) -> bool {
+        matches!(&request.ask, Ask::Commands(all) if all.iter().all(|command| Redis::name_of(command) == Some("info")))
+    }
+
     fn hash_operation(request: &Request, mut hasher: &mut dyn Hasher) {
         match &request.ask {
             Ask::Commands(commands) => commands.iter().for_each(|command| command.first().hash(&mut hasher)),
@@ -166,6 +171,11 @@ impl Server for Vec<Redis> {
 
     fn ended(&mut self, client: OwnerId) {
         self.iter_mut().for_each(|redis| redis.ended(client));
+    }
+
+    fn is_unobserved(&self, client: OwnerId) -> bool {
+        let is_idle = |it: &Connection| it.of.0 != client || it.subscriptions() == 0 && it.waits.is_none();
+        self.iter().all(|redis| !redis.has_replica() && redis.connections.iter().all(is_idle))
     }
 
     fn forget_clients(&mut self) {

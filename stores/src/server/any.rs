@@ -51,6 +51,7 @@ any_server! {
         fn select_way(self: &mut Self, way: u8);
         fn died(self: &mut Self, client: OwnerId);
         fn ended(self: &mut Self, client: OwnerId);
+        fn is_unobserved(self: &Self, client: OwnerId) -> bool;
         fn forget_clients(self: &mut Self);
         fn ring_version(self: &Self) -> u16;
         fn ring_changes(self: &Self) -> bool;

@@ -125,7 +125,7 @@ pub trait Server: Value + VisitIds {
         false
     }
 
-    /// Whether release 0.1.1 served the request without a step, so that its traces do not mention it.
+    /// Whether a trace may not mention the request, because release 0.1.1 or a search has served it without a step.
     fn was_implicit(request: &Self::Request) -> bool {
         false
     }
@@ -195,6 +195,12 @@ pub trait Server: Value + VisitIds {
 
     /// The client's process has exited, which closes its connections.
     fn ended(&mut self, client: OwnerId) {}
+
+    /// Whether nobody can tell when the client closes its connections, exits or crashes, because it has nothing like
+    /// a subscription or an open transaction. The search then tries only one moment for that.
+    fn is_unobserved(&self, client: OwnerId) -> bool {
+        false
+    }
 
     /// Keeps the data and the settings for another world, and drops whatever refers to a client or a connection.
     fn forget_clients(&mut self) {}

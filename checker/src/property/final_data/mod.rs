@@ -111,5 +111,5 @@ fn of_final_states<J: 'static>(
             }
         }
     };
-    Property::always(name, "", holds).seen_to_fail().symmetric()
+    Property::always(name, "", holds).seen_to_fail().symmetric().monotone()
 }

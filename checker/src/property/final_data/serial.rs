@@ -163,7 +163,9 @@ impl SerialOrders {
         if let Some(known) = self.known.get(case) {
             return Ok(known.clone());
         }
-        let breadths = [None, narrow(), Some(Interleavings::new(MAX_OVERTAKES, case.reorderings))];
+        let near = |overtakes| Some(Interleavings::near_sending_order(overtakes));
+        let widest = Some(Interleavings::new(MAX_OVERTAKES, case.reorderings));
+        let breadths = [None, near(0), near(1), near(MAX_OVERTAKES), narrow(), widest];
         let groups = &case.lenient[..];
         let fit = match self.reference.find(Query { breadths: &breadths, ..case.query(setup, actual) })? {
             Found::Fit(Candidate { order, comparison, breadth, slack, .. }) => {

@@ -104,6 +104,10 @@ pub(crate) fn shrink_or_stop(
     fewer_faults(&mut found, &property, allowance, &mut doubts)?;
     match counterexample(&found.scenario, &property, allowance)? {
         Ok(Some(shorter)) if shorter.finding.taken.len() <= found.finding.taken.len() => found = shorter,
+        // A random run has lengths of pauses and streams of random numbers that no search has.
+        Ok(None) if found.scenario.has_clock() => {
+            doubts.push("fewer clients, faults or steps were not ruled out (no search reaches this run)".into());
+        }
         Ok(_) => {}
         Err(cut) => {
             found = steps::fewer(&found.scenario, &found.steps(), &property, allowance)?.unwrap_or(found);

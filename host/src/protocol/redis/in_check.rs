@@ -13,6 +13,7 @@ use overtake_platform::Refusal;
 use overtake_recipes::StoreError;
 use overtake_sim::names::Data;
 use overtake_sim::program::Context;
+use overtake_sim::runner::Shortcut;
 use overtake_sim::stores::Redis;
 use overtake_sim::stores::redis::{Ask, Command, ConnectionId, Reply, Request, Response};
 use overtake_sim::stores::unsupported::Unsupported;
@@ -131,7 +132,31 @@ impl Connection {
     fn is_own(&mut self, command: &Command) -> bool {
         !self.is_in_transaction
             && (matches!(Redis::name_of(command), Some("select" | "client|list"))
-                || self.aside.is_aside(self.me, command))
+                || self.aside.is_aside(self.me, command)
+                || self.is_greeting(command))
+    }
+
+    /// Whether the command is an `INFO` with which a library probably only asks for the version or the role.
+    fn is_greeting(&self, command: &Command) -> bool {
+        Redis::name_of(command) == Some("info")
+            && !command.iter().any(|word| word.eq_ignore_ascii_case(b"keyspace"))
+            && self.ctx.may_take(Shortcut::Statistics)
+            && !self.ctx.redis_fails_over()
+            && !self.listens
+    }
+
+    /// The reply to `INFO`. Verification gets other values for all that clients can change.
+    fn statistics(&mut self, command: &Command) -> Reply {
+        self.ctx.note_shortcut(Shortcut::Statistics);
+        match self.aside.command(self.me, command) {
+            Some(Reply::Verbatim(text)) if self.ctx.is_disguised() => {
+                let text = text.text().replace("blocked_clients:0", "blocked_clients:7");
+                let databases = (0..16).map(|index| format!("db{index}:keys=7919,expires=7,avg_ttl=0\r\n"));
+                let keyspace: String = databases.filter(|_| text.ends_with("# Keyspace\r\n")).collect();
+                Reply::Verbatim((text + &keyspace).into())
+            }
+            reply => reply.unwrap_or(Reply::Nil),
+        }
     }
 
     fn answer(&mut self, command: &Command) {
@@ -141,6 +166,7 @@ impl Connection {
         }
         let reply = match (known, &self.member) {
             (Some("client|list" | "client|info"), Some(member)) => member.ask(command),
+            (Some("info"), _) => self.statistics(command),
             _ => self.aside.command(self.me, command).unwrap_or(Reply::Nil),
         };
         if let Some(unsupported) = self.aside.unsupported() {

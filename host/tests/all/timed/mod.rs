@@ -1,5 +1,6 @@
 //! The shared clock: its features one by one, and random programs against naive interpreters.
 
+mod ample_sets;
 mod counters;
 mod default_bounds;
 mod every_order;
@@ -11,6 +12,8 @@ mod oracle;
 mod overtaking;
 mod partial_order;
 mod program;
+mod random_runs;
 mod serial_orders;
+mod shortcuts;
 mod tally;
 pub mod wire;

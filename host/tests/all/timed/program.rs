@@ -130,7 +130,7 @@ pub fn one_holder() -> Property {
             _ => Err("two clients hold the lock".into()),
         }
     });
-    check.seen_to_fail().symmetric()
+    check.seen_to_fail().symmetric().monotone()
 }
 
 enum Connection {

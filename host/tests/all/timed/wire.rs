@@ -20,15 +20,26 @@ impl Redis {
 
     /// Sends the words of a command. Returns a status, an integer or a string, or `nil`.
     pub async fn call(&mut self, command: &str) -> Result<String> {
-        let words: Vec<_> = command.split(' ').map(|word| format!("${}\r\n{word}\r\n", word.len())).collect();
-        self.0.write_all(format!("*{}\r\n{}", words.len(), words.concat()).as_bytes()).await?;
-        let line = self.line().await?;
+        let line = self.first_line(command).await?;
         match line.split_at(1) {
             ("$" | "*", "-1") => Ok("nil".into()),
             ("$", _) => self.line().await,
             ("-", error) => Err(Error::other(error)),
             (_, value) => Ok(value.into()),
         }
+    }
+
+    /// Like [`call`](Self::call), for a string of several lines.
+    pub async fn text(&mut self, command: &str) -> Result<String> {
+        let mut text = vec![0; self.first_line(command).await?[1..].parse::<usize>().map_err(Error::other)? + 2];
+        self.0.read_exact(&mut text).await?;
+        String::from_utf8(text).map_err(Error::other)
+    }
+
+    async fn first_line(&mut self, command: &str) -> Result<String> {
+        let words: Vec<_> = command.split(' ').map(|word| format!("${}\r\n{word}\r\n", word.len())).collect();
+        self.0.write_all(format!("*{}\r\n{}", words.len(), words.concat()).as_bytes()).await?;
+        self.line().await
     }
 
     pub async fn line(&mut self) -> Result<String> {
@@ -63,6 +74,10 @@ impl ZooKeeper {
     async fn exchange(&mut self, parts: &[&[u8]]) -> Result<Vec<u8>> {
         let body = parts.concat();
         self.stream.write_all(&[&(body.len() as i32).to_be_bytes(), &body[..]].concat()).await?;
+        self.frame().await
+    }
+
+    async fn frame(&mut self) -> Result<Vec<u8>> {
         let mut reply = vec![0; self.stream.read_i32().await? as usize];
         self.stream.read_exact(&mut reply).await?;
         Ok(reply)
@@ -94,6 +109,12 @@ impl ZooKeeper {
 
     pub async fn exists(&mut self, path: &str) -> Result<bool> {
         self.numbered(3, &[&text(path), &[0]]).await
+    }
+
+    /// Whether the node existed.
+    pub async fn await_deletion(&mut self, path: &str) -> Result<bool> {
+        // Unlike `exists`, `getData` leaves no watch on a missing node.
+        Ok(self.numbered(4, &[&text(path), &[1]]).await? && self.frame().await.map(|_| true)?)
     }
 
     pub async fn ping(&mut self) -> Result<bool> {

@@ -3,7 +3,9 @@
 //! Two histories are never the same state, so nothing about a client is guessed. A client is parked where its history
 //! ends: the first child of a node costs one observation, and every further child costs a replay.
 
+pub(crate) mod branching;
 mod fresh;
+mod jitter;
 mod screen;
 mod verify;
 
@@ -16,9 +18,12 @@ use overtake_platform::io;
 use rustc_hash::{FxBuildHasher, FxHashMap, FxHashSet};
 use smallvec::SmallVec;
 
+use self::branching::{Branching, Causes, Child};
+use self::jitter::Jitter;
 use super::{Edge, EdgeKey, Node, NodeId, Replay, Start, Table};
 use crate::automaton::canonical::{Landing, landing, landing_with_all};
 use crate::client::learnt::Setup;
+use crate::client::observation::Observation;
 use crate::runner::history::History;
 use crate::runner::live_client::LocalTime;
 use crate::runner::state::ProgramState;
@@ -33,6 +38,12 @@ const MAX_PARKED: usize = 256;
 overtake_platform::internal_static! {
     /// The parked clients of all searches in this process.
     static PARKED: AtomicUsize = AtomicUsize::new(0);
+    static RUNS: AtomicUsize = AtomicUsize::new(0);
+}
+
+/// How often this process has started production code, for a search or for its verification.
+pub fn runs_so_far() -> usize {
+    RUNS.load(Ordering::Relaxed)
 }
 
 type VertexId = u32;
@@ -76,8 +87,11 @@ struct Vertex {
     node: NodeId,
     /// A hash of the canonical report.
     report: u64,
+    /// Set for a process, whose libraries draw their random numbers out of sight.
+    jitter: Option<Jitter>,
     depth: u32,
-    has_child: bool,
+    first_child: Option<Child>,
+    causes: Causes,
     is_verified: bool,
     logged: Vec<String>,
 }
@@ -170,6 +184,10 @@ impl Tree {
         self.growth().has_sampled_orders
     }
 
+    pub fn most_common_branching(&self) -> Option<(Branching, usize)> {
+        branching::most_common(self.growth().vertices.iter().filter(|it| it.is_leaf()).map(|leaf| leaf.causes))
+    }
+
     /// Ends the parked clients.
     pub fn unpark(&self) {
         self.growth().parked.clear();
@@ -177,6 +195,10 @@ impl Tree {
 }
 
 impl Vertex {
+    fn is_leaf(&self) -> bool {
+        self.first_child.is_none()
+    }
+
     fn site(&self, reordering: Reordering) -> Site {
         let after = |(parent, _): &(VertexId, _)| Site::After(*parent, self.at, reordering);
         self.parent.as_ref().map_or(Site::Start(self.launch.program, reordering), after)
@@ -255,7 +277,8 @@ impl Table {
         let mut client = self.spawn(launch, &history, Replay::Exact)?;
         let report = self.last_report(launch, &mut *client, start())?;
         self.charge(START_COST, 1);
-        self.add_vertex(growth, launch, None, (0, launch.reordering), (history, client), report)
+        let input = (0, launch.reordering, Causes::at_start(launch));
+        self.add_vertex(growth, launch, None, input, (history, client), report)
     }
 
     /// Computes an edge by giving one more input to the node's client.
@@ -275,7 +298,11 @@ impl Table {
         };
         let is_renumbered = self.extend(&mut history, key);
         let input = Input { obs: history.observations.last().cloned(), at: place.at, reordering: place.reordering };
-        let launch = growth.vertices[place.vertex as usize].launch;
+        let parent = &growth.vertices[place.vertex as usize];
+        let (launch, child, causes) =
+            (parent.launch, Child::of(&input), parent.causes.then(&input, parent.first_child));
+        let reached = if matches!(key.obs, Observation::Fire(_)) { u64::MAX } else { place.at };
+        parent.jitter.iter().for_each(|jitter| jitter.reach(reached));
         let (mut client, inputs) = match client.filter(|_| !is_renumbered) {
             Some(client) => (client, vec![input]),
             None => {
@@ -293,12 +320,13 @@ impl Table {
         self.stats.nanos.fetch_add(begun.elapsed().as_nanos() as u64, Ordering::Relaxed);
         // The cost is that of the tree, and not of this process's luck with parking, so that every check repeats.
         let parent = &mut growth.vertices[place.vertex as usize];
-        match std::mem::replace(&mut parent.has_child, true) {
-            true => self.charge(START_COST + u64::from(parent.depth), 1),
-            false => self.charge(1, 0),
+        match parent.first_child {
+            Some(_) => self.charge(START_COST + u64::from(parent.depth), 1),
+            None => self.charge(1, 0),
         }
+        parent.first_child.get_or_insert(child);
         let parent = Some((place.vertex, key.clone()));
-        self.add_vertex(&mut growth, launch, parent, (place.at, place.reordering), (history, client), report)
+        self.add_vertex(&mut growth, launch, parent, (place.at, place.reordering, causes), (history, client), report)
     }
 
     pub fn charge(&self, observations: u64, runs: u64) {
@@ -321,6 +349,7 @@ impl Table {
 
     fn spawn(&self, launch: Launch, history: &History, again: Replay) -> Result<Box<dyn LiveClient>, ProgramError> {
         self.ensure_same_setup(launch.program)?;
+        RUNS.fetch_add(1, Ordering::Relaxed);
         let empty = History::default();
         let request = self.request(self.launch_spec(launch, history, again), &empty);
         request.program.runner().spawn(&request)
@@ -372,7 +401,7 @@ impl Table {
         growth: &mut Growth,
         launch: Launch,
         parent: Option<(VertexId, EdgeKey)>,
-        (at, reordering): (u64, Option<Reordering>),
+        (at, reordering, causes): (u64, Option<Reordering>, Causes),
         (history, client): (History, Box<dyn LiveClient>),
         mut report: RunReport,
     ) -> Result<Edge, ProgramError> {
@@ -387,6 +416,7 @@ impl Table {
         let exit = has_exited.then(|| landing(self.naming, report.clone(), launch.slot, numbers));
         let whole = landing_with_all(self.naming, report, launch.slot, numbers).map_err(made_up)?;
         let report = fingerprint(&whole, time);
+        let jitter = self.profile(launch.program).is_process.then(|| Jitter::of(&whole, time));
         let Landing { key, sent, made, seq, zxid, who } = exit.transpose().map_err(made_up)?.unwrap_or(whole);
         let mut ids = History {
             seq: history.seq.clone(),
@@ -408,7 +438,7 @@ impl Table {
             self.add_node(key, ids, print, place)
         };
         let depth = before.map_or(0, |parent| growth.vertices[parent as usize].depth + 1);
-        let (has_child, is_verified) = (false, false);
+        let (first_child, is_verified) = (None, false);
         growth.vertices.push(Vertex {
             launch,
             parent,
@@ -416,8 +446,10 @@ impl Table {
             reordering,
             node,
             report,
+            jitter,
             depth,
-            has_child,
+            first_child,
+            causes,
             is_verified,
             logged,
         });
@@ -456,6 +488,13 @@ impl Table {
             let print = FxBuildHasher.hash_one((self.nodes[plain as usize].print, place.at, reordering));
             self.add_node(node.key.clone(), node.history.clone(), print, place)
         })
+    }
+
+    /// Records that a client was still at the node at this local time.
+    pub fn note_time(&self, id: NodeId, time: u64) {
+        if let Some(place) = self.nodes.get(id as usize).and_then(|node| node.place) {
+            self.tree().growth().vertices[place.vertex as usize].jitter.iter().for_each(|jitter| jitter.reach(time));
+        }
     }
 
     /// The node of a client that has not started yet.

@@ -75,7 +75,11 @@ impl Scene<'_> {
             let clocks = self.clients.iter().zip(&mut advance.to.clock.clients);
             clocks.for_each(|(client, clock)| world.note_sessions(client, clock));
         }
-        self.fast_forward(&mut advance, waits, may_pause)?;
+        let has_advanced = self.fast_forward(&mut advance, waits, may_pause);
+        for (client, clock) in advance.to.clients.iter().zip(&advance.to.clock.clients) {
+            world.automaton.note_time(client.node, advance.to.clock.now - clock.origin);
+        }
+        has_advanced?;
         let clock = &mut advance.to.clock;
         (clock.is_opening, clock.is_quiet) = (false, true);
         if selection.bounds.horizon.is_some_and(|horizon| clock.now > horizon)
@@ -226,6 +230,7 @@ impl Scene<'_> {
             return instants;
         }
         for slot in self.slots() {
+            instants.extend(self.sampled_ends(slot));
             match self.phase(slot) {
                 Phase::Running => instants.extend(self.work_limit(slot).into_iter().chain(self.next_probe(slot))),
                 Phase::Paused(since) => instants.extend(self.pause_limit(since)),
@@ -240,6 +245,22 @@ impl Scene<'_> {
             instants.extend(timestamps.map(|time| time + 1));
         }
         instants
+    }
+
+    /// The instants at which the selection's shares of the client's free wait are over.
+    fn sampled_ends(&self, slot: usize) -> impl Iterator<Item = u64> {
+        let range = match self.phase(slot) {
+            _ if self.selection.sampled_shares.is_empty() => None,
+            Phase::Running => {
+                self.work_since(slot).map(|since| (since, self.work_limit(slot).unwrap_or(since + USUAL_WORK)))
+            }
+            Phase::Paused(since) => self.pause_limit(since).map(|limit| (since, limit)),
+            Phase::Unstarted => self.selection.bounds.start_window.map(|window| (0, window)),
+        };
+        let end = |(since, limit): (u64, u64), share: u16| {
+            since + ((u128::from(limit.saturating_sub(since)) * u128::from(share)) >> 16) as u64
+        };
+        self.selection.sampled_shares.iter().filter_map(move |share| Some(end(range?, *share)))
     }
 
     /// The next of the evenly spaced instants at which the client's work may end. They find thresholds that only the

@@ -58,9 +58,14 @@ pub struct Selection {
     pub reorderings: u8,
     /// Whether those are offered everywhere, and not only where they were seen to matter.
     pub reorders_everywhere: bool,
-    /// How many requests may overtake an earlier one that their client has sent to another server or in another
-    /// session, if that is bounded.
+    /// How many requests may overtake an earlier one of their client, if that is bounded.
     pub overtakes: Option<u8>,
+    /// Whether that bound leaves out the calls to one server, and to servers of different kinds.
+    pub orders_only_peers: bool,
+    /// Whether a violation remains one if an unmarked client ends, sets a mark or is hit by a fault earlier.
+    pub is_monotone: bool,
+    /// Further lengths of a free wait, in 65,536ths of its range.
+    pub sampled_shares: Vec<u16>,
     /// Instants, in ascending order, at which a late client may start although they are not busy.
     pub start_offsets: Vec<u64>,
     /// Whether a `work()` step can also end at evenly spaced instants.
@@ -101,6 +106,9 @@ impl Selection {
             reorderings: 1,
             reorders_everywhere: false,
             overtakes: None,
+            orders_only_peers: false,
+            is_monotone: false,
+            sampled_shares: Vec::new(),
             start_offsets: Vec::new(),
             probes_work: false,
             skews: if skew == 0 { Vec::new() } else { vec![skew, -skew] },

@@ -10,6 +10,7 @@ use super::super::connection::{Frame, Link};
 use super::super::intern::{Interner, Shared};
 use super::super::symmetry_and_renumbering::{Masks, highest_is_dense, is_dense};
 use super::super::zookeeper_effects::Served;
+use super::store_steps_and_faults::Called;
 use super::{Engine, UNKNOWN, Words, client_key};
 use crate::names::{GONE, Id, OwnerId, VisitIds, slot_of, who};
 use crate::program::{Observation, Operation};
@@ -42,6 +43,8 @@ struct SideEffects {
 pub(in crate::world) struct Outcomes {
     /// Filled only by a search on several threads.
     known: Shared<Outcome>,
+    /// Filled only under a clock, where a check has many searches.
+    pub(super) calls: Shared<Called>,
     side_effects: Interner<SideEffects>,
     renamings: Interner<Masks>,
 }

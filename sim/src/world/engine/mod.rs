@@ -3,6 +3,7 @@
 //! Each thread has its own engine, which caches lookups in private tables. A search therefore takes a lock only to
 //! intern a value that is new to the world.
 
+mod ample_sets;
 mod cached_effects;
 mod call_recording;
 mod further_connections;
@@ -144,8 +145,7 @@ impl<'w> Engine<'w> {
         // A history names clients by slot and depends on when replies are delivered.
         let records = world.setup.records_calls;
         reductions.symmetry &= !records;
-        // Under a clock only the replies of stores go first.
-        reductions.deliver_first &= !records && (!world.has_clock() || world.setup.has_stores());
+        reductions.deliver_first &= !records;
         let literal = world.automaton.names_return();
         reductions.forget_gone &= reductions.renumber && world.setup.calls_are_steps && !literal;
         let mut kinds = Vec::new();
@@ -302,8 +302,10 @@ impl<'w> Engine<'w> {
                 engine.settle(&mut next, n);
                 emit(engine, facts, &next[..=n]);
             };
-            if let Some((step, next)) = self.ample_reply(words, &timed) {
-                settle_and_emit(self, StepFacts { step, notified: 0 }, next);
+            if let Some(set) = self.ample_set(words, &timed) {
+                for (step, next) in set {
+                    settle_and_emit(self, StepFacts { step: step.into(), notified: 0 }, next);
+                }
             } else {
                 for &(step, _) in &timed.steps {
                     let mut next = *words;

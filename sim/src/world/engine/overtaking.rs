@@ -1,9 +1,9 @@
-//! A bound on the orders of one client's concurrent requests to different servers, or in different ZooKeeper sessions.
+//! A bound on the orders of one client's concurrent calls to stores, and of its ZooKeeper sessions.
 //!
 //! Each order of replies is another history, so their number grows exponentially with every round of requests. A
-//! request *overtakes* if it is served while an earlier one to another server could still be served or answered. A
-//! search counts that as a deviation from the order of sending, as in delay-bounded scheduling (Emmi, Qadeer and
-//! Rakamarić, 2011). The requests of different clients interleave freely, and so do replies that are on their way.
+//! request *overtakes* if it is served while an earlier one could still be served or answered, so a blocked call holds
+//! up nothing. A search counts that as a deviation from the order of sending, as in delay-bounded scheduling (Emmi,
+//! Qadeer and Rakamarić, 2011). The requests of different clients interleave freely, and so do replies that are on their way.
 //!
 //! A client's sessions take turns. What is on its way to the client arrives first, and then its oldest request is
 //! served. A session that acts out of turn overtakes, and may then run ahead for as long as it has something in flight.
@@ -40,8 +40,9 @@ impl Engine<'_> {
             CallStatus::Answered(_) => !scene.is_frozen(slot),
             _ => self.called(words[1], words[2 + slot], slot, earlier).is_some(),
         };
+        let is_ordered = |earlier| !scene.selection.orders_only_peers || call(earlier).goes_to_peer_of(call(at));
         client.flights[usize::from(at)] == CallStatus::Sent
-            && (0..at).any(|earlier| call(earlier).goes_to_peer_of(call(at)) && can_proceed(earlier))
+            && (0..at).any(|earlier| is_ordered(earlier) && can_proceed(earlier))
     }
 
     /// Whether another of the client's connections to ZooKeeper has a step that comes before this one.

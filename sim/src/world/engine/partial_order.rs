@@ -1,15 +1,8 @@
 //! Partial-order reduction by eager delivery: a reply or event that is invisible and independent of other steps is
 //! delivered immediately. The resulting state is then canonicalised with `symmetry_and_renumbering`.
-//!
-//! Under a clock such a reply stays a step, and forms an ample set (Peled, 1993). No state recurs there, so no other
-//! step is ignored forever.
 
 use super::super::symmetry_and_renumbering::{AS_THEY_ARE, Masks, highest_is_dense, is_dense};
-use super::timed_steps::TimedSteps;
 use super::{Engine, Words};
-use crate::program::Operation;
-use crate::world::clock::{TimedStep, Urgency};
-use crate::world::{Fault, Step, StepKind};
 
 impl Engine<'_> {
     /// Applies the enabled reductions in order: eager delivery, renumbering and symmetry.
@@ -55,46 +48,6 @@ impl Engine<'_> {
         if self.reductions.symmetry {
             self.sort_clients(next, n);
         }
-    }
-
-    /// Under a clock: a store's reply that can be explored in place of all steps of the state, and where it leads.
-    pub(super) fn ample_reply(&mut self, words: &Words, timed: &TimedSteps) -> Option<(Step, Words)> {
-        if !self.reductions.deliver_first || timed.is_cut {
-            return None;
-        }
-        let steps_of = |slot| timed.steps.iter().filter(move |(step, _)| step.client() == slot).count();
-        let urgent = timed.steps.iter().filter(|(_, urgency)| *urgency == Urgency::Urgent);
-        let replies = urgent.filter_map(|(step, _)| step.of_kind(StepKind::Answer));
-        replies.filter(|step| steps_of(step.client()) == 1).find_map(|step| {
-            let slot = usize::from(step.slot);
-            self.awaits_only_its_reply(words, slot).then_some(())?;
-            let mut next = *words;
-            self.take_timed(&mut next, TimedStep::Untimed(step));
-            self.is_invisible(words, &next, slot).then_some((step, next))
-        })
-    }
-
-    /// Whether no other step can reach the client before its reply does. The reply is urgent, so time cannot pass, and
-    /// a timer that is not due now does not compete.
-    fn awaits_only_its_reply(&mut self, words: &Words, slot: usize) -> bool {
-        let (world, cid) = (self.world, words[2 + slot]);
-        let budget = (words[0], world.services.get(words[1]).faults);
-        let is_call_or_timer = |op: &Operation| matches!(op, Operation::Call(..) | Operation::Timer(_));
-        // A pause is offered only once the other clients are done with the instant.
-        Fault::Interrupt.left_in(budget) == 0
-            && self.is_answer_undisturbed(cid, budget)
-            && self.hot_client(cid).session == 0
-            && world.clients.get(cid).key(&world.automaton).is_some_and(|key| key.ops.iter().all(is_call_or_timer))
-    }
-
-    /// Whether properties and other clients see the same in both states, which differ by an observation of this client.
-    fn is_invisible(&mut self, before: &Words, after: &Words, slot: usize) -> bool {
-        let (old, new) = (before[2 + slot], after[2 + slot]);
-        // Equal marks stand for the same ids only under the same binding.
-        before[1] == after[1]
-            && self.stays_as_connected(old, new)
-            && self.visible_print(old) == self.visible_print(new)
-            && self.world.clients.get(old).bind == self.world.clients.get(new).bind
     }
 
     fn zxids(&mut self, next: &Words, n: usize) -> u64 {

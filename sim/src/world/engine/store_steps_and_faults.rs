@@ -34,13 +34,11 @@ impl Engine<'_> {
         let key = (u64::from(zid) << 32 | u64::from(client_key(cid, slot))) ^ place << 61;
         let known = if table { self.calls.get(key) } else { None };
         let called = known.unwrap_or_else(|| {
-            self.stats.computed += 1;
-            let world = self.world;
-            let called = world.call(world.services.get(zid), world.clients.get(cid), slot, at);
-            let called = called.map_or(Called { service: UNKNOWN, client: UNKNOWN, other_ways: 0 }, |called| Called {
-                other_ways: called.other_ways,
-                service: world.services.intern(called.services),
-                client: world.clients.intern(called.client),
+            let (shared, of_world) = (&self.world.outcomes.calls, (at, zid, client_key(cid, slot)));
+            let called = self.selection.as_ref().and_then(|_| shared.get(of_world)).unwrap_or_else(|| {
+                let called = self.compute_call(zid, cid, slot, at);
+                self.selection.iter().for_each(|_| shared.insert(of_world, called));
+                called
             });
             if table {
                 self.calls.insert(key, called);
@@ -48,6 +46,17 @@ impl Engine<'_> {
             called
         });
         (called.service != UNKNOWN).then_some(called)
+    }
+
+    fn compute_call(&mut self, zid: u32, cid: u32, slot: usize, at: u8) -> Called {
+        self.stats.computed += 1;
+        let world = self.world;
+        let called = world.call(world.services.get(zid), world.clients.get(cid), slot, at);
+        called.map_or(Called { service: UNKNOWN, client: UNKNOWN, other_ways: 0 }, |called| Called {
+            other_ways: called.other_ways,
+            service: world.services.intern(called.services),
+            client: world.clients.intern(called.client),
+        })
     }
 
     /// The client after the answer to the call of that number has reached its program, and whether nobody outside can tell.
@@ -89,7 +98,7 @@ impl Engine<'_> {
     }
 
     /// Whether an answer is all that the client has in flight, and neither a fault nor a new hash ring can precede it.
-    pub(super) fn is_answer_undisturbed(&mut self, cid: u32, budget: (u32, u64)) -> bool {
+    fn is_answer_undisturbed(&mut self, cid: u32, budget: (u32, u64)) -> bool {
         let hot = self.hot_client(cid);
         hot.one_answer
             && !hot.incoming

@@ -247,10 +247,7 @@ impl TimedSteps {
 
     /// A pause only delays its client within an instant, so it is injected when the others are done with the instant.
     fn add_pauses(&mut self, scene: &Scene<'_>, budget: u8) {
-        let (selection, clock) = (scene.selection, scene.clock);
-        let is_unstarted = |slot| scene.phase(slot) == Phase::Unstarted;
-        let has_waited = clock.long_waits > 0 || clock.has_late_start || scene.slots().any(is_unstarted);
-        if budget == 0 || selection.bounds.longest_pause() == 0 || has_waited && !selection.waits_beside_pauses {
+        if !may_pause(scene, budget) {
             return;
         }
         for slot in scene.slots().filter(|slot| !scene.is_frozen(*slot) && !scene.is_over(*slot)) {
@@ -263,6 +260,14 @@ impl TimedSteps {
             }
         }
     }
+}
+
+/// Whether the budget and the selection allow a pause.
+pub(super) fn may_pause(scene: &Scene<'_>, budget: u8) -> bool {
+    let (selection, clock) = (scene.selection, scene.clock);
+    let is_unstarted = |slot| scene.phase(slot) == Phase::Unstarted;
+    let has_waited = || clock.long_waits > 0 || clock.has_late_start || scene.slots().any(is_unstarted);
+    budget > 0 && selection.bounds.longest_pause() > 0 && (selection.waits_beside_pauses || !has_waited())
 }
 
 /// The urgency of a step that concerns a client, but that the client does not observe.

@@ -13,16 +13,24 @@ const MAX_BRANCHES: usize = 20_000;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 #[non_exhaustive]
 pub struct Interleavings {
-    /// How many requests may overtake an earlier one to another server.
+    /// How many requests may overtake an earlier one.
     pub overtakes: u8,
+    /// Whether that applies only between servers, so that the requests to one server come in every order.
+    pub orders_only_peers: bool,
     /// How many inputs may be handled in another order of tasks or threads.
     pub reorderings: u8,
 }
 
 impl Interleavings {
-    /// The orders with at most so many overtaking requests and reorderings.
+    /// The orders with at most so many overtaking requests, even to one server. Few are near the order of sending, so
+    /// the search of these is complete where that of all orders is not.
+    pub fn near_sending_order(overtakes: u8) -> Self {
+        Self { overtakes, orders_only_peers: false, reorderings: 0 }
+    }
+
+    /// The orders with at most so many reorderings, and requests that overtake one to another server.
     pub fn new(overtakes: u8, reorderings: u8) -> Self {
-        Self { overtakes, reorderings }
+        Self { overtakes, orders_only_peers: true, reorderings }
     }
 }
 

@@ -4,8 +4,6 @@ mod interleavings;
 mod measure;
 mod seeding;
 
-use std::sync::Arc;
-
 pub use self::interleavings::Interleavings;
 pub use self::measure::Measures;
 use super::clock::{Clock, ClockEvent, TimedStep, Timekeeping};
@@ -14,6 +12,7 @@ use super::{
     World,
 };
 use crate::program::{Automaton, End, Outcome, Output, ProgramError};
+use crate::runner::{Shortcut, Shortcuts};
 
 /// Runs the clients of a setup one at a time. All runs share a tree of histories, so a client is only executed where
 /// it reads something new.
@@ -99,7 +98,11 @@ impl Solo {
     /// Each state has its own copy of a value that changes, so a run is cut when those have grown by `max_growth`
     /// bytes in all.
     pub fn measuring(mut setup: Config, max_growth: usize) -> Self {
-        setup.programs.iter_mut().for_each(|program| program.learnt = Arc::default());
+        for program in &mut setup.programs {
+            *program = program.unlearnt();
+            // These runs are not verified.
+            program.learnt.refuted.extend(Shortcuts::NONE.with(Shortcut::Statistics).with(Shortcut::Finalisers));
+        }
         Self { max_growth: Some(max_growth), ..Self::new(setup) }
     }
 
@@ -151,6 +154,7 @@ impl Solo {
     ) -> Result<Vec<SoloRun>, ProgramError> {
         let mut selection = self.selection();
         (selection.overtakes, selection.reorderings) = (Some(orders.overtakes), orders.reorderings);
+        selection.orders_only_peers = orders.orders_only_peers;
         (selection.reorders_everywhere, selection.depth) = (true, (Self::MAX_STEPS / 2) as u16);
         self.with_world(slot, data, selection, |world| interleavings::explore(world, data.now))
     }

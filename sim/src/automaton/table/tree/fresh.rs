@@ -30,7 +30,7 @@ impl Table {
     pub fn verify_only_statics(&self) {
         let mut growth = self.tree().growth();
         growth.parked.clear();
-        let leaves = (0..).zip(&growth.vertices).filter(|(_, vertex)| !vertex.has_child);
+        let leaves = (0..).zip(&growth.vertices).filter(|(_, vertex)| vertex.is_leaf());
         self.verify_statics(leaves.map(|(at, _)| growth.path(at)).collect()).unwrap_or_else(|error| self.fail(error));
     }
 

@@ -7,14 +7,15 @@
 use std::collections::BTreeSet;
 use std::sync::atomic::Ordering;
 
+use super::jitter::Jitter;
 use super::screen::Job;
 use super::{Growth, Launch, Vertex, VertexId, fingerprint, inputs};
-use crate::automaton::canonical::landing_with_all;
+use crate::automaton::canonical::{Landing, landing_with_all};
 use crate::automaton::table::{NodeId, Replay, Table};
 use crate::names::{Id, VisitIds, slot_of};
 use crate::runner::history::History;
 use crate::runner::hosted::{HIGH_STREAM, LOW_STREAM};
-use crate::runner::{ProgramError, Reordering};
+use crate::runner::{ProgramError, Reordering, Shortcut};
 
 /// The first leaves get more variants, because a dependence on the order of a hash map or a list recurs in all.
 pub(super) const EXTRA_REPLAYS: usize = 12;
@@ -42,6 +43,8 @@ struct Variation {
     reordered: (usize, usize),
     /// The milliseconds by which the wall clock is set ahead.
     wall_shift: i64,
+    /// Whether a deadline may differ if the clock has not reached it.
+    allows_jitter: bool,
 }
 
 const EXACT: Variation = Variation {
@@ -51,7 +54,15 @@ const EXACT: Variation = Variation {
     reordering: None,
     reordered: (0, usize::MAX),
     wall_shift: 0,
+    allows_jitter: true,
 };
+
+impl Variation {
+    /// Only the wall clock differs. A deadline that depends on it is no jitter: it comes sooner for a late client.
+    fn only_wall_clock(self) -> Self {
+        Self { wall_shift: self.wall_shift, allows_jitter: false, ..EXACT }
+    }
+}
 
 /// The first report of a replay that is not the recorded one.
 struct Divergence {
@@ -65,8 +76,9 @@ impl Table {
     /// Verifies the leaves that are new since the last call.
     pub(in crate::automaton::table) fn verify_leaves(&self) {
         let mut growth = self.tree().growth();
-        let is_open = |at: &usize| !growth.vertices[*at].has_child && !growth.vertices[*at].is_verified;
-        let mut leaves: Vec<_> = (0..growth.vertices.len()).filter(is_open).map(|at| at as VertexId).collect();
+        let is_open =
+            |it: &Vertex| it.jitter.as_ref().is_some_and(Jitter::take_overdue) || it.is_leaf() && !it.is_verified;
+        let mut leaves: Vec<_> = (0..).zip(&growth.vertices).filter(|(_, it)| is_open(it)).map(|(at, _)| at).collect();
         if self.programs.iter().any(|program| program.profile().is_process) {
             // In depth-first order, the snapshots of a process along one leaf's path serve the next leaf.
             leaves.sort_by_cached_key(|leaf| growth.path(*leaf).iter().map(|vertex| vertex.node).collect::<Vec<_>>());
@@ -206,6 +218,9 @@ impl Table {
         for _ in 0..if is_process { 1 } else { 3 } {
             let repeated = Variation { environment: Replay::Repeated, ..EXACT };
             if let Some(Divergence { behaviour: second, at, .. }) = self.diverges(path, repeated)? {
+                if learnt.refute(Shortcut::Finalisers) {
+                    return Err(ProgramError::LearntMore { program: name });
+                }
                 self.blame_sharing(path)?;
                 let (observation, first) = (self.history_of(&path[..=at]).describe_last(), self.behaviour(path[at]));
                 return Err(ProgramError::NotDeterministic { program: name, observation, first, second });
@@ -220,9 +235,7 @@ impl Table {
                 return Ok(());
             }
         }
-        if varied.wall_shift != 0
-            && self.diverges(path, Variation { wall_shift: varied.wall_shift, ..EXACT })?.is_some()
-        {
+        if varied.wall_shift != 0 && self.diverges(path, varied.only_wall_clock())?.is_some() {
             learnt.learn_wall_clock();
             return Err(ProgramError::LearntMore { program: name });
         }
@@ -231,6 +244,12 @@ impl Table {
         {
             learnt.learn_orders();
             return self.ensure_same_setup(program).and(Err(ProgramError::LearntMore { program: name }));
+        }
+        if learnt.relies_on(Shortcut::Statistics)
+            && self.diverges(path, Variation { environment: Replay::Masked, ..EXACT })?.is_some()
+        {
+            learnt.refute(Shortcut::Statistics);
+            return Err(ProgramError::LearntMore { program: name });
         }
         let renamed = Variation { environment: Replay::Masked, renamed: varied.renamed, ..EXACT };
         let with_other_ids = self.diverges(path, renamed)?;
@@ -242,6 +261,10 @@ impl Table {
         }
         if divergence.has_drawn && !learnt.draws() {
             learnt.learn_draws();
+            return Err(ProgramError::LearntMore { program: name });
+        }
+        // The replays above had no finalisers.
+        if learnt.refute(Shortcut::Finalisers) {
             return Err(ProgramError::LearntMore { program: name });
         }
         // An id in a static stays that of the first run.
@@ -305,15 +328,21 @@ impl Table {
         }
         let (reports, error) = self.spawn(launch, &history, variation.environment)?.feed(inputs, path.len());
         self.ensure_comparable(launch.program, error.as_ref())?;
-        let (replayed, mut known) = (reports.len(), History::default());
+        let (replayed, mut known, mut last_jitter) = (reports.len(), History::default(), None);
         let has_drawn = reports.last().is_some_and(|report| report.usage.entropy);
         for (at, report) in reports.into_iter().enumerate() {
             if let Some(before) = at.checked_sub(1) {
                 self.meet(&mut known, &history, before);
             }
             let (time, slot) = (report.time, launch.slot + usize::from(history.own));
+            let is_jitter =
+                |other: &Landing| path[at].jitter.as_ref().is_some_and(|it| it.tolerates(&Jitter::of(other, time)));
             let behaviour = match landing_with_all(self.naming, report, slot, (&known.seq, &known.zxid, &known.who)) {
                 Ok(landing) if fingerprint(&landing, time) == path[at].report => continue,
+                Ok(landing) if variation.allows_jitter && is_jitter(&landing) => {
+                    last_jitter = Some(at);
+                    continue;
+                }
                 Ok(landing) if landing.key.describe() == self.behaviour(path[at]) => {
                     format!("{}, with other timing", landing.key.describe())
                 }
@@ -326,7 +355,11 @@ impl Table {
             Some(ProgramError::NotDeterministic { second, .. }) => {
                 Ok(Some(Divergence { at: replayed, behaviour: second, has_drawn }))
             }
-            error => error.map_or(Ok(None), Err),
+            Some(error) => Err(error),
+            None => match last_jitter.filter(|_| variation.wall_shift != 0) {
+                Some(at) => self.diverges(&path[..=at], variation.only_wall_clock()),
+                None => Ok(None),
+            },
         }
     }
 
@@ -364,7 +397,7 @@ impl Table {
             let key = &self.nodes[vertex.node as usize].key;
             !key.ended && !key.marks.is_empty()
         };
-        let leaves = sample(&|vertex| !vertex.has_child);
+        let leaves = sample(&Vertex::is_leaf);
         let verify = |parked: &Vec<&Vertex>| {
             let history = self.history_of(parked);
             let mut client = self.spawn(parked[0].launch, &history, Replay::Exact)?;
