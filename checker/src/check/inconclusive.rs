@@ -5,7 +5,7 @@ use overtake_platform::advice::{Setting, Source};
 use overtake_sim::program::ProgramError;
 
 use super::Verdict;
-use super::factor::Factor;
+use super::largest_factor::Factor;
 use super::vacuity::Vacuity;
 use crate::search::Stopped;
 

@@ -12,15 +12,15 @@ mod coverage;
 mod deepening;
 mod error;
 mod evaluate;
-mod exact;
-mod factor;
 mod growth;
 mod help;
 mod inconclusive;
+mod largest_factor;
 mod levels;
 mod random_runs;
 mod rounds;
 mod timed_liveness;
+mod true_statistics;
 mod vacuity;
 mod verdict;
 mod warnings;
@@ -203,7 +203,7 @@ fn search(
         let mut deepened = Deepening::new(scenario, &world, &options.since(start), alone, has_sampled).run();
         let found_in = deepened.scenario_of_finding.take().unwrap_or_else(|| scenario.clone());
         if found_in.relies_on(Shortcut::Statistics) {
-            let Some(confirmed) = exact::confirm(&found_in, deepened) else {
+            let Some(confirmed) = true_statistics::confirm(&found_in, deepened) else {
                 scenario.give_up(Shortcut::Statistics);
                 return search(scenario, &options.since(start), alone, scope, &mut false);
             };

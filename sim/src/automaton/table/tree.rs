@@ -6,6 +6,7 @@
 pub(crate) mod branching;
 mod fresh;
 mod jitter;
+mod parking;
 mod screen;
 mod verify;
 
@@ -14,12 +15,12 @@ use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Instant;
 
-use overtake_platform::io;
 use rustc_hash::{FxBuildHasher, FxHashMap, FxHashSet};
 use smallvec::SmallVec;
 
 use self::branching::{Branching, Causes, Child};
 use self::jitter::Jitter;
+use self::parking::ParkedClients;
 use super::{Edge, EdgeKey, Node, NodeId, Replay, Start, Table};
 use crate::automaton::canonical::{Landing, landing, landing_with_all};
 use crate::client::learnt::Setup;
@@ -31,13 +32,8 @@ use crate::runner::{Input, LiveClient, Program, ProgramError, Reordering, RunRep
 
 /// What starting a client costs, in observations.
 const START_COST: u64 = 16;
-/// The descriptors that a parked client is assumed to keep open.
-const DESCRIPTORS: usize = 16;
-const MAX_PARKED: usize = 256;
 
 overtake_platform::internal_static! {
-    /// The parked clients of all searches in this process.
-    static PARKED: AtomicUsize = AtomicUsize::new(0);
     static RUNS: AtomicUsize = AtomicUsize::new(0);
 }
 
@@ -96,28 +92,6 @@ struct Vertex {
     logged: Vec<String>,
 }
 
-struct Parked {
-    vertex: VertexId,
-    history: History,
-    client: Box<dyn LiveClient>,
-    _counted: Counted,
-}
-
-struct Counted;
-
-impl Counted {
-    fn new() -> Self {
-        PARKED.fetch_add(1, Ordering::Relaxed);
-        Self
-    }
-}
-
-impl Drop for Counted {
-    fn drop(&mut self) {
-        PARKED.fetch_sub(1, Ordering::Relaxed);
-    }
-}
-
 #[derive(Default)]
 struct Growth {
     vertices: Vec<Vertex>,
@@ -126,8 +100,7 @@ struct Growth {
     prepared: FxHashMap<(VertexId, u64, Option<Reordering>), NodeId>,
     /// The vertex behind a transition into a node that all clients with the same end share.
     ends: FxHashMap<(Option<VertexId>, NodeId), VertexId>,
-    /// The least recently used comes first.
-    parked: Vec<Parked>,
+    parked: ParkedClients,
     /// How many replays are left for rarely needed variants.
     extra_replays: usize,
     second_replays: usize,
@@ -164,7 +137,7 @@ impl Tree {
             threads: AtomicUsize::new(1),
             keeps_printed: AtomicBool::new(true),
             setups: programs.iter().map(|program| program.setup()).collect(),
-            max_parked: if shares_statics { 0 } else { (io::max_descriptors() / 2 / DESCRIPTORS).min(MAX_PARKED) },
+            max_parked: if shares_statics { 0 } else { parking::capacity() },
         }
     }
 
@@ -217,13 +190,6 @@ impl Growth {
     fn path(&self, last: VertexId) -> Vec<&Vertex> {
         self.lineage(last).into_iter().map(|at| &self.vertices[at as usize]).collect()
     }
-
-    /// Ends the oldest parked clients until there is room for one more. A search always gets one.
-    fn make_room(&mut self, max_parked: usize) {
-        while !self.parked.is_empty() && PARKED.load(Ordering::Relaxed) >= max_parked {
-            self.parked.remove(0);
-        }
-    }
 }
 
 /// The inputs that lead along a path.
@@ -267,7 +233,7 @@ impl Table {
 
     fn plant(&self, growth: &mut Growth, launch: Launch) -> Result<Edge, ProgramError> {
         self.ensure_running()?;
-        growth.make_room(self.tree().max_parked);
+        growth.parked.make_room(self.tree().max_parked);
         let start = || vec![Input { obs: None, at: 0, reordering: launch.reordering }];
         let history = History::default();
         // The very first run also draws whatever libraries draw once per process.
@@ -291,9 +257,8 @@ impl Table {
             return Ok(Edge { seq: key.seq.clone(), zxid: key.zxid.clone(), who, ..Edge::stay(from) });
         };
         let (mut growth, begun) = (self.tree().growth(), Instant::now());
-        let parked = growth.parked.iter().rposition(|parked| parked.vertex == place.vertex);
-        let (mut history, client) = match parked.map(|at| growth.parked.remove(at)) {
-            Some(Parked { history, client, .. }) => (history, Some(client)),
+        let (mut history, client) = match growth.parked.take(place.vertex) {
+            Some((history, client)) => (history, Some(client)),
             None => (self.history_of(&growth.path(place.vertex)), None),
         };
         let is_renumbered = self.extend(&mut history, key);
@@ -306,7 +271,7 @@ impl Table {
         let (mut client, inputs) = match client.filter(|_| !is_renumbered) {
             Some(client) => (client, vec![input]),
             None => {
-                growth.make_room(self.tree().max_parked);
+                growth.parked.make_room(self.tree().max_parked);
                 let mut inputs = inputs(&growth.path(place.vertex), &history);
                 inputs.push(input);
                 (self.spawn(launch, &history, Replay::Exact)?, inputs)
@@ -431,7 +396,7 @@ impl Table {
             growth.ends.insert((before, node), vertex);
             node
         } else {
-            growth.parked.push(Parked { vertex, history, client, _counted: Counted::new() });
+            growth.parked.park(vertex, history, client);
             let place = Place { vertex, time, at: time.now, reordering: None };
             let print = FxBuildHasher
                 .hash_one((before.map(|at| self.nodes[growth.vertices[at as usize].node as usize].print), report));

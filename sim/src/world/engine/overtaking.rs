@@ -3,7 +3,8 @@
 //! Each order of replies is another history, so their number grows exponentially with every round of requests. A
 //! request *overtakes* if it is served while an earlier one could still be served or answered, so a blocked call holds
 //! up nothing. A search counts that as a deviation from the order of sending, as in delay-bounded scheduling (Emmi,
-//! Qadeer and Rakamarić, 2011). The requests of different clients interleave freely, and so do replies that are on their way.
+//! Qadeer and Rakamarić, 2011). The requests of different clients interleave freely, and so do replies that are on
+//! their way.
 //!
 //! A client's sessions take turns. What is on its way to the client arrives first, and then its oldest request is
 //! served. A session that acts out of turn overtakes, and may then run ahead for as long as it has something in flight.

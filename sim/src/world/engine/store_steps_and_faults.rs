@@ -35,9 +35,12 @@ impl Engine<'_> {
         let known = if table { self.calls.get(key) } else { None };
         let called = known.unwrap_or_else(|| {
             let (shared, of_world) = (&self.world.outcomes.calls, (at, zid, client_key(cid, slot)));
-            let called = self.selection.as_ref().and_then(|_| shared.get(of_world)).unwrap_or_else(|| {
+            let shared = self.selection.is_some().then_some(shared);
+            let called = shared.and_then(|shared| shared.get(of_world)).unwrap_or_else(|| {
                 let called = self.compute_call(zid, cid, slot, at);
-                self.selection.iter().for_each(|_| shared.insert(of_world, called));
+                if let Some(shared) = shared {
+                    shared.insert(of_world, called);
+                }
                 called
             });
             if table {
