@@ -48,6 +48,7 @@ pub use self::verdict::{Checked, Options, Verdict};
 pub use self::warnings::Warning;
 // The released path; nothing in this module uses it.
 pub use crate::batch::check_all;
+use crate::property::leniency::Leniency;
 use crate::property::{Property, everybody_is_done, no_program_fails, no_program_panics};
 use crate::scenario::Scenario;
 use crate::search::Limits;
@@ -80,11 +81,11 @@ pub(crate) fn try_check(scenario: &Scenario, options: &Options) -> Result<Checke
         let scenario = with_default_goal(scenario).with_shortcuts(Shortcuts::ALL);
         validate(&scenario)?;
         let alone = follow_alone(&scenario, options)?;
-        let mut checked = search_each_random_stream(&scenario, &options.since(start), &alone)?;
+        let mut checked = search_and_recheck_statistics(&scenario, &options.since(start), &alone)?;
         if matches!(checked.verdict, Verdict::Proved) && scenario.leaves_results_open() && has_results(&checked.world) {
             let scenario = scenario.clone().serializable_if_it_applies();
             validate(&scenario)?;
-            checked = search_each_random_stream(&scenario, &options.since(start), &alone)?;
+            checked = search_and_recheck_statistics(&scenario, &options.since(start), &alone)?;
         }
         let mut checked = recheck_small_proof(&scenario, checked, &options.since(start))?;
         checked.seen.time = start.elapsed();
@@ -162,6 +163,24 @@ fn search_each_random_stream(scenario: &Scenario, options: &Options, alone: &Alo
             None => return Ok(checked),
         }
     }
+}
+
+/// Searches a pass again with `INFO` as a step, unless that is too expensive. The two sets of fixed counters do not
+/// expose a client that reacts only to a third.
+fn search_and_recheck_statistics(scenario: &Scenario, options: &Options, alone: &Alone) -> Result<Checked, CheckError> {
+    let start = Instant::now();
+    let checked = search_each_random_stream(scenario, options, alone)?;
+    let has_guessed = matches!(checked.verdict, Verdict::Proved) && scenario.relies_on(Shortcut::Statistics);
+    if !has_guessed || is_too_expensive_to_repeat(scenario, &checked.world) {
+        return Ok(checked);
+    }
+    let exact = scenario.detached(None).with_shortcuts(Shortcuts::WITH_TRUE_STATISTICS);
+    let exact = exact.with_policy(scenario.policy().clone().for_recheck());
+    let again = search_each_random_stream(&exact, &options.since(start), alone)?;
+    // That warning would be due to the smaller budget.
+    let is_violation = |finding: &Finding| finding.property != Leniency::SendingOrder.name();
+    let has_violation = matches!(&again.verdict, Verdict::Falsified(findings) if findings.iter().any(is_violation));
+    Ok(if has_violation { again } else { checked })
 }
 
 fn is_too_expensive_to_repeat(scenario: &Scenario, world: &World) -> bool {

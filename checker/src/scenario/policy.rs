@@ -123,4 +123,10 @@ impl Policy {
     pub(crate) fn only_shortest(self) -> Self {
         Self { random_runs_after: u64::MAX, shortest_states: usize::MAX, ..self }
     }
+
+    /// The same for a second search that can only add a counterexample to a pass.
+    pub(crate) fn for_recheck(self) -> Self {
+        let budget = self.optional_budget;
+        Self { required_budget: budget, endless_budget: budget, first_overtake_budget: budget, ..self }
+    }
 }

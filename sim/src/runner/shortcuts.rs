@@ -26,8 +26,10 @@ impl Shortcuts {
     pub const NONE: Self = Self(0);
     /// Those under which the trace of a check replays.
     pub const OF_TRACES: Self = Self::NONE.with(Shortcut::JvmSeed);
+    /// Those of a check in which `INFO` is a step.
+    pub const WITH_TRUE_STATISTICS: Self = Self::OF_TRACES.with(Shortcut::Finalisers);
     /// Those of a check.
-    pub const ALL: Self = Self::OF_TRACES.with(Shortcut::Statistics).with(Shortcut::Finalisers);
+    pub const ALL: Self = Self::WITH_TRUE_STATISTICS.with(Shortcut::Statistics);
 
     pub(crate) const fn with(self, shortcut: Shortcut) -> Self {
         Self(self.0 | 1 << shortcut as u8)

@@ -45,6 +45,17 @@ fn a_client_that_reads_the_counters_gets_the_true_ones() {
 }
 
 #[test]
+fn a_client_that_reacts_only_to_a_third_value_is_caught() {
+    let client = |host: Context| async move {
+        let mut redis = Redis::connect(&host).await?;
+        assert_ne!(by_keys(&redis.text("INFO").await?), "item:1");
+        redis.call("INCR n").await.map(drop)
+    };
+    let picky = || scenario("info").redis().clients(2, client).property(no_program_panics());
+    assert!(replays(&picky(), &breaks(picky()).trace));
+}
+
+#[test]
 fn info_alone_is_a_request() {
     let client = |host: Context| async move { Redis::connect(&host).await?.text("INFO").await.map(drop) };
     scenario("info").redis().clients(1, client).property(no_program_panics()).prove();
