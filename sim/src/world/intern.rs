@@ -11,14 +11,14 @@ const SHARDS: usize = 16;
 /// Assigns an id to each distinct value. All threads share it, and reads take no lock.
 #[derive(Debug)]
 pub struct Interner<T> {
-    items: boxcar::Vec<T>,
+    items: Box<boxcar::Vec<T>>,
     /// The number of each value, and half of its hash. Growing a table thus reads no value.
-    shards: [Mutex<HashTable<(u32, u32)>>; SHARDS],
+    shards: Box<[Mutex<HashTable<(u32, u32)>>; SHARDS]>,
 }
 
 impl<T> Default for Interner<T> {
     fn default() -> Self {
-        Self { items: boxcar::Vec::new(), shards: Default::default() }
+        Self { items: Box::default(), shards: Default::default() }
     }
 }
 
@@ -152,7 +152,7 @@ type SharedKey = (u8, u32, u32);
 /// own [`Memo`] has no answer.
 #[derive(Debug)]
 pub struct Shared<V> {
-    shards: [Mutex<FxHashMap<SharedKey, V>>; SHARDS],
+    shards: Box<[Mutex<FxHashMap<SharedKey, V>>; SHARDS]>,
 }
 
 impl<V> Default for Shared<V> {

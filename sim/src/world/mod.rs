@@ -112,6 +112,9 @@ pub struct World {
     attachment: Option<Arc<dyn Any + Send + Sync>>,
 }
 
+// An unoptimised check has some 200 copies of a world in its frames, and a test's thread has a stack of 2 MiB.
+const _: () = assert!(size_of::<World>() <= 4096);
+
 impl World {
     /// Builds the world and starts every program.
     ///
