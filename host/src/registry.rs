@@ -49,6 +49,8 @@ static BUILT_IN: &[Entry] = &[
         acceptor: protocol::memcached::in_check::acceptor,
         serve: Some(|listeners, _| listeners.run(protocol::memcached::port::Server::default())),
     },
+    #[cfg(feature = "postgres")]
+    Entry { kind: &overtake_postgres::KIND, acceptor: protocol::postgres::in_check::acceptor, serve: None },
 ];
 
 overtake_platform::internal_static! {

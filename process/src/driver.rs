@@ -56,6 +56,7 @@ fn addresses(ctx: &Context) -> Vec<(&'static str, String)> {
         let (endpoint, all) = (entry.endpoint(), ctx.addresses(entry.kind));
         variables.extend(endpoint.first_variable.map(|name| (name, all[0].clone())));
         variables.push((endpoint.variable, all.join(",")));
+        variables.extend(endpoint.settings.iter().map(|(name, value)| (*name, (*value).into())));
     }
     variables
 }
@@ -98,7 +99,7 @@ impl Driver {
         for _ in 0..MAX_TURNS {
             let events = self.receive();
             match self.rest.clone() {
-                Some(Rest::Exited(result)) if self.closing.is_empty() => {
+                Some(Rest::Exited(result)) if self.closing.is_empty() && !self.network.is_draining() => {
                     let result = self.error.take().map_or(result, Err);
                     return Poll::Ready(result.inspect_err(|_| self.network.refuse_misconfiguration()));
                 }

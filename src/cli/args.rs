@@ -42,6 +42,10 @@ pub(super) struct Cli {
     /// Take the scenarios from this file [default: overtake.toml, if it exists]
     #[arg(long, value_name = "FILE", global = true)]
     pub config: Option<PathBuf>,
+    /// The folder with PostgreSQL's `initdb` and `postgres` [default: OVERTAKE_POSTGRES_BIN, or an installed one]
+    #[cfg(feature = "postgres")]
+    #[arg(long, value_name = "FOLDER", global = true, hide_short_help = true)]
+    pub postgres_bin: Option<PathBuf>,
     #[command(flatten)]
     pub search: Search,
     #[command(flatten)]

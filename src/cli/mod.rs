@@ -158,6 +158,8 @@ impl CommandLine {
                 return if usage { Exit::Usage } else { Exit::AsExpected };
             }
         };
+        #[cfg(feature = "postgres")]
+        cli.postgres_bin.iter().cloned().for_each(overtake_postgres::use_programs_in);
         let configured = junit::begin(&matches).and(config).and_then(|config| self.configure(config, &cli, &matches));
         match configured.and_then(|()| self.dispatch(&cli, &args)) {
             Ok(exit) => exit,

@@ -49,6 +49,8 @@ pub enum Assumption {
     FixedStatistics,
     /// CPython's finalisers have run in only one replay of each history.
     SampledFinalisers,
+    /// What a real server is taken to do, with its version.
+    RealServer(String),
 }
 
 impl fmt::Display for Assumption {
@@ -77,6 +79,7 @@ impl fmt::Display for Assumption {
                 "no client depends on the counters in `INFO`, which is answered at once; two values were tried",
             ),
             Self::SampledFinalisers => f.write_str("the finalisers at CPython's exit need no second seed or order"),
+            Self::RealServer(assumption) => f.write_str(assumption),
             Self::OneServer(addresses) => write!(f, "{} are the same server", addresses.join(" and ")),
             Self::Spared(client) => write!(f, "no fault hits {client}"),
             Self::HitWhile(client, mark) => write!(f, "faults hit {client} only while it has the mark {mark:?}"),
@@ -130,5 +133,7 @@ pub(super) fn of_proof(searched: &World) -> Vec<Assumption> {
         true => client.hit_while.map(|mark| Assumption::HitWhile(client.name.clone(), mark)),
     });
     let replies = linearizability::unchecked_replies(searched).map(Assumption::RepliesNotChecked);
-    general.into_iter().chain(of_clients).flatten().chain(replies).chain(merged_hosts(&setup.programs)).collect()
+    let servers = searched.view(searched.initial()).servers().iter().flat_map(|server| server.assumptions());
+    let listed = general.into_iter().chain(of_clients).flatten().chain(replies).chain(merged_hosts(&setup.programs));
+    listed.chain(servers.map(Assumption::RealServer)).collect()
 }

@@ -7,6 +7,7 @@
 
 mod alone;
 mod assumptions;
+mod audit;
 mod counterexample;
 mod coverage;
 mod deepening;
@@ -238,7 +239,7 @@ fn search(
     let (program_runs, run_time) = (world.automaton().runs(), world.automaton().run_time());
     let world = world_of_finding.unwrap_or(world);
     let searched = classes.as_ref().unwrap_or(&world);
-    let (verdict, reason, assumptions) = match conclusion {
+    let (verdict, reason, assumptions) = match audit::audited(&world, conclusion, options.reductions) {
         Conclusion::Proved => (Verdict::Proved, None, assumptions::of_proof(searched)),
         Conclusion::Falsified(findings) => (Verdict::Falsified(findings), None, Vec::new()),
         Conclusion::Undecided(reason) => (reason.verdict(scenario.wording()), Some(reason), Vec::new()),

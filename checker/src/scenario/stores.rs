@@ -129,6 +129,21 @@ impl Scenario {
         self.server(&overtake_sim::stores::mongodb::KIND, 1)
     }
 
+    /// Adds a real, throw-away PostgreSQL for production code that uses its own driver. Clients get a simulated runtime
+    /// and sockets, and connect to [`postgres_url`](overtake_sim::program::Context::postgres_url). The
+    /// [`setup`](Self::setup) creates the schema. The check needs an installed server of version 15 or later.
+    ///
+    /// ```
+    /// overtake_checker::scenario("a stock").postgres().clients(2, |host| async move {
+    ///     // let (client, connection) = tokio_postgres::connect(&host.postgres_url(), NoTls).await?;
+    ///     # drop(host)
+    /// });
+    /// ```
+    #[cfg(feature = "postgres")]
+    pub fn postgres(self) -> Self {
+        self.server(overtake_host::registry::find("postgres").expect("the feature adds the row").kind, 1)
+    }
+
     /// Adds ZooKeeper for production code that uses its own client library. Clients get a simulated runtime and
     /// sockets, and connect to [`zookeeper_address`](overtake_sim::program::Context::zookeeper_address).
     ///

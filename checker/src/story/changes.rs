@@ -29,6 +29,8 @@ pub(super) fn start(view: &View<'_>) -> String {
 pub(super) fn changes(moment: &Moment<'_>) -> Vec<String> {
     let mut changes = lost(moment);
     changes.extend(stored(moment));
+    let blocked = blocked(&moment.before);
+    changes.extend(self::blocked(&moment.after).into_iter().filter(|wait| !blocked.contains(wait)));
     changes.extend(tree(moment));
     changes.extend(watch(moment));
     changes.extend(sent_notifications(moment));
@@ -96,6 +98,16 @@ fn stored(moment: &Moment<'_>) -> Vec<String> {
     let changed = is.iter().filter(|item| !was.contains(item)).map(|(name, what)| format!("`{name}` is now {what}"));
     let gone = was.iter().filter(|(name, _)| is.iter().all(|(other, _)| other != name));
     changed.chain(gone.map(|(name, _)| format!("`{name}` is gone"))).collect()
+}
+
+/// Who waits for whose lock at a server.
+pub(super) fn blocked(view: &View<'_>) -> Vec<String> {
+    let name = |owner: OwnerId| named(view.client(slot_of(owner)).name());
+    let pairs = view.servers().iter().flat_map(|server| server.blockers());
+    let mut waits =
+        Vec::from_iter(pairs.map(|[one, other]| format!("{} waits for a lock of {}", name(one), name(other))));
+    waits.dedup();
+    waits
 }
 
 fn tree(moment: &Moment<'_>) -> Vec<String> {

@@ -39,6 +39,7 @@ pub(super) fn standing(world: &World, moments: &[Moment<'_>]) -> Vec<String> {
         facts.extend(waits(&client, &end, &history, &mut told));
         facts.extend(ends(&client, &history));
     }
+    facts.extend(super::changes::blocked(&end));
     facts.extend(remaining_nodes(&end, &history, &told));
     facts.extend(kept_watches(&end));
     let ([data, _], is_partial) = end.servers().differences(world.view(world.initial()).servers());

@@ -6,6 +6,8 @@
 pub mod memcached;
 #[cfg(feature = "mongodb")]
 pub mod mongodb;
+#[cfg(feature = "postgres")]
+pub(crate) mod postgres;
 pub mod redis;
 pub mod zookeeper;
 

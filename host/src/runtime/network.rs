@@ -95,6 +95,12 @@ impl Network {
         progressed
     }
 
+    /// Whether a server has not finished the requests of a closed connection.
+    #[doc(hidden)]
+    pub fn is_draining(&self) -> bool {
+        self.peers.iter().any(|peer| peer.is_draining())
+    }
+
     /// Whether the client is waiting for a reply that a real server would send promptly.
     pub fn owes_reply(&self) -> bool {
         self.peers.iter().any(|peer| peer.owes_reply())

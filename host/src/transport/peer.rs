@@ -10,6 +10,10 @@ pub trait Peer {
     fn work(&mut self) -> bool;
     /// Whether the client is waiting for a reply that a real server would send promptly.
     fn owes_reply(&self) -> bool;
+    /// Whether the client has closed the connection, and the server has not finished its requests.
+    fn is_draining(&self) -> bool {
+        false
+    }
     /// Whether the connection is closed and can be dropped.
     fn is_over(&self) -> bool;
     /// Why the client, which has just failed, could never have used the server.

@@ -169,8 +169,10 @@ fn execute(command: &Command, launch: &Launch, library: &str, streams: [OwnedFd;
     let (mut process, [channel, stdout, stderr]) = (std::process::Command::new(&program), streams);
     process.arg0(&word).args(&command.words[1..]).current_dir(&directory);
     process.stdin(channel).stdout(stdout).stderr(stderr);
-    // These may name a real server, and are set only for those that are simulated.
-    registry::entries().flat_map(|entry| entry.endpoint().variables()).for_each(|name| _ = process.env_remove(name));
+    // These may name a real server, and are set only for those that are simulated. `DATABASE_URL` is passed on, because
+    // programs use it for any server.
+    let simulated = registry::entries().filter(|entry| !entry.kind.profile.is_real);
+    simulated.flat_map(|entry| entry.endpoint().variables()).for_each(|name| _ = process.env_remove(name));
     process.envs(launch.addresses.iter().cloned()).env("PYTHONUNBUFFERED", "1");
     process.envs(command.environment.iter().cloned());
     let java_options = if launch.seeds_jvm { format!("{JAVA_OPTIONS} {JAVA_SEED}") } else { JAVA_OPTIONS.into() };

@@ -39,6 +39,11 @@ impl Deployment {
         self.stores.as_ref()?.iter().find(|store| store.kind == kind)
     }
 
+    /// The kind with this name, for one that is defined in a later crate.
+    pub fn named(&self, name: &str) -> Option<&'static Kind> {
+        self.stores.as_ref()?.iter().map(|store| store.kind).find(|kind| kind.name == name)
+    }
+
     pub fn has(&self, kind: &Kind) -> bool {
         match *kind == zookeeper::KIND {
             true => !self.lacks_zookeeper,

@@ -253,7 +253,7 @@ impl Inner {
     pub(crate) fn writes(&self) -> bool {
         self.ops.iter().filter(|op| op.is_open() && !op.answered && !op.dropped).any(|op| match &op.kind {
             Kind::Request(request) => matches!(request, Request::Write(_) | Request::Create2(_) | Request::Multi(_)),
-            Kind::Call(call) => call.outlives_its_caller(),
+            Kind::Call(call) => call.may_write(),
             kind => matches!(kind, Kind::Effect(_)),
         })
     }

@@ -125,6 +125,12 @@ impl Context {
         self.address(&mongodb::KIND, 0)
     }
 
+    /// The PostgreSQL URL to pass to a driver.
+    pub fn postgres_url(&self) -> String {
+        let kind = self.inner.borrow().deployment.named("postgres");
+        self.address(kind.unwrap_or_else(|| ServerKind::lacking("PostgreSQL", "`.postgres()`").raise()), 0)
+    }
+
     /// The number of nodes in the key-value store.
     pub fn hash_table_nodes(&self) -> usize {
         self.instances(&memcached::KIND)

@@ -138,6 +138,7 @@ impl Config {
         if stores.iter().any(|server| !server.kind().profile.renames_ids) {
             setup.naming = Naming { literal_owners: true, literal_numbers: true, ..setup.naming };
         }
+        setup.naming.literal_numbers |= stores.has_real();
         Self { records_calls: setup.stores.recorded_calls().is_some(), setup, stores }
     }
 

@@ -4,6 +4,7 @@
 //! are interned values, so the effect of a step on a value is computed once and then cached.
 
 pub(crate) mod arrival;
+mod audit;
 pub(crate) mod call_log;
 pub(crate) mod client;
 pub(crate) mod clock;

@@ -18,6 +18,7 @@ pub static KIND: Kind = Kind {
         url: |address| address,
         variable: "ZOOKEEPER",
         first_variable: None,
+        settings: &[],
         instances: None,
     }),
     create: None,

@@ -58,7 +58,8 @@ impl Servers {
 fn flag(entry: &Entry) -> Arg {
     let (kind, endpoint) = (entry.kind, entry.endpoint());
     let variable = endpoint.first_variable.unwrap_or(endpoint.variable);
-    let help = format!("Simulate {} at {variable} and localhost:{}", kind.title, endpoint.default_port);
+    let verb = if kind.profile.is_real { "Run a real, throw-away" } else { "Simulate" };
+    let help = format!("{verb} {} at {variable} and localhost:{}", kind.title, endpoint.default_port);
     let flag = Arg::new(kind.name).long(kind.name).group(GROUP).help_heading("Servers");
     match endpoint.instances {
         Some(instances) => {

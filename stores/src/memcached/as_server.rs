@@ -36,6 +36,7 @@ pub static KIND: Kind = Kind {
         url: |address| address,
         variable: "MEMCACHED",
         first_variable: None,
+        settings: &[],
         instances: Some("nodes"),
     }),
     create: Some(|| Box::new(HashTable::default())),

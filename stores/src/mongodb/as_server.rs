@@ -31,6 +31,7 @@ pub static KIND: Kind = Kind {
         url: |address| format!("mongodb://{address}/?directConnection=true"),
         variable: "MONGODB_URI",
         first_variable: None,
+        settings: &[],
         instances: None,
     }),
     create: Some(|| Box::new(Documents::default())),

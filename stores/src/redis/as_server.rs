@@ -31,6 +31,7 @@ pub static KIND: Kind = Kind {
         url: |address| format!("redis://{address}"),
         variable: "REDIS_URLS",
         first_variable: Some("REDIS_URL"),
+        settings: &[],
         instances: Some("independent servers"),
     }),
     create: Some(|| Box::new(vec![Redis::default()])),

@@ -8,6 +8,7 @@ use overtake_base::access_log::Named;
 use overtake_base::names::{Data, OwnerId, VisitIds};
 use overtake_base::record::Record;
 use overtake_base::time::Rng;
+use overtake_platform::Refusal;
 use overtake_recipes::StoreError;
 
 use super::{
@@ -46,6 +47,11 @@ any_server! {
         fn instances(self: &Self) -> usize;
         fn deploy(self: &mut Self, instances: Option<usize>);
         fn enable(self: &mut Self, features: Features);
+        fn start_setup(self: &mut Self);
+        fn blockers(self: &Self) -> Vec<[OwnerId; 2]>;
+        fn record_history(self: &mut Self);
+        fn audit(self: &Self) -> Result<(), Refusal>;
+        fn assumptions(self: &Self) -> Vec<String>;
         fn has_replica(self: &Self) -> bool;
         fn normalise(self: &mut Self);
         fn select_way(self: &mut Self, way: u8);
@@ -106,6 +112,10 @@ any_server! {
 
         fn serve_at_once(&mut self, caller: OwnerId, request: &AnyRequest) -> Option<Result<AnyReply, StoreError>> {
             Some(Server::serve_at_once(self, caller, request.of::<S>().expect(OWN))?.map(AnyReply::new::<S>))
+        }
+
+        fn is_local(&self, caller: OwnerId, request: &AnyRequest) -> bool {
+            Server::is_local(self, caller, request.of::<S>().expect(OWN))
         }
 
         fn keep_differences(&mut self, other: &mut dyn Any) -> bool {

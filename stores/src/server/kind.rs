@@ -43,6 +43,9 @@ pub struct Profile {
     pub fails_over: bool,
     /// Whether the reply to a call already says in which way the call was served.
     pub names_ways: bool,
+    /// Whether a real server computes its steps. Restoring a state is then expensive and needs an
+    /// [audit](super::Server::audit), and sequence numbers in its data cannot be renumbered.
+    pub is_real: bool,
 }
 
 /// The loopback addresses of the servers of one kind, and the variables that hold them.
@@ -61,6 +64,8 @@ pub struct Endpoint {
     pub variable: &'static str,
     /// The variable with only the first one.
     pub first_variable: Option<&'static str>,
+    /// Further variables, with their values.
+    pub settings: &'static [(&'static str, &'static str)],
     /// What several of them are called, if a scenario can have several.
     pub instances: Option<&'static str>,
 }
@@ -76,8 +81,13 @@ impl Eq for Kind {}
 impl Kind {
     /// The refusal for a client that uses this server in a world without it.
     pub fn missing(&self) -> Refusal {
-        let evidence = format!("the client uses {}, which the scenario does not have", self.noun);
-        Refusal::new(Cause::MissingServer, "missing server", evidence, format!("add {} to the scenario", self.builder))
+        Self::lacking(self.noun, self.builder)
+    }
+
+    /// The same for a kind with this [`noun`](Self::noun) and this [`builder`](Self::builder).
+    pub fn lacking(noun: &str, builder: &str) -> Refusal {
+        let evidence = format!("the client uses {noun}, which the scenario does not have");
+        Refusal::new(Cause::MissingServer, "missing server", evidence, format!("add {builder} to the scenario"))
     }
 
     /// The endpoint of a kind that has a wire protocol.
@@ -92,7 +102,7 @@ impl Kind {
 impl Profile {
     /// A pure state machine inside the checker.
     pub const SIMULATED: Self =
-        Self { renames_ids: true, step_cost: 0, has_keys: false, fails_over: false, names_ways: false };
+        Self { renames_ids: true, step_cost: 0, has_keys: false, fails_over: false, names_ways: false, is_real: false };
 }
 
 impl Endpoint {

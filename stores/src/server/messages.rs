@@ -84,6 +84,7 @@ functions! {
         fn describe_request() -> String;
         fn describe_reply() -> String;
         fn outlives_its_caller() -> bool;
+        fn may_write() -> bool;
         fn may_block() -> bool;
         fn instance() -> u8;
         fn data_requests() -> usize;
@@ -196,6 +197,10 @@ erased! {
 impl AnyRequest {
     pub fn outlives_its_caller(&self) -> bool {
         self.functions.outlives_its_caller(&*self.value)
+    }
+
+    pub fn may_write(&self) -> bool {
+        self.functions.may_write(&*self.value)
     }
 
     pub fn may_block(&self) -> bool {

@@ -25,6 +25,7 @@ pub use overtake_base::footprints::Writes;
 use overtake_base::names::{Data, OwnerId, VisitIds};
 use overtake_base::record::Record;
 use overtake_base::time::Rng;
+use overtake_platform::Refusal;
 use overtake_recipes::StoreError;
 
 pub use self::any::AnyServer;
@@ -86,6 +87,9 @@ pub trait Server: Value + VisitIds {
     /// Turns on what the scenario's properties and faults need.
     fn enable(&mut self, features: Features) {}
 
+    /// Precedes the scenario's setup, which ends with [`forget_clients`](Self::forget_clients).
+    fn start_setup(&mut self) {}
+
     /// Whether a replica can take over.
     fn has_replica(&self) -> bool {
         false
@@ -104,6 +108,11 @@ pub trait Server: Value + VisitIds {
 
     /// Whether the request still has an effect once its caller stops waiting. A read has none.
     fn outlives_its_caller(request: &Self::Request) -> bool;
+
+    /// Whether the request can change data.
+    fn may_write(request: &Self::Request) -> bool {
+        Self::outlives_its_caller(request)
+    }
 
     /// Whether the request may stay blocked for as long as no other client acts.
     fn may_block(request: &Self::Request) -> bool {
@@ -170,6 +179,17 @@ pub trait Server: Value + VisitIds {
                 Served::Waits => return None,
             }
         }
+    }
+
+    /// Whether the request takes one step that commutes with every step of other clients, now and later. The search
+    /// then tries only one moment for it.
+    fn is_local(&self, caller: OwnerId, request: &Self::Request) -> bool {
+        false
+    }
+
+    /// Each client whose call waits for a lock, with a client that is in its way.
+    fn blockers(&self) -> Vec<[OwnerId; 2]> {
+        Vec::new()
     }
 
     /// Whether other steps may interleave at this point even if calls are otherwise atomic.
@@ -329,6 +349,24 @@ pub trait Server: Value + VisitIds {
 
     /// For imagined states: changes the other data at random.
     fn shuffle(&mut self, rng: &mut Rng) {}
+
+    // Real servers.
+
+    /// From now on, the value remembers every step, for an [`audit`](Self::audit).
+    fn record_history(&mut self) {}
+
+    /// Repeats the recorded steps on the real server, without a restore in between.
+    ///
+    /// # Errors
+    /// If a reply or the data differs.
+    fn audit(&self) -> Result<(), Refusal> {
+        Ok(())
+    }
+
+    /// What a pass assumes about this server.
+    fn assumptions(&self) -> Vec<String> {
+        Vec::new()
+    }
 
     // Locks in expiring keys.
 

@@ -48,6 +48,11 @@ impl ServerSet {
         self.others.is_empty()
     }
 
+    /// Whether one of the servers is [real](super::Profile::is_real).
+    pub fn has_real(&self) -> bool {
+        self.others.iter().any(|server| server.kind().profile.is_real)
+    }
+
     /// The servers, in a fixed order.
     pub fn iter(&self) -> impl Iterator<Item = &dyn AnyServer> {
         self.released.servers().chain(self.others.iter().map(|server| &**server))

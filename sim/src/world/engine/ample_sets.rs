@@ -9,6 +9,7 @@
 //! | a store's reply | the reply is lost, or the client pauses |
 //! | the oldest frame from ZooKeeper | the client pauses |
 //! | closing a connection that no other client can observe | the same as for a reply |
+//! | a request that only concerns its connection, such as `BEGIN` | the request is lost, or the client pauses |
 //!
 //! A crash before the step equals one after it in which the next request is lost. It is a member of the set only where
 //! that is not so, as before the last reply.
@@ -22,7 +23,7 @@ use crate::program::{Operation, ProgramState};
 use crate::world::clock::{ClockEvent, Phase, Scene, TimedStep, Urgency};
 use crate::world::store_effects::caller;
 use crate::world::zookeeper_effects::LATE;
-use crate::world::{ClientState, Fault, Link, Step, StepKind};
+use crate::world::{CallStatus, ClientState, Fault, Link, Step, StepKind};
 
 /// Steps with their successors.
 type AmpleSet = SmallVec<[(TimedStep, Words); 1]>;
@@ -91,6 +92,7 @@ impl Engine<'_> {
         let is_next = match step.kind {
             StepKind::Deliver => client.flights.is_empty(),
             StepKind::Answer if client.flights.len() == 1 => true,
+            StepKind::Call if step.arg == 0 && self.has_only_a_local_call(scene, slot) => true,
             // The client cannot see in which order its connections are closed.
             StepKind::Answer | StepKind::Call => {
                 step.arg == 0 && key.calls().all(|(_, call, _)| call.only_closes()) && is_unobserved(scene, slot)
@@ -108,6 +110,14 @@ impl Engine<'_> {
         key.ops.iter().all(is_input)
             && !(may_break && client.first.link != Link::Off)
             && (step.kind == StepKind::Deliver || hears_no_frame(scene, key, slot, is_left(Fault::Expiry)))
+    }
+
+    fn has_only_a_local_call(&self, scene: &Scene<'_>, slot: usize) -> bool {
+        let (client, stores) = (scene.clients[slot], &scene.services.stores);
+        stores.has_real() && client.late_calls.is_empty() && client.flights[..] == [CallStatus::Sent] && {
+            let (call, _) = self.world.call_at(client, slot, 0);
+            stores.at(call.kind()).is_local(caller(slot, client.lives), &call)
+        }
     }
 
     /// Whether every violation that needs the client as it was before its step also shows after it.

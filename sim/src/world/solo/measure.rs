@@ -33,7 +33,7 @@ impl Measures {
 /// Whether the client has a write in flight.
 pub(super) fn is_writing(key: &ProgramState) -> bool {
     key.ops.iter().any(|op| match op {
-        Operation::Call(call, _) => call.data_requests() > 0 && call.outlives_its_caller(),
+        Operation::Call(call, _) => call.data_requests() > 0 && call.may_write(),
         Operation::Request(request, _) => {
             matches!(request, Request::Write(_) | Request::Create2(_) | Request::Multi(_))
         }

@@ -138,7 +138,9 @@ impl Solo {
     /// If the program cannot be checked, or needs too much memory.
     pub fn seed(&mut self, slot: usize, data: &ServerData) -> Result<SoloRun, ProgramError> {
         self.setup.programs.iter().for_each(|program| program.learnt.note_setup());
-        self.with_world(slot, data, self.selection(), |world| seeding::run(world, data.now))
+        let mut data = data.clone();
+        data.stores.iter_mut().for_each(|server| server.start_setup());
+        self.with_world(slot, &data, self.selection(), |world| seeding::run(world, data.now))
     }
 
     /// Like [`run`](Self::run), in every order of the client's own requests. Returns one run for each outcome in which

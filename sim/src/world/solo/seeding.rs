@@ -81,7 +81,8 @@ impl Seeding<'_> {
                 return true;
             }
             let key = world.clients.get(self.state[2]).key(&world.automaton);
-            if self.steps_in_instant > MAX_SHORT || key.is_some_and(has_long_call) {
+            // The engine would try each of several open calls, and a real server would have to start over for that.
+            if world.setup.stores.has_real() || self.steps_in_instant > MAX_SHORT || key.is_some_and(has_long_call) {
                 let calls = self.serve_series((Solo::MAX_STEPS - steps).div_ceil(2));
                 steps += 2 * calls;
                 self.steps_in_instant += 2 * calls;

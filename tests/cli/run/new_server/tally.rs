@@ -26,6 +26,7 @@ pub static KIND: Kind = Kind {
         url: |address| address,
         variable: "TALLY",
         first_variable: None,
+        settings: &[],
         instances: None,
     }),
     create: Some(|| Box::new(Tally::intern(Backend::default()))),

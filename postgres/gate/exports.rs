@@ -1,0 +1,87 @@
+//! The functions of the C library and of OpenSSL that the library replaces.
+//!
+//! Each has the C signature of the original, and passes its arguments on in a process that is not adopted.
+#![allow(unsafe_code, reason = "it replaces functions of the C library")]
+
+use std::ffi::{c_char, c_int, c_void};
+use std::mem::MaybeUninit;
+use std::sync::atomic::{AtomicPtr, Ordering::Relaxed};
+
+const RTLD_NEXT: *mut c_void = -1isize as *mut c_void;
+const EINTR: c_int = 4;
+
+/// A `timespec` or a `timeval`: seconds, and their fraction.
+type Time<'a> = Option<&'a mut MaybeUninit<[i64; 2]>>;
+
+unsafe extern "C" {
+    fn dlsym(handle: *mut c_void, name: *const c_char) -> *mut c_void;
+    safe fn __errno_location() -> &'static mut c_int;
+}
+
+/// Calls the replaced function.
+macro_rules! original {
+    ($name:literal($($argument:expr => $type:ty),*)) => {{
+        static ADDRESS: AtomicPtr<c_void> = AtomicPtr::new(std::ptr::null_mut());
+        // SAFETY: the server has called the function, so one of its libraries defines it, with these parameters. The
+        // arguments are the server's own.
+        unsafe {
+            if ADDRESS.load(Relaxed).is_null() {
+                ADDRESS.store(dlsym(RTLD_NEXT, $name.as_ptr()), Relaxed);
+            }
+            let original = std::mem::transmute::<*mut c_void, extern "C" fn($($type),*) -> c_int>(ADDRESS.load(Relaxed));
+            original($($argument),*)
+        }
+    }};
+}
+
+#[unsafe(no_mangle)]
+extern "C" fn gettimeofday(result: Time<'_>, zone: *mut c_void) -> c_int {
+    let Some(now) = crate::now() else { return original!(c"gettimeofday"(result => Time<'_>, zone => *mut c_void)) };
+    result.into_iter().for_each(|result| _ = result.write([now / 1_000_000, now % 1_000_000]));
+    0
+}
+
+#[unsafe(no_mangle)]
+extern "C" fn clock_gettime(clock: c_int, result: Time<'_>) -> c_int {
+    let Some(now) = crate::now() else { return original!(c"clock_gettime"(clock => c_int, result => Time<'_>)) };
+    result.into_iter().for_each(|result| _ = result.write([now / 1_000_000, now % 1_000_000 * 1000]));
+    0
+}
+
+#[unsafe(no_mangle)]
+extern "C" fn setitimer(which: c_int, new: *const c_void, old: *mut c_void) -> c_int {
+    match crate::is_adopted() {
+        true => 0,
+        false => original!(c"setitimer"(which => c_int, new => *const c_void, old => *mut c_void)),
+    }
+}
+
+#[unsafe(no_mangle)]
+unsafe extern "C" fn RAND_bytes(bytes: *mut u8, count: c_int) -> c_int {
+    if !crate::is_adopted() {
+        return original!(c"RAND_bytes"(bytes => *mut u8, count => c_int));
+    }
+    let count = usize::try_from(count).unwrap_or(0);
+    // SAFETY: the caller provides room for so many bytes, which are initialised here.
+    crate::fill_randomly(unsafe {
+        bytes.write_bytes(0, count);
+        std::slice::from_raw_parts_mut(bytes, count)
+    });
+    1
+}
+
+#[unsafe(no_mangle)]
+extern "C" fn epoll_wait(set: c_int, events: *mut c_void, max: c_int, timeout: c_int) -> c_int {
+    let wait_for =
+        |timeout| original!(c"epoll_wait"(set => c_int, events => *mut c_void, max => c_int, timeout => c_int));
+    let Some(wait) = crate::controlled_wait() else { return wait_for(timeout) };
+    match wait_for(0) {
+        0 => {
+            crate::park(wait, timeout);
+            // The server then looks at its latch and its clock again.
+            *__errno_location() = EINTR;
+            -1
+        }
+        ready => ready,
+    }
+}

@@ -1,0 +1,62 @@
+//! Tests that the library controls this build of the server, whose internals it uses.
+
+use overtake_platform::Refusal;
+use overtake_platform::refusal::Cause;
+
+use super::Cluster;
+use super::backend::{ANY_TIME, Backend, Input, plain_startup};
+use super::connection::rows_of;
+use crate::Result;
+use crate::orders::{Action, Wait};
+use crate::wire::{self, Summary};
+
+fn sql(text: &str) -> Input {
+    Input::send(wire::query(text), ANY_TIME)
+}
+
+fn has_error(reply: &[u8], code: &str) -> bool {
+    Summary::of(reply).error.is_some_and(|[own, _]| own == code)
+}
+
+fn deadline(backend: &Backend) -> Option<i64> {
+    Some(backend.report?.deadline? / 1000 - ANY_TIME)
+}
+
+pub fn run(cluster: &Cluster) -> Result<()> {
+    let ensure = |holds: bool, what: &str| match holds {
+        true => Ok(()),
+        false => Err(Refusal::new(
+            Cause::Platform,
+            "PostgreSQL cannot be controlled",
+            format!("the self-test has failed for {what} in PostgreSQL {}", cluster.installation.version),
+            "use the build of Debian, Ubuntu or conda-forge, and report this one",
+        )),
+    };
+    let open = || Backend::open(cluster, &plain_startup())?.map_err(|_| super::failed("a connection was refused"));
+    let (mut first, mut second) = (open()?, open()?);
+
+    let time = rows_of(&first.run(&sql("select (1000 * extract(epoch from now()))::int8"))?);
+    ensure(time == [[ANY_TIME.to_string()]] && first.report.is_some_and(|it| !it.has_drawn), "the clock")?;
+
+    for draw in [sql("select random()"), sql("select gen_random_uuid()")] {
+        let reply = first.run(&draw)?;
+        let repeats = first.report.is_some_and(|it| it.has_drawn) && reply == second.run(&draw)?;
+        ensure(repeats && reply != second.run(&Input { seed: 1, ..draw })?, "random numbers")?;
+    }
+
+    first.run(&Input { yields: true, ..sql("select pg_advisory_lock(1); select pg_sleep(2)") })?;
+    ensure(first.wait() == Some(Wait::NextStatement), "the end of a statement")?;
+    first.run(&Input::new(Action::Resume, ANY_TIME))?;
+    ensure(first.wait() == Some(Wait::Sleep) && deadline(&first) == Some(2000), "`pg_sleep`")?;
+    first.run(&Input::new(Action::FireTimers, ANY_TIME + 2000))?;
+
+    second.run(&sql("select pg_advisory_lock(2); set local lock_timeout = 30; select pg_advisory_lock(1)"))?;
+    ensure(second.wait() == Some(Wait::Lock) && deadline(&second) == Some(30), "a wait for a lock")?;
+    first.run(&sql("select pg_advisory_lock(2)"))?;
+    ensure(has_error(&first.run(&Input::new(Action::CheckDeadlock, ANY_TIME))?, "40P01"), "a deadlock")?;
+    ensure(has_error(&second.run(&Input::new(Action::FireTimers, ANY_TIME + 30))?, "55P03"), "a timeout")?;
+
+    first.run(&sql("begin; set local idle_in_transaction_session_timeout = 70"))?;
+    ensure(deadline(&first) == Some(70), "the timeout of an idle transaction")?;
+    first.close().and(second.close())
+}

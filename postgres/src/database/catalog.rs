@@ -1,0 +1,132 @@
+//! The tables and sequences that the setup has left.
+
+use std::collections::{HashMap, HashSet};
+use std::sync::Arc;
+
+use crate::Result;
+use crate::cluster::connection::Connection;
+use crate::digest::Bytes;
+use crate::state::Dump;
+use crate::wire;
+
+/// Ids below this belong to the system.
+const RELATIONS: &str = "
+    select oid, oid::regclass, relkind from pg_class
+    where oid >= 16384 and relkind in ('r', 'p', 'v', 'S') and relpersistence <> 't' order by oid::regclass::text";
+
+/// The columns that `COPY` has.
+const COLUMNS: &str = "
+    select attrelid, attnum, attname, typcategory in ('N', 'B'),
+        exists (select from pg_constraint where conrelid = attrelid and contype = 'p' and attnum = any (conkey)),
+        attidentity <> '' or coalesce(pg_get_expr(adbin, adrelid) like '%nextval(%', false)
+    from pg_attribute join pg_type on pg_type.oid = atttypid left join pg_attrdef on (adrelid, adnum) = (attrelid, attnum)
+    where attrelid >= 16384 and attnum > 0 and not attisdropped and attgenerated = '' order by attrelid, attnum";
+
+const FOREIGN_KEYS: &str = "
+    select conrelid, unnest(conkey), confrelid, unnest(confkey) from pg_constraint where contype = 'f' order by oid";
+
+#[derive(Debug)]
+pub struct Catalog {
+    pub version: String,
+    /// Those that store rows, sorted by name.
+    pub tables: Vec<Table>,
+    /// The name of each, and its arguments of `setval`.
+    pub sequences: Vec<(String, String)>,
+    /// By id, the names of the relations that `LOCK` accepts.
+    pub lockable: HashMap<String, String>,
+    pub sequence_ids: HashSet<String>,
+}
+
+#[derive(Debug)]
+pub struct Table {
+    pub id: String,
+    /// As SQL needs it.
+    pub name: String,
+    pub columns: Vec<Column>,
+    pub rows: Bytes,
+}
+
+#[derive(Debug)]
+pub struct Column {
+    number: String,
+    pub name: String,
+    /// Its values are numbers or booleans.
+    pub is_bare: bool,
+    pub is_key: bool,
+    /// If a sequence fills it or the column that it refers to: the ids that the setup has used.
+    pub first_ids: Option<Arc<HashSet<Vec<u8>>>>,
+}
+
+/// The rows of a dump.
+pub fn lines(rows: &[u8]) -> impl Iterator<Item = &[u8]> {
+    rows.split_inclusive(|byte| *byte == b'\n').map(|line| &line[..line.len() - 1])
+}
+
+impl Catalog {
+    pub fn read(admin: &mut Connection, version: String) -> Result<Self> {
+        let relations = admin.rows(RELATIONS)?;
+        let of_kind = |kinds: &'static str| relations.iter().filter(move |row| kinds.contains(&row[2]));
+        let names: Vec<_> = of_kind("r").map(|row| &*row[1]).collect();
+        let mut tables: Vec<_> = (of_kind("r").zip(copy(admin, &names)?))
+            .map(|(row, rows)| Table { id: row[0].clone(), name: row[1].clone(), columns: Vec::new(), rows })
+            .collect();
+        for row in admin.rows(COLUMNS)? {
+            let Some(table) = tables.iter_mut().find(|table| table.id == row[0]) else { continue };
+            let value = |line: &[u8]| line.split(|byte| *byte == b'\t').nth(table.columns.len()).map(<[u8]>::to_vec);
+            let first_ids = (row[5] == "t").then(|| Arc::new(lines(&table.rows).filter_map(value).collect()));
+            let (number, name) = (row[1].clone(), row[2].clone());
+            table.columns.push(Column { number, name, is_bare: row[3] == "t", is_key: row[4] == "t", first_ids });
+        }
+        follow_foreign_keys(&mut tables, &admin.rows(FOREIGN_KEYS)?);
+
+        let mut sequences = Vec::new();
+        for row in of_kind("S") {
+            sequences.push((row[1].clone(), admin.rows(&sequence_query(&row[1]))?.concat().concat()));
+        }
+        let lockable = of_kind("rpv").map(|row| (row[0].clone(), row[1].clone())).collect();
+        Ok(Self { version, tables, sequences, lockable, sequence_ids: of_kind("S").map(|it| it[0].clone()).collect() })
+    }
+
+    pub fn rows<'a>(&'a self, dump: &'a Dump, table: usize) -> &'a Bytes {
+        dump.tables.iter().find(|(at, _)| *at == table).map_or(&self.tables[table].rows, |(_, rows)| rows)
+    }
+
+    pub fn sequence<'a>(&'a self, dump: &'a Dump, sequence: usize) -> &'a String {
+        dump.sequences.iter().find(|(at, _)| *at == sequence).map_or(&self.sequences[sequence].1, |(_, value)| value)
+    }
+}
+
+pub fn sequence_query(name: &str) -> String {
+    format!("select last_value || ',' || is_called from {name}")
+}
+
+/// The rows of these tables.
+pub fn copy(admin: &mut Connection, names: &[&str]) -> Result<Vec<Bytes>> {
+    let sql: String = names.iter().map(|name| format!("copy {name} to stdout;")).collect();
+    let (mut tables, mut rows) = (Vec::new(), Vec::new());
+    for (kind, body) in wire::split(&admin.ask(&wire::query(&sql))?) {
+        match kind {
+            b'd' => rows.extend_from_slice(body),
+            b'c' => tables.push(std::mem::take(&mut rows).into()),
+            _ => {}
+        }
+    }
+    Ok(tables)
+}
+
+/// Marks the columns that refer to one with generated ids, directly or not.
+fn follow_foreign_keys(tables: &mut [Table], keys: &[Vec<String>]) {
+    fn column<'a>(tables: &'a mut [Table], id: &[String]) -> Option<&'a mut Column> {
+        tables.iter_mut().find(|table| table.id == id[0])?.columns.iter_mut().find(|column| column.number == id[1])
+    }
+
+    let mut has_changed = true;
+    while std::mem::take(&mut has_changed) {
+        for key in keys {
+            let ids = column(tables, &key[2..]).and_then(|target| target.first_ids.clone());
+            if let Some(source) = column(tables, key).filter(|source| source.first_ids.is_none() && ids.is_some()) {
+                (source.first_ids, has_changed) = (ids, true);
+            }
+        }
+    }
+}

@@ -1,0 +1,102 @@
+//! What each backend holds and waits for, from the server's own views.
+
+use super::Catalog;
+use crate::Result;
+use crate::cluster::connection::Connection;
+
+/// The table locks that ordinary statements take, as the server reports them and as `LOCK` names them. They do not
+/// conflict with each other, so a script can take them again.
+const WEAK: [(&str, &str); 3] =
+    [("AccessShareLock", "access share"), ("RowShareLock", "row share"), ("RowExclusiveLock", "row exclusive")];
+
+/// A lock, or a snapshot.
+struct Claim {
+    process: u32,
+    kind: String,
+    mode: String,
+    is_granted: bool,
+    relation: String,
+}
+
+#[derive(Default)]
+pub struct Census(Vec<Claim>);
+
+impl Claim {
+    fn weak_mode(&self) -> Option<&'static str> {
+        WEAK.iter().find(|(mode, _)| self.kind == "relation" && *mode == self.mode).map(|(_, name)| *name)
+    }
+
+    fn is_predicate(&self) -> bool {
+        self.mode == "SIReadLock"
+    }
+}
+
+impl Census {
+    pub fn prepare(admin: &mut Connection, guard: u32) -> Result<()> {
+        let own = format!("({}, {guard})", admin.process);
+        admin.execute(&format!(
+            "prepare census as
+             select pid, locktype, mode, granted, relation from pg_lock_status()
+             where locktype <> 'virtualxid' and coalesce(pid, 0) not in {own}
+             union all select pid, 'snapshot', '', true, null from pg_stat_get_activity(null)
+             where backend_xmin is not null and pid not in {own}"
+        ))
+    }
+
+    pub fn take(admin: &mut Connection) -> Result<Self> {
+        let claims = admin.rows("execute census")?.into_iter().map(|row| {
+            let [process, kind, mode, granted, relation] = row.try_into().expect("the query has five columns");
+            Claim { process: process.parse().unwrap_or(0), kind, mode, is_granted: granted == "t", relation }
+        });
+        Ok(Self(claims.collect()))
+    }
+
+    fn of(&self, process: u32) -> impl Iterator<Item = &Claim> {
+        self.0.iter().filter(move |claim| claim.process == process)
+    }
+
+    /// Whether the backend has something that a script cannot give it again. A lock on a sequence stands for `currval`.
+    pub fn holds(&self, process: u32, catalog: &Catalog) -> bool {
+        self.of(process).any(|claim| claim.weak_mode().is_none() || catalog.sequence_ids.contains(&claim.relation))
+    }
+
+    /// The statements that take the backend's weak locks on tables.
+    pub fn weak_locks(&self, process: u32, catalog: &Catalog) -> Vec<String> {
+        let statement = |claim: &Claim| {
+            Some(format!("lock only {} in {} mode", catalog.lockable.get(&claim.relation)?, claim.weak_mode()?))
+        };
+        let mut locks: Vec<_> = self.of(process).filter(|claim| claim.is_granted).filter_map(statement).collect();
+        locks.sort_unstable();
+        locks
+    }
+
+    /// The relation for which the backend waits.
+    pub fn awaited(&self, process: u32) -> Option<&str> {
+        self.of(process).find(|claim| !claim.is_granted).map(|claim| &*claim.relation)
+    }
+
+    pub fn has_table_locks(&self) -> bool {
+        self.0.iter().any(|claim| claim.kind == "relation" && claim.weak_mode().is_none() && !claim.is_predicate())
+    }
+
+    /// Whether a read can still make a serializable transaction fail.
+    pub fn has_predicate_locks(&self) -> bool {
+        self.0.iter().any(Claim::is_predicate)
+    }
+
+    pub fn is_exclusive(&self, relation: &str) -> bool {
+        self.0.iter().any(|claim| claim.relation == relation && claim.mode == "AccessExclusiveLock")
+    }
+}
+
+/// Each of these backends, with each backend that is in its way.
+pub fn blockers(admin: &mut Connection, waiting: &[u32]) -> Result<Vec<[u32; 2]>> {
+    if waiting.is_empty() {
+        return Ok(Vec::new());
+    }
+    let rows = admin.rows(&format!(
+        "select distinct pid, unnest(pg_blocking_pids(pid) || pg_safe_snapshot_blocking_pids(pid))
+         from unnest(array{waiting:?}) pid"
+    ))?;
+    Ok(rows.iter().map(|row| [0, 1].map(|at| row[at].parse().unwrap_or(0))).collect())
+}

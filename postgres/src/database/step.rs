@@ -1,0 +1,269 @@
+//! Takes a step, and finds the state that it leads to.
+
+use overtake_platform::Refusal;
+
+use super::census::{Census, blockers};
+use super::tables::SCHEMA_CHANGE;
+use super::{Database, Sent, listeners};
+use crate::Result;
+use crate::cluster::backend::Input;
+use crate::digest::{Bytes, Shared};
+use crate::orders::{Action, Report, Wait};
+use crate::script::{Script, touches_data};
+use crate::state::{Entry, Image, Outcome, Session, State, Waiting};
+use crate::wire::{self, Summary};
+
+/// The default of `deadlock_timeout` in milliseconds: a backend looks for a deadlock when it has waited this long.
+const DEADLOCK_TIMEOUT: i64 = 1000;
+
+/// What a step has done to the server.
+#[derive(Default)]
+struct Effects {
+    census: Census,
+    /// By the indices of sessions.
+    blockers: Vec<[usize; 2]>,
+    /// A transaction with an id has ended, or a sequence has moved.
+    has_marked: bool,
+    written: Vec<usize>,
+}
+
+impl Database {
+    pub fn step(&mut self, state: &State, at: usize, input: Option<&Input>) -> Result<Outcome> {
+        let mut input = input.map(|input| Input { seed: state.image.draws, ..input.clone() });
+        loop {
+            self.restore(state)?;
+            let mut image = Image::clone(&state.image);
+            if let Some((sent, effects)) = self.attempt(state, at, &mut input, &mut image)? {
+                return Ok(self.conclude(state, at, input, image, sent, effects));
+            }
+        }
+    }
+
+    fn report(&self, at: usize) -> Option<Report> {
+        self.backends[at].as_ref()?.report
+    }
+
+    fn process(&self, at: usize) -> Option<u32> {
+        self.backends[at].as_ref().filter(|backend| backend.report.is_some()).map(|backend| backend.process)
+    }
+
+    /// Takes the step, and updates the image's data. Returns `None` if it must be taken again, from a restored state.
+    fn attempt(
+        &mut self,
+        state: &State,
+        at: usize,
+        input: &mut Option<Input>,
+        image: &mut Image,
+    ) -> Result<Option<(Sent, Effects)>> {
+        let Some(tables) = &self.tables else {
+            let sent = self.apply(at, input.as_ref(), &listeners(state))?;
+            let (blockers, _) = self.blockers()?;
+            return Ok(Some((sent, Effects { blockers, ..Effects::default() })));
+        };
+        let census = if image.has_table_locks { Census::take(&mut self.admin)? } else { Census::default() };
+        let marks_before = tables.marks(&mut self.admin)?;
+        let versions_before = tables.versions(&mut self.admin, &tables.readable(&census))?;
+
+        let sent = self.apply(at, input.as_ref(), &listeners(state))?;
+        refuse_schema_change(&sent.output)?;
+        let (census, (blockers, is_guarded)) = (Census::take(&mut self.admin)?, self.blockers()?);
+        let guarded = self.guarded_tables(at, &census, is_guarded, &sent.output);
+        let has_gap = self.report(at).is_some_and(|report| report.has_gap);
+        if let Some(input) = input.as_mut().filter(|input| has_gap && !input.yields || !guarded.is_empty()) {
+            input.yields |= has_gap;
+            self.close_sessions(0)?;
+            let tables = self.tables.as_mut().expect("the setup is over");
+            tables.touch();
+            return tables.heat(&guarded).map(|()| None);
+        }
+
+        let tables = self.tables.as_mut().expect("the setup is over");
+        let (marks, mut written) = (tables.marks(&mut self.admin)?, Vec::new());
+        if marks != marks_before || image.has_table_locks {
+            let readable = tables.readable(&census);
+            let versions = tables.versions(&mut self.admin, &readable)?;
+            let changed = versions.into_iter().filter(|version| !versions_before.contains(version));
+            let changed: Vec<_> = changed.map(|(table, _)| table).collect();
+            image.data = tables.dump(&mut self.admin, &image.data, &changed, &marks)?.into();
+            // A table that was locked exclusively is only known to be written if its rows differ.
+            let rows = |image: &Image, table| tables.catalog.rows(&image.data, table).clone();
+            let was_readable = |table| versions_before.iter().any(|(other, _)| *other == table);
+            written = changed;
+            written.retain(|table| was_readable(*table) || rows(image, *table) != rows(&state.image, *table));
+        }
+        Ok(Some((sent, Effects { census, blockers, has_marked: marks != marks_before, written })))
+    }
+
+    /// Who waits for whom, and whether somebody waits for the guard.
+    fn blockers(&mut self) -> Result<(Vec<[usize; 2]>, bool)> {
+        let sessions = 0..self.backends.len();
+        let is_waiting = |at: &usize| self.report(*at).is_some_and(|report| report.wait == Wait::Lock);
+        let waiting: Vec<_> = sessions.clone().filter(is_waiting).filter_map(|at| self.process(at)).collect();
+        let pairs = blockers(&mut self.admin, &waiting)?;
+        let session = |process| sessions.clone().find(|at| self.process(*at) == Some(process));
+        let mut found: Vec<_> = pairs.iter().filter_map(|pair| Some([session(pair[0])?, session(pair[1])?])).collect();
+        found.sort_unstable();
+        Ok((found, self.tables.iter().any(|tables| pairs.iter().any(|pair| pair[1] == tables.guard.process))))
+    }
+
+    /// The cold tables that the step needs.
+    fn guarded_tables(&self, at: usize, census: &Census, is_guarded: bool, output: &[u8]) -> Vec<usize> {
+        let tables = self.tables.as_ref().expect("the setup is over");
+        let awaited = self.process(at).filter(|_| is_guarded).and_then(|process| census.awaited(process));
+        // `LOCK TABLE … NOWAIT` fails instead of waiting.
+        let is_any =
+            Summary::of(output).error.is_some_and(|[code, why]| code == "55P03" && why.contains("on relation"));
+        let needed = |table: &usize| is_any || awaited == Some(&tables.catalog.tables[*table].id);
+        (0..tables.catalog.tables.len()).filter(|table| !tables.is_hot(*table)).filter(needed).collect()
+    }
+
+    fn conclude(
+        &mut self,
+        before: &State,
+        at: usize,
+        input: Option<Input>,
+        mut image: Image,
+        Sent { output, mut pushes }: Sent,
+        effects: Effects,
+    ) -> Outcome {
+        let (old, output) = (&before.sessions[at], Bytes::from(output));
+        let mut sessions: Vec<_> = before.sessions.iter().map(|session| Session::clone(session)).collect();
+        let has_drawn = self.report(at).is_some_and(|report| report.has_drawn);
+        let (reply, summary) = self.follow_request(&mut sessions[at], at, input.as_ref(), &output, &effects);
+        for (other, session) in sessions.iter_mut().enumerate() {
+            self.follow_locks(session, other, input.as_ref(), &effects);
+        }
+        if input.as_ref().is_some_and(|it| it.action == Action::FireTimers) && old.waiting.is_none() {
+            pushes.push((at, output.clone()));
+        }
+
+        let new = &sessions[at];
+        let is_query = input.as_ref().is_some_and(|input| touches_data(input, &summary));
+        let is_free = !old.holds && !new.holds && !effects.has_marked && !image.is_in_setup;
+        let is_local = is_free && old.is_inert() && new.is_inert() && !is_query && !has_drawn && !new.script.listens;
+        image.has_table_locks |= effects.census.has_table_locks() || summary.has_tag(&["LOCK", "TRUNCATE"]);
+        image.draws += u32::from(has_drawn);
+        let is_traceless = is_free
+            && !image.has_table_locks
+            && !(is_query && effects.census.has_predicate_locks())
+            && (at >= image.seats || new.script == old.script && !new.is_over);
+
+        let entry = Entry { seat: at as u32, startup: old.startup.clone(), input, output };
+        let is_dumped = !is_traceless && !image.is_in_setup && sessions.iter().all(|session| !session.holds);
+        if is_dumped {
+            image = image.without_sessions();
+            sessions.iter_mut().for_each(|session| session.base = session.script.clone());
+        } else if !is_traceless {
+            image.log.push(entry.clone());
+            image.seats = image.seats.max(at + 1);
+        } else if at >= image.seats {
+            sessions[at].base = sessions[at].script.clone();
+        }
+        match &mut self.tables {
+            Some(tables) if !is_traceless => tables.touch(),
+            Some(_) => {}
+            None => {
+                image.setup_bytes += entry.input.as_ref().map_or(0, |input| input.request.len());
+                self.setup = image.log.clone();
+            }
+        }
+        let state = State { image: image.into(), sessions: sessions.into_iter().map(Shared::from).collect() };
+        // A restore would put the rows of a new dump in other places.
+        self.live = (!is_dumped).then(|| state.clone());
+        Outcome { state, entry, reply, pushes, blockers: effects.blockers, written: effects.written, is_local }
+    }
+
+    /// Updates the session that has taken the step. Returns the reply if that is complete, and what it has so far.
+    fn follow_request(
+        &self,
+        session: &mut Session,
+        at: usize,
+        input: Option<&Input>,
+        output: &Bytes,
+        effects: &Effects,
+    ) -> (Option<Bytes>, Summary) {
+        let (waiting, report) = (session.waiting.take(), self.report(at));
+        let has_request = waiting.is_some() || input.is_some_and(|input| input.action == Action::Send);
+        let received = Bytes::from([waiting.as_ref().map_or(&[][..], |it| &it.received), output].concat());
+        let summary = Summary::of(&received);
+        // Rounded up, because the clock counts milliseconds.
+        session.deadline = report.and_then(|report| report.deadline).map(|micros| (micros + 999) / 1000);
+        let (Some(input), Some(report)) = (input, report) else {
+            (session.is_over, session.script) = (true, Shared::default());
+            return (has_request.then_some(received), summary);
+        };
+        let request = waiting.as_ref().map_or(input, |waiting| &waiting.request).clone();
+        if report.wait != Wait::Request {
+            let has_checked = input.action == Action::CheckDeadlock;
+            let since = waiting.filter(|_| has_checked).map_or(input.now, |waiting| waiting.since);
+            session.waiting = Some(Waiting { request, received, since, next: None, has_checked });
+            return (None, summary);
+        }
+        if let Some(tables) = self.tables.as_ref().filter(|_| has_request) {
+            let (process, mut script) = (self.process(at).unwrap_or(0), Script::clone(&session.script));
+            let is_traceless = !session.holds && !effects.has_marked && !effects.census.holds(process, &tables.catalog);
+            script.note(&request, &summary, is_traceless);
+            if summary.status == Some(b'T') {
+                script.note_locks(effects.census.weak_locks(process, &tables.catalog));
+            }
+            session.script = script.into();
+        }
+        if has_request {
+            session.is_unsettled = !matches!(summary.status, Some(b'I' | b'T'));
+        }
+        (has_request.then_some(received), summary)
+    }
+
+    /// Updates what a session holds, and how it can go on.
+    fn follow_locks(&self, session: &mut Session, at: usize, input: Option<&Input>, effects: &Effects) {
+        let (Some(process), Some(report)) = (self.process(at), self.report(at)) else {
+            session.holds = false;
+            return;
+        };
+        session.holds = self.tables.as_ref().is_none_or(|tables| effects.census.holds(process, &tables.catalog))
+            || session.waiting.is_some()
+            || session.deadline.is_some()
+            || session.is_unsettled
+            || report.has_temporary_schema
+            || !session.script.is_complete()
+            // Its notifications are held back until its transaction ends.
+            || session.script.listens && session.script.is_in_transaction;
+        let Some(waiting) = &mut session.waiting else { return };
+        let time_of_check = waiting.since + DEADLOCK_TIMEOUT;
+        let is_ahead = waiting.next == Some(Action::CheckDeadlock) || input.is_some_and(|it| it.now <= time_of_check);
+        let may_check = !waiting.has_checked && is_ahead && session.deadline.is_none_or(|it| it >= time_of_check);
+        waiting.next = match report.wait {
+            Wait::Sleep => None,
+            _ if effects.blockers.iter().all(|pair| pair[0] != at) => Some(Action::Resume),
+            _ => (may_check && is_in_cycle(&effects.blockers, at)).then_some(Action::CheckDeadlock),
+        };
+    }
+}
+
+fn is_in_cycle(blockers: &[[usize; 2]], session: usize) -> bool {
+    let (mut reached, mut next) = (Vec::new(), vec![session]);
+    while let Some(waiter) = next.pop() {
+        for [_, blocker] in blockers.iter().filter(|pair| pair[0] == waiter) {
+            if !reached.contains(blocker) {
+                reached.push(*blocker);
+                next.push(*blocker);
+            }
+        }
+    }
+    reached.contains(&session)
+}
+
+/// A restore only replaces rows and sequences.
+fn refuse_schema_change(output: &[u8]) -> Result<()> {
+    // No event trigger sees these.
+    let is_global =
+        |tag: &String| ["ROLE", "DATABASE", "TABLESPACE", "SYSTEM", "EVENT TRIGGER"].iter().any(|it| tag.ends_with(it));
+    let tags = wire::split(output).filter(|(kind, _)| *kind == b'C');
+    let global = tags.map(|(_, tag)| wire::text(tag.strip_suffix(b"\0").unwrap_or(tag))).find(is_global);
+    let refused = Summary::of(output).error.and_then(|[_, why]| why.strip_prefix(SCHEMA_CHANGE).map(str::to_owned));
+    refused.or(global).map_or(Ok(()), |tag| {
+        let help =
+            "create the schema in the setup; a client may repeat `CREATE … IF NOT EXISTS`, and use temporary tables";
+        Err(Refusal::unsupported(format!("the client changes PostgreSQL's schema with `{tag}`"), help))
+    })
+}

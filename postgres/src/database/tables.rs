@@ -1,0 +1,149 @@
+//! Dumps and restores the tables that clients write.
+//!
+//! A guard session locks all other tables. A statement that blocks on it names its table, which is then *hot*.
+
+use std::sync::Arc;
+
+use super::catalog::{Catalog, copy, sequence_query};
+use super::census::Census;
+use crate::Result;
+use crate::cluster::Cluster;
+use crate::cluster::connection::Connection;
+use crate::digest::Shared;
+use crate::state::Dump;
+use crate::wire;
+
+/// Starts the message of the error with which a change of the schema fails.
+pub const SCHEMA_CHANGE: &str = "overtake: ";
+
+/// `WHEN OTHERS` does not catch that error. A statement that finds nothing to do, or only temporary objects, passes.
+const REFUSE_DDL: &str = "
+    create function pg_catalog.overtake_refuse_ddl() returns event_trigger language plpgsql as $$ begin
+        if tg_event = 'sql_drop' then
+            perform from pg_event_trigger_dropped_objects() where original and not is_temporary;
+        else
+            perform from pg_event_trigger_ddl_commands() where schema_name is distinct from 'pg_temp';
+        end if;
+        if found then raise assert_failure using message = 'overtake: ' || tg_tag; end if;
+    end $$;
+    create event trigger overtake_ddl on ddl_command_end execute function pg_catalog.overtake_refuse_ddl();
+    create event trigger overtake_drop on sql_drop execute function pg_catalog.overtake_refuse_ddl()";
+
+/// What tells whether a step has left a trace.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Marks {
+    /// It changes when a transaction with an id ends.
+    pub snapshot: String,
+    pub sequences: Vec<String>,
+}
+
+pub struct Tables {
+    pub catalog: Arc<Catalog>,
+    pub guard: Connection,
+    /// Sorted.
+    hot: Vec<usize>,
+    /// The dump that was loaded, if nothing has touched the tables since.
+    loaded: Option<Shared<Dump>>,
+}
+
+impl Tables {
+    pub fn new(cluster: &Cluster, admin: &mut Connection) -> Result<Self> {
+        let catalog = Arc::new(Catalog::read(admin, cluster.installation.version.clone())?);
+        let values = catalog.sequences.iter().map(|(name, _)| format!(", ({})", sequence_query(name)));
+        admin.execute(&format!("prepare marks as select pg_current_snapshot(){}", String::from_iter(values)))?;
+        admin.execute(REFUSE_DDL)?;
+        let guard = Connection::admin(cluster)?;
+        Census::prepare(admin, guard.process)?;
+
+        // The planner then knows as much about a cold table as about a hot one.
+        let mut tables = Self { hot: (0..catalog.tables.len()).collect(), catalog, guard, loaded: None };
+        tables.load(admin, &Shared::default())?;
+        tables.hot.clear();
+        tables.heat(&[])?;
+        Ok(tables)
+    }
+
+    /// Lets clients write these tables too. No session may be open.
+    pub fn heat(&mut self, tables: &[usize]) -> Result<()> {
+        self.hot.extend(tables);
+        self.hot.sort_unstable();
+        self.hot.dedup();
+        let cold = (0..self.catalog.tables.len()).filter(|table| !self.is_hot(*table));
+        let locks = cold.map(|table| format!("lock only {} in exclusive mode;", self.catalog.tables[table].name));
+        self.guard.execute(&format!("rollback; begin; {}", String::from_iter(locks)))
+    }
+
+    pub fn is_hot(&self, table: usize) -> bool {
+        self.hot.binary_search(&table).is_ok()
+    }
+
+    pub fn touch(&mut self) {
+        self.loaded = None;
+    }
+
+    pub fn marks(&self, admin: &mut Connection) -> Result<Marks> {
+        let mut sequences = admin.rows("execute marks")?.concat();
+        Ok(Marks { snapshot: sequences.remove(0), sequences })
+    }
+
+    /// Replaces the data. No session may be open.
+    pub fn load(&mut self, admin: &mut Connection, dump: &Shared<Dump>) -> Result<()> {
+        if self.loaded.as_ref() == Some(dump) {
+            return Ok(());
+        }
+        // A dump of another server with the same setup may have further tables.
+        let cold: Vec<_> = dump.tables.iter().map(|(table, _)| *table).filter(|table| !self.is_hot(*table)).collect();
+        if !cold.is_empty() {
+            self.heat(&cold)?;
+        }
+        let (catalog, mut sql) = (&self.catalog, String::new());
+        for (at, value) in self.marks(admin)?.sequences.iter().enumerate() {
+            let (name, wanted) = (catalog.sequences[at].0.replace('\'', "''"), catalog.sequence(dump, at));
+            sql.extend((value != wanted).then(|| format!("select setval('{name}', {wanted});")));
+        }
+        let names = self.names(&self.hot);
+        sql.extend(names.iter().map(|name| format!("delete from only {name};")));
+        admin.execute(&sql)?;
+        if !names.is_empty() {
+            // New rows then go to the same places every time.
+            admin.execute(&format!("vacuum (process_toast off, index_cleanup on) {}", names.join(",")))?;
+            let sql: String = names.iter().map(|name| format!("copy {name} from stdin;")).collect();
+            let rows = |table: &usize| [wire::message(b'd', catalog.rows(dump, *table)), wire::message(b'c', &[])];
+            admin.ask(
+                &[wire::query(&sql)].into_iter().chain(self.hot.iter().flat_map(rows)).collect::<Vec<_>>().concat(),
+            )?;
+        }
+        self.loaded = Some(dump.clone());
+        Ok(())
+    }
+
+    fn names(&self, tables: &[usize]) -> Vec<&str> {
+        tables.iter().map(|table| &*self.catalog.tables[*table].name).collect()
+    }
+
+    /// The hot tables that nobody has locked exclusively, or waits to.
+    pub fn readable(&self, census: &Census) -> Vec<usize> {
+        self.hot.iter().copied().filter(|table| !census.is_exclusive(&self.catalog.tables[*table].id)).collect()
+    }
+
+    /// For each of these tables, a text that changes when a write to it is committed.
+    pub fn versions(&self, admin: &mut Connection, tables: &[usize]) -> Result<Vec<(usize, String)>> {
+        let version = |name| format!("select sum(hashtextextended(ctid::text || xmin::text, 0)) from only {name};");
+        let versions = admin.rows(&self.names(tables).into_iter().map(version).collect::<String>())?;
+        Ok(tables.iter().copied().zip(versions.concat()).collect())
+    }
+
+    /// `old` with the committed rows of these tables, and with the sequences of the marks.
+    pub fn dump(&self, admin: &mut Connection, old: &Dump, tables: &[usize], marks: &Marks) -> Result<Dump> {
+        let (catalog, mut dump) = (&self.catalog, old.clone());
+        if !tables.is_empty() {
+            dump.tables.retain(|(table, _)| !tables.contains(table));
+            let rows = tables.iter().copied().zip(copy(admin, &self.names(tables))?);
+            dump.tables.extend(rows.filter(|(table, rows)| *rows != catalog.tables[*table].rows));
+            dump.tables.sort_by_key(|(table, _)| *table);
+        }
+        let sequences = marks.sequences.iter().cloned().enumerate();
+        dump.sequences = sequences.filter(|(at, value)| *value != catalog.sequences[*at].1).collect();
+        Ok(dump)
+    }
+}

@@ -1,0 +1,106 @@
+//! The messages between the checker and the library in a backend. Both compile this file.
+
+/// The startup parameter that puts a backend under the checker's control.
+pub const ADOPT: &std::ffi::CStr = c"overtake.gate";
+/// The socket to which such a backend connects. It is beside the data directory.
+pub const SOCKET: &str = "gate";
+/// The last bytes of every random UUID that such a backend generates.
+pub const UUID_MARK: [u8; 6] = [0x0f, 0x0e, 0x7a, 0x3e, 0x5e, 0xed];
+
+/// Why a backend goes on.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub enum Action {
+    /// A new request has arrived.
+    Send,
+    Resume,
+    CheckDeadlock,
+    FireTimers,
+    Cancel,
+}
+
+/// Why a backend is parked.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub enum Wait {
+    Request,
+    /// Its socket is full.
+    Write,
+    Lock,
+    Sleep,
+    /// A statement has ended, and the request has another.
+    NextStatement,
+}
+
+/// Lets a backend run until it waits.
+#[derive(Clone, Copy, Debug)]
+pub struct Order {
+    pub action: Action,
+    /// The Unix time in microseconds.
+    pub now: i64,
+    /// Restarts the random numbers. `None` continues a step.
+    pub seed: Option<u32>,
+    /// Whether to park at the end of a statement.
+    pub yields: bool,
+    /// A part of the request did not fit into the socket.
+    pub is_partial: bool,
+}
+
+/// What a backend says when it parks. The flags cover the whole step.
+#[derive(Clone, Copy, Debug)]
+pub struct Report {
+    pub wait: Wait,
+    /// When its next timer is due, or its sleep ends.
+    pub deadline: Option<i64>,
+    pub has_drawn: bool,
+    /// A statement has started after another had ended.
+    pub has_gap: bool,
+    pub has_temporary_schema: bool,
+}
+
+pub type Frame = [u8; 24];
+
+fn encode(flags: [u8; 8], numbers: [i64; 2]) -> Frame {
+    let parts = [flags, numbers[0].to_le_bytes(), numbers[1].to_le_bytes()];
+    std::array::from_fn(|at| parts[at / 8][at % 8])
+}
+
+fn number(frame: &Frame, index: usize) -> i64 {
+    i64::from_le_bytes(std::array::from_fn(|at| frame[8 + 8 * index + at]))
+}
+
+#[allow(dead_code, reason = "each side needs one direction")]
+impl Order {
+    pub fn encode(self) -> Frame {
+        let flags = [self.action as u8, self.yields.into(), self.is_partial.into(), 0, 0, 0, 0, 0];
+        encode(flags, [self.now, self.seed.map_or(-1, i64::from)])
+    }
+
+    pub fn decode(frame: &Frame) -> Self {
+        use Action::*;
+        Self {
+            action: [Send, Resume, CheckDeadlock, FireTimers, Cancel][usize::from(frame[0])],
+            now: number(frame, 0),
+            seed: number(frame, 1).try_into().ok(),
+            yields: frame[1] != 0,
+            is_partial: frame[2] != 0,
+        }
+    }
+}
+
+#[allow(dead_code, reason = "each side needs one direction")]
+impl Report {
+    pub fn encode(self) -> Frame {
+        let [drawn, gap, temporary] = [self.has_drawn, self.has_gap, self.has_temporary_schema].map(u8::from);
+        encode([self.wait as u8, drawn, gap, temporary, 0, 0, 0, 0], [self.deadline.unwrap_or(0), 0])
+    }
+
+    pub fn decode(frame: &Frame) -> Self {
+        use Wait::*;
+        Self {
+            wait: [Request, Write, Lock, Sleep, NextStatement][usize::from(frame[0])],
+            deadline: Some(number(frame, 0)).filter(|deadline| *deadline != 0),
+            has_drawn: frame[1] != 0,
+            has_gap: frame[2] != 0,
+            has_temporary_schema: frame[3] != 0,
+        }
+    }
+}

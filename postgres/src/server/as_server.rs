@@ -1,0 +1,362 @@
+//! The engine's view of PostgreSQL.
+
+use std::hash::{Hash, Hasher};
+
+use overtake_base::names::{Data, Id, OwnerId, VisitIds};
+use overtake_base::record::Record;
+use overtake_platform::Refusal;
+use overtake_recipes::StoreError;
+use overtake_stores::server::{Deadline, Endpoint, Kind, Profile, RecordNames, Served, Server, Writes};
+
+use super::{ConnectionId, Postgres};
+use crate::cluster::backend::Input;
+use crate::digest::Chain;
+use crate::messages::{Ask, Messages, Reply, Request};
+use crate::orders::Action;
+use crate::state::Image;
+use crate::{Result, describe};
+
+/// PostgreSQL's name, addresses and profile.
+pub static KIND: Kind = Kind {
+    name: "postgres",
+    title: "PostgreSQL",
+    noun: "PostgreSQL",
+    builder: "`.postgres()`",
+    faults: &[],
+    profile: Profile { step_cost: 1, is_real: true, ..Profile::SIMULATED },
+    endpoint: Some(Endpoint {
+        advertised: 837..=837,
+        default_port: 5432,
+        members: 1,
+        url: |address| format!("postgresql://postgres:postgres@{address}/postgres"),
+        variable: "DATABASE_URL",
+        first_variable: None,
+        settings: &[
+            ("PGHOST", "127.0.0.1"),
+            ("PGPORT", "5432"),
+            ("PGUSER", "postgres"),
+            ("PGPASSWORD", "postgres"),
+            ("PGDATABASE", "postgres"),
+            ("PGSSLMODE", "disable"),
+        ],
+        instances: None,
+    }),
+    create: Some(|| Box::new(Postgres::default())),
+};
+
+/// A request that has begun.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub struct Begun;
+
+impl VisitIds for Begun {
+    fn names(&mut self, _: &mut dyn FnMut(Id<'_>)) {}
+}
+
+impl VisitIds for Postgres {
+    fn names(&mut self, visit: &mut dyn FnMut(Id<'_>)) {
+        for connection in &mut self.connections {
+            visit(Id::Owner(&mut connection.id.0));
+            connection.blockers.iter_mut().for_each(|(owner, _)| visit(Id::Owner(owner)));
+        }
+        self.aliases.names(visit);
+    }
+}
+
+fn raising<T>(result: Result<T>) -> T {
+    result.unwrap_or_else(|refusal| refusal.raise())
+}
+
+fn bytes(messages: &Messages) -> Vec<u8> {
+    messages.to_bytes(|_| {})
+}
+
+impl Postgres {
+    /// Takes one step of a call, and says whether that is local.
+    fn take_call(&mut self, id: ConnectionId, ask: &Ask, has_begun: bool) -> Result<(Served<Reply, Begun>, bool)> {
+        let (known, descends) = (self.find(id), self.aside.way == 1);
+        let done = |reply| Ok((Served::Done(Ok(reply)), false));
+        match (ask, known) {
+            (Ask::Open(startup), _) => {
+                let (mut startup, mut aliases) = (startup.clone(), self.aliases.clone());
+                aliases.apply(&mut startup, false);
+                let mut messages =
+                    Messages::new(self.aside.oracle.greeting(&self.image, &startup.to_vec().into())?.to_vec(), |_| {});
+                aliases.resolve(&mut messages);
+                Ok((Served::Done(Ok(Reply { messages, is_idle: true, ..Reply::default() })), true))
+            }
+            (Ask::Send { .. }, Some(at))
+                if self.connections[at].is_closed && (has_begun || !self.connections[at].is_idle()) =>
+            {
+                Ok((Served::Done(Err(StoreError::Unknown)), false))
+            }
+            (Ask::Send { .. }, Some(at)) if self.connections[at].session.is_over => done(self.reply(at, &[])),
+            (Ask::Send { .. }, Some(at)) if has_begun => match self.connections[at].next_action() {
+                Some(action) => self.take_input(at, Input::new(action, self.now)),
+                None => Ok((Served::Waits, false)),
+            },
+            (Ask::Send { .. }, None) if has_begun => Ok((Served::Done(Err(StoreError::Unknown)), false)),
+            (Ask::Send { startup, messages, .. }, _) => {
+                let (mut startup, mut messages, count) = (startup.clone(), messages.clone(), self.aliases.len());
+                self.aliases.apply(&mut startup, descends);
+                self.aliases.apply(&mut messages, descends);
+                let at = self.find_or_open(id, startup.to_vec().into());
+                let (served, is_local) = self.take_input(at, Input::send(bytes(&messages), self.now))?;
+                Ok((served, is_local && self.aliases.len() == count))
+            }
+            (Ask::Push, Some(at)) if !self.connections[at].is_closed => {
+                let connection = &self.connections[at];
+                if connection.outbox.is_empty() && connection.session.expects_push() {
+                    return Ok((Served::Waits, false));
+                }
+                let reply = self.reply(at, &[]);
+                self.connections[at].pushes += u32::from(reply.messages != Messages::default());
+                done(reply)
+            }
+            (Ask::Cancel, Some(at)) if self.connections[at].session.waiting.is_some() => {
+                self.connections[at].interrupt.get_or_insert(Action::Cancel);
+                done(Reply::default())
+            }
+            // A request that is still on its way needs the session's settings.
+            (Ask::Close, Some(at)) if !self.aside.is_late || !self.connections[at].is_idle() => {
+                self.close(at)?;
+                done(Reply::default())
+            }
+            (Ask::Push | Ask::Cancel | Ask::Close, _) => done(Reply::default()),
+        }
+    }
+
+    fn take_input(&mut self, at: usize, input: Input) -> Result<(Served<Reply, Begun>, bool)> {
+        let outcome = self.step(at, Some(input))?;
+        let served =
+            outcome.reply.as_ref().map_or(Served::Going(Begun), |bytes| Served::Done(Ok(self.reply(at, bytes))));
+        if self.aside.is_late || self.connections[at].is_closed {
+            self.close(at)?;
+        }
+        Ok((served, outcome.is_local))
+    }
+
+    fn close_all(&mut self, client: OwnerId, keeps_idle: bool) {
+        for at in 0..self.connections.len() {
+            if self.connections[at].id.0 == client && !(keeps_idle && self.connections[at].is_idle()) {
+                raising(self.close(at));
+            }
+        }
+        self.tidy();
+    }
+
+    fn describe_connection(&self, at: usize) -> String {
+        let (owner, number) = self.connections[at].id;
+        format!("connection {} of client {}", number + 1, overtake_base::names::slot_of(owner) + 1)
+    }
+}
+
+impl Server for Postgres {
+    type Request = Request;
+    type Reply = Reply;
+    type Progress = Begun;
+    /// The request of the closed connection at this index goes on.
+    type Event = usize;
+    /// The timer of the connection at this index.
+    type Expiring = usize;
+
+    const KIND: &'static Kind = &KIND;
+
+    fn start_setup(&mut self) {
+        self.image = Image { is_in_setup: true, ..Image::default() }.into();
+    }
+
+    fn normalise(&mut self) {
+        self.connections.sort_by_key(|connection| connection.id);
+    }
+
+    fn describe_request(Request { connection, ask }: &Request) -> String {
+        let what = match ask {
+            Ask::Open(_) => "connect".into(),
+            Ask::Send { messages, .. } => describe::request(&bytes(messages)),
+            Ask::Push => "wait for a notification".into(),
+            Ask::Cancel => "cancel the statement".into(),
+            Ask::Close => "close the connection".into(),
+        };
+        if *connection == 0 { what } else { format!("{what} (connection {})", connection + 1) }
+    }
+
+    fn describe_reply(reply: &Reply) -> String {
+        describe::reply(&bytes(&reply.messages))
+    }
+
+    /// A transaction ends with its connection, so only a statement outside one can arrive late.
+    fn outlives_its_caller(request: &Request) -> bool {
+        matches!(request.ask, Ask::Send { is_idle: true, .. }) && Self::may_write(request)
+    }
+
+    fn may_write(request: &Request) -> bool {
+        matches!(&request.ask, Ask::Send { messages, .. } if !describe::has_no_query(&bytes(messages)))
+    }
+
+    fn may_block(request: &Request) -> bool {
+        request.ask == Ask::Push
+    }
+
+    fn data_requests(request: &Request) -> usize {
+        matches!(request.ask, Ask::Send { .. }).into()
+    }
+
+    fn only_closes(request: &Request) -> bool {
+        request.ask == Ask::Close
+    }
+
+    fn serve(&mut self, caller: OwnerId, request: &Request, progress: Option<&Begun>) -> Served<Reply, Begun> {
+        self.aside.written.clear();
+        let (served, _) = raising(self.take_call((caller, request.connection), &request.ask, progress.is_some()));
+        self.aside.is_late = false;
+        self.tidy();
+        served
+    }
+
+    fn is_local(&self, caller: OwnerId, request: &Request) -> bool {
+        let is_candidate = matches!(request.ask, Ask::Open(_) | Ask::Send { .. });
+        is_candidate && self.clone().take_call((caller, request.connection), &request.ask, false).is_ok_and(|it| it.1)
+    }
+
+    fn blockers(&self) -> Vec<[OwnerId; 2]> {
+        self.connections.iter().flat_map(|it| it.blockers.iter().map(|blocker| [it.id.0, blocker.0])).collect()
+    }
+
+    fn yields(_: &Begun) -> bool {
+        true
+    }
+
+    fn expect_late_calls(&mut self, _: OwnerId, request: &Request, late: &[&Request]) {
+        self.aside.is_late = late.iter().any(|late| late.connection == request.connection);
+    }
+
+    fn select_way(&mut self, way: u8) {
+        self.aside.way = way;
+    }
+
+    fn finish_way(&mut self, _: u8, before: &Self, _: &Request, _: Option<&mut Reply>) -> u8 {
+        self.aside.way = 0;
+        (self.aliases.descends != before.aliases.descends).into()
+    }
+
+    fn died(&mut self, client: OwnerId) {
+        self.close_all(client, true);
+    }
+
+    fn ended(&mut self, client: OwnerId) {
+        self.close_all(client, false);
+    }
+
+    fn is_unobserved(&self, client: OwnerId) -> bool {
+        self.connections.iter().all(|it| it.id.0 != client || it.session.is_inert())
+    }
+
+    fn forget_clients(&mut self) {
+        self.image = self.image.without_sessions().into();
+        self.connections.clear();
+        self.aliases.descends = None;
+        self.history = None;
+    }
+
+    fn events(&self) -> Vec<usize> {
+        let can_go_on = |at: &usize| self.connections[*at].is_closed && self.connections[*at].next_action().is_some();
+        (0..self.connections.len()).filter(can_go_on).collect()
+    }
+
+    fn take(&mut self, at: &usize) {
+        let action = self.connections[*at].next_action().expect("the event is enabled");
+        raising(self.take_input(*at, Input::new(action, self.now)));
+        self.tidy();
+    }
+
+    fn describe_event(&self, at: &usize) -> String {
+        let waiting = self.connections[*at].session.waiting.as_ref().expect("the event is enabled");
+        let mut sql = Data::from(waiting.request.request.to_vec());
+        self.aliases.resolve(&mut sql);
+        format!(
+            "PostgreSQL goes on with {}, although {} is closed",
+            describe::request(&sql),
+            self.describe_connection(*at)
+        )
+    }
+
+    fn set_time(&mut self, now: i64) {
+        self.now = now;
+    }
+
+    fn stop_clock(&mut self, start: i64) {
+        self.now = start;
+    }
+
+    fn deadlines(&self) -> Vec<Deadline<usize>> {
+        let running = self.connections.iter().enumerate().filter(|(_, connection)| connection.interrupt.is_none());
+        running.filter_map(|(at, connection)| Some(Deadline::at(connection.session.deadline?, at))).collect()
+    }
+
+    fn expire(&mut self, at: &usize) {
+        match self.connections[*at].session.waiting {
+            // The next step of its call may commit, which must count as that client's write.
+            Some(_) => self.connections[*at].interrupt = Some(Action::FireTimers),
+            None => drop(raising(self.step(*at, Some(Input::new(Action::FireTimers, self.now))))),
+        }
+    }
+
+    fn describe_expiring(&self, at: &usize) -> String {
+        format!("PostgreSQL's timer for {}", self.describe_connection(*at))
+    }
+
+    fn numbers(&self, _: i64) -> Vec<i64> {
+        self.instants()
+    }
+
+    fn records(&self, names: RecordNames<'_>, _: i64) -> Vec<Record> {
+        raising(self.to_records(names.ignored))
+    }
+
+    fn contents(&self) -> Vec<(String, String)> {
+        raising(self.to_contents())
+    }
+
+    fn differences(&self, other: &Self) -> Option<[Self; 2]> {
+        raising(self.excerpts(other))
+    }
+
+    fn summarised_bytes(&self) -> usize {
+        self.image.setup_bytes + self.image.data.tables.iter().map(|(_, rows)| rows.len()).sum::<usize>()
+    }
+
+    /// Taking a lock is a change too, so the order of such steps is explored.
+    fn hash_data(&self, mut hasher: &mut dyn Hasher) {
+        (&self.image.data.tables, self.image.is_in_setup.then_some(&self.image.log)).hash(&mut hasher);
+        for connection in self.connections.iter().filter(|it| it.session.holds || !it.outbox.is_empty()) {
+            (&connection.session, connection.seat, connection.outbox.len()).hash(&mut hasher);
+        }
+    }
+
+    fn track_writes(&mut self) {
+        self.aside.written.clear();
+    }
+
+    fn writes(&mut self, _: &Self, _: &Request, _: Option<&Reply>, _: RecordNames<'_>) -> Writes {
+        Writes { accepted: raising(self.written_tables()), ..Writes::default() }
+    }
+
+    fn record_history(&mut self) {
+        self.history = Some((self.image.clone(), Chain::default()));
+    }
+
+    fn audit(&self) -> std::result::Result<(), Refusal> {
+        let Some((start, steps)) = &self.history else { return Ok(()) };
+        self.aside.oracle.audit(start, &steps.items(), &self.image)
+    }
+
+    fn assumptions(&self) -> Vec<String> {
+        let version = raising(self.aside.oracle.catalog(&self.image)).version.clone();
+        vec![
+            format!(
+                "PostgreSQL {version} runs each statement atomically until it waits, and uses an index where it can"
+            ),
+            "no client depends on the order of rows without `ORDER BY`, or on which id a sequence gives".into(),
+        ]
+    }
+}

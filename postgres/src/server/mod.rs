@@ -1,0 +1,193 @@
+//! PostgreSQL as a value that a search copies and hashes.
+
+mod aliases;
+mod as_server;
+mod records;
+
+use std::hash::{Hash, Hasher};
+use std::sync::Arc;
+
+use overtake_base::names::OwnerId;
+
+use self::aliases::Aliases;
+pub use self::as_server::KIND;
+use crate::Result;
+use crate::cluster::backend::{ANY_TIME, Input};
+use crate::database::Recorded;
+use crate::digest::{Bytes, Chain, Shared};
+use crate::messages::{Messages, Reply};
+use crate::oracle::Oracle;
+use crate::orders::Action;
+use crate::state::{Entry, Image, Outcome, Session, State};
+
+/// One life of a client, and the number of its connection.
+type ConnectionId = (OwnerId, u16);
+
+/// The state of a real server, and the connections that it knows.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub struct Postgres {
+    image: Shared<Image>,
+    /// Sorted by id. One whose session is like a new one is left out.
+    connections: Vec<Connection>,
+    aliases: Aliases,
+    /// The Unix time in milliseconds.
+    now: i64,
+    /// For an audit: the first image, and every step since.
+    history: Option<(Shared<Image>, Chain<Recorded>)>,
+    aside: Aside,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+struct Connection {
+    id: ConnectionId,
+    session: Shared<Session>,
+    /// Its index among the sessions of the log.
+    seat: Option<usize>,
+    /// The connections that are in the way of its request.
+    blockers: Vec<ConnectionId>,
+    /// A timer or a cancellation has hit its request.
+    interrupt: Option<Action>,
+    /// What the server has sent by itself, and how often the client has fetched that.
+    outbox: Vec<u8>,
+    pushes: u32,
+    /// The client has gone. A backend notices that only when its request has ended.
+    is_closed: bool,
+}
+
+/// What is no part of the state.
+#[derive(Clone, Debug, Default)]
+struct Aside {
+    oracle: Arc<Oracle>,
+    /// The way of the next step, and whether its caller has given up on its connection.
+    way: u8,
+    is_late: bool,
+    /// The tables to which the last step has committed a write.
+    written: Vec<usize>,
+    /// If this only stands for some rows: the table of each, and the row.
+    excerpt: Option<Arc<Vec<(usize, Vec<u8>)>>>,
+}
+
+impl PartialEq for Aside {
+    fn eq(&self, _: &Self) -> bool {
+        true
+    }
+}
+
+impl Eq for Aside {}
+
+impl Hash for Aside {
+    fn hash<H: Hasher>(&self, _: &mut H) {}
+}
+
+impl Default for Postgres {
+    fn default() -> Self {
+        let (image, connections, aliases, aside) = Default::default();
+        Self { image, connections, aliases, now: ANY_TIME, history: None, aside }
+    }
+}
+
+impl Connection {
+    /// How its request can go on.
+    fn next_action(&self) -> Option<Action> {
+        self.interrupt.or(self.session.waiting.as_ref()?.next)
+    }
+
+    fn is_idle(&self) -> bool {
+        self.session.is_inert() && !self.session.script.is_in_transaction && !self.session.script.listens
+    }
+
+    fn seat_in_history(&self) -> u32 {
+        u32::from(self.id.0) << 16 | u32::from(self.id.1)
+    }
+}
+
+impl Postgres {
+    fn find(&self, id: ConnectionId) -> Option<usize> {
+        self.connections.iter().position(|connection| connection.id == id)
+    }
+
+    fn find_or_open(&mut self, id: ConnectionId, startup: Bytes) -> usize {
+        self.find(id).unwrap_or_else(|| {
+            let at = self.connections.partition_point(|connection| connection.id < id);
+            let (blockers, outbox, session) = (Vec::new(), Vec::new(), Session::new(startup).into());
+            let (seat, interrupt, pushes, is_closed) = (None, None, 0, false);
+            self.connections
+                .insert(at, Connection { id, session, seat, blockers, interrupt, outbox, pushes, is_closed });
+            at
+        })
+    }
+
+    /// Gives the connection at this index an input, or ends its session.
+    fn step(&mut self, at: usize, input: Option<Input>) -> Result<Arc<Outcome>> {
+        // The order does not depend on who has the sessions, so that clients with the same code share their steps.
+        let matters = |it: &Connection| !it.session.is_inert() || it.session.script.listens;
+        let mut order: Vec<_> = (0..self.connections.len())
+            .filter(|other| {
+                *other == at || self.connections[*other].seat.is_some() || matters(&self.connections[*other])
+            })
+            .collect();
+        order.sort_by_key(|other| {
+            let connection = &self.connections[*other];
+            (connection.seat.unwrap_or(usize::MAX), *other != at, connection.session.digest())
+        });
+        let sessions = order.iter().map(|other| self.connections[*other].session.clone()).collect();
+        let index = order.iter().position(|other| *other == at).expect("it is among them");
+        let outcome = self.aside.oracle.step(&State { image: self.image.clone(), sessions }, index, input.as_ref())?;
+
+        self.image = outcome.state.image.clone();
+        self.aside.written.clone_from(&outcome.written);
+        self.connections[at].interrupt = None;
+        let ids: Vec<_> = order.iter().map(|other| self.connections[*other].id).collect();
+        for (index, (other, session)) in order.iter().zip(&outcome.state.sessions).enumerate() {
+            let connection = &mut self.connections[*other];
+            (connection.session, connection.seat) = (session.clone(), (index < self.image.seats).then_some(index));
+            connection.blockers = outcome.blockers.iter().filter(|it| it[0] == index).map(|it| ids[it[1]]).collect();
+            let pushes = outcome.pushes.iter().filter(|(to, _)| *to == index && !connection.is_closed);
+            pushes.for_each(|(_, push)| connection.outbox.extend_from_slice(push));
+        }
+        if let Some((_, history)) = &mut self.history {
+            let seat = |index: usize| self.connections[order[index]].seat_in_history();
+            let pushes =
+                outcome.pushes.iter().filter(|(to, _)| *to != index).map(|(to, push)| (seat(*to), push.clone()));
+            history.push(Recorded {
+                entry: Entry { seat: seat(index), ..outcome.entry.clone() },
+                pushes: pushes.collect(),
+            });
+        }
+        Ok(outcome)
+    }
+
+    /// The client has closed the connection at this index, or has died.
+    fn close(&mut self, at: usize) -> Result<()> {
+        let connection = &mut self.connections[at];
+        (connection.is_closed, connection.outbox, connection.pushes) = (true, Vec::new(), 0);
+        let is_trivial = connection.is_idle() && !self.image.is_in_setup;
+        if connection.session.waiting.is_none() && !connection.session.is_over && !is_trivial {
+            self.step(at, None)?;
+        }
+        Ok(())
+    }
+
+    /// Forgets the connections that no longer matter.
+    fn tidy(&mut self) {
+        self.connections.retain(|it| {
+            let is_new =
+                it.pushes == 0 && it.outbox.is_empty() && *it.session == Session::new(it.session.startup.clone());
+            it.seat.is_some() || !is_new && !it.is_closed
+        });
+    }
+
+    /// A reply for the connection at this index, after what the server has sent by itself.
+    fn reply(&mut self, at: usize, bytes: &[u8]) -> Reply {
+        let connection = &mut self.connections[at];
+        let mut messages = Messages::new([&std::mem::take(&mut connection.outbox), bytes].concat(), |_| {});
+        self.aliases.resolve(&mut messages);
+        Reply {
+            messages,
+            is_idle: connection.is_idle() && !connection.session.is_over,
+            expects_push: connection.session.expects_push(),
+            pushes: connection.pushes,
+            is_last: connection.session.is_over,
+        }
+    }
+}

@@ -1,0 +1,146 @@
+//! What identifies a state of the server.
+//!
+//! The dump is renewed whenever no session *holds* anything that its script cannot rebuild: a transaction id, a
+//! snapshot, a lock that can block a query, a timer, or a request in progress.
+
+use crate::cluster::backend::Input;
+use crate::digest::{Bytes, Chain, Shared};
+use crate::orders::Action;
+use crate::script::Script;
+
+/// How the data differs from that of the setup. Rows are in their physical order, in the text format of `COPY`.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+pub struct Dump {
+    /// By their index in the catalog.
+    pub tables: Vec<(usize, Bytes)>,
+    /// The arguments of `setval`, by the index in the catalog.
+    pub sequences: Vec<(usize, String)>,
+}
+
+/// A step that has been taken.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub struct Entry {
+    /// Identifies the session. In a log, sessions are numbered in the order of their first steps.
+    pub seat: u32,
+    pub startup: Bytes,
+    /// `None` closes the session.
+    pub input: Option<Input>,
+    /// What the backend has sent in this step.
+    pub output: Bytes,
+}
+
+/// The part of a state that all sessions share.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+pub struct Image {
+    /// The steps that have created the schema and the first data.
+    pub setup: Chain<Entry>,
+    /// While the setup runs, its steps go to the log, and nothing is dumped.
+    pub is_in_setup: bool,
+    /// The data at the start of the log.
+    pub base: Shared<Dump>,
+    pub log: Chain<Entry>,
+    /// How many sessions the log has.
+    pub seats: usize,
+    /// The size of the setup's requests.
+    pub setup_bytes: usize,
+    /// The committed data.
+    pub data: Shared<Dump>,
+    /// Since the start of the log, somebody has asked for a lock on a table that conflicts with ordinary statements.
+    pub has_table_locks: bool,
+    /// How many steps have drawn random numbers. It is the seed of the next one.
+    pub draws: u32,
+}
+
+impl Image {
+    pub fn setup_so_far(&self) -> &Chain<Entry> {
+        if self.is_in_setup { &self.log } else { &self.setup }
+    }
+
+    /// The committed data, once every session is gone.
+    pub fn without_sessions(&self) -> Self {
+        let (setup, data) = (self.setup_so_far().clone(), self.data.clone());
+        Self { setup, base: data.clone(), data, draws: self.draws, ..Self::default() }
+    }
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub struct Session {
+    pub startup: Bytes,
+    /// Rebuilds it as it was at the start of the log, or before its first step in that.
+    pub base: Shared<Script>,
+    /// Rebuilds it as it is now, unless it holds something.
+    pub script: Shared<Script>,
+    pub holds: bool,
+    /// Its transaction has failed, or it is within a pipeline or a `COPY`.
+    pub is_unsettled: bool,
+    pub waiting: Option<Waiting>,
+    /// When its next timer is due, in Unix milliseconds.
+    pub deadline: Option<i64>,
+    /// Its backend has exited.
+    pub is_over: bool,
+}
+
+/// A request in progress.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub struct Waiting {
+    pub request: Input,
+    /// The beginning of the reply.
+    pub received: Bytes,
+    /// When this wait began.
+    pub since: i64,
+    /// How it can go on now.
+    pub next: Option<Action>,
+    /// A backend looks for a deadlock only once in each wait.
+    pub has_checked: bool,
+}
+
+impl Session {
+    pub fn new(startup: Bytes) -> Self {
+        let script = Shared::<Script>::default();
+        Self {
+            startup,
+            base: script.clone(),
+            script,
+            holds: false,
+            is_unsettled: false,
+            waiting: None,
+            deadline: None,
+            is_over: false,
+        }
+    }
+
+    /// Whether no other session can tell that this one exists.
+    pub fn is_inert(&self) -> bool {
+        !self.holds && self.script.locks.is_empty()
+    }
+
+    /// Whether the server may send it something without a request.
+    pub fn expects_push(&self) -> bool {
+        !self.is_over && (self.script.listens || self.deadline.is_some() && self.waiting.is_none())
+    }
+}
+
+/// A state as one step needs it. The sessions of the log come first, and those that cannot matter are left out.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub struct State {
+    pub image: Shared<Image>,
+    pub sessions: Vec<Shared<Session>>,
+}
+
+/// The result of a step. Sessions keep their indices.
+#[derive(Debug)]
+pub struct Outcome {
+    pub state: State,
+    /// The step as a straight run has to take it.
+    pub entry: Entry,
+    /// The whole reply, if the step has ended a request.
+    pub reply: Option<Bytes>,
+    /// What sessions were sent without a request.
+    pub pushes: Vec<(usize, Bytes)>,
+    /// Each session that waits for a lock, with one that is in its way.
+    pub blockers: Vec<[usize; 2]>,
+    /// The tables to which it has committed a write.
+    pub written: Vec<usize>,
+    /// Whether it commutes with every step of other sessions.
+    pub is_local: bool,
+}

@@ -1,0 +1,48 @@
+//! Timestamps as the server writes them, with the algorithms of Hinnant's "chrono-Compatible Low-Level Date Algorithms".
+
+const SECONDS_PER_DAY: i64 = 86_400;
+/// The days from 1 March of the year 0 to 1970, and from then to 2000.
+const DAYS_TO_1970: i64 = 719_468;
+const DAYS_TO_2000: i64 = 10_957;
+
+/// The text of a timestamp in the binary format.
+pub fn format_since_2000(micros: i64) -> String {
+    let (seconds, fraction) = (micros.div_euclid(1_000_000), micros.rem_euclid(1_000_000));
+    let (days, time) = (seconds.div_euclid(SECONDS_PER_DAY), seconds.rem_euclid(SECONDS_PER_DAY));
+    let days = days + DAYS_TO_2000 + DAYS_TO_1970;
+    let (era, day) = (days.div_euclid(146_097), days.rem_euclid(146_097));
+    let year = (day - day / 1460 + day / 36_524 - day / 146_096) / 365;
+    let day = day - (365 * year + year / 4 - year / 100);
+    let month = (5 * day + 2) / 153;
+    let (year, day, month) = (400 * era + year + month / 10, day - (153 * month + 2) / 5 + 1, (month + 2) % 12 + 1);
+    let fraction = format!(".{fraction:06}");
+    let (hour, minute, second) = (time / 3600, time / 60 % 60, time % 60);
+    format!("{year:04}-{month:02}-{day:02} {hour:02}:{minute:02}:{second:02}{}", fraction.trim_end_matches(['0', '.']))
+}
+
+/// The Unix time in milliseconds of a text such as `2027-12-31 23:59:59.999+00`.
+pub fn parse(text: &str) -> Option<i64> {
+    let number = |range| text.get(range).and_then(|digits: &str| digits.parse::<i64>().ok());
+    let (year, month, day) = (number(0..4)?, number(5..7)?, number(8..10)?);
+    let time = 3600 * number(11..13)? + 60 * number(14..16)? + number(17..19)?;
+    let (year, month) = if month <= 2 { (year - 1, month + 9) } else { (year, month - 3) };
+    let days = 365 * year + year / 4 - year / 100 + year / 400 + (153 * month + 2) / 5 + day - 1 - DAYS_TO_1970;
+    let fraction = text[19..].strip_prefix('.').unwrap_or_default().chars().take_while(char::is_ascii_digit);
+    let millis: i64 = fraction.chain("000".chars()).take(3).collect::<String>().parse().ok()?;
+    Some(1000 * (days * SECONDS_PER_DAY + time) + millis)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn both_directions_agree_with_known_instants() {
+        for (text, millis) in
+            [("2027-12-31 23:59:59.999", 1_830_297_599_999), ("2028-02-29 00:00:10", 1_835_395_210_000)]
+        {
+            assert_eq!(parse(&format!("{text}+00")), Some(millis));
+            assert_eq!(format_since_2000(1000 * (millis - 1000 * SECONDS_PER_DAY * DAYS_TO_2000)), text);
+        }
+    }
+}
