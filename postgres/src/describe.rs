@@ -97,6 +97,8 @@ fn result(tag: &str, rows: &mut Vec<String>) -> String {
     match (tag.starts_with("SELECT") || tag == "SHOW", shown.is_empty()) {
         (true, true) => "no rows".into(),
         (true, false) => shown,
+        (false, true) if tag == "ROLLBACK" => "rolled back".into(),
+        (false, true) if !tag.ends_with(|c: char| c.is_ascii_digit()) => "OK".into(),
         (false, true) => tag.into(),
         (false, false) => format!("{tag}, {shown}"),
     }

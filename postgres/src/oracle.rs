@@ -2,6 +2,7 @@
 
 use std::collections::HashMap;
 use std::fmt;
+use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use crate::Result;
@@ -12,7 +13,11 @@ use crate::state::{Image, Outcome, State};
 
 /// The server starts with the first step that is missing, and stops when the last state is dropped.
 #[derive(Default)]
-pub struct Oracle(Mutex<Inner>);
+pub struct Oracle {
+    inner: Mutex<Inner>,
+    /// Whether a request has had to wait for the survivor of a deadlock.
+    pub has_assumed_fairness: AtomicBool,
+}
 
 #[derive(Default)]
 struct Inner {
@@ -40,7 +45,7 @@ impl Inner {
 
 impl Oracle {
     fn lock(&self) -> MutexGuard<'_, Inner> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.inner.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Gives the session at this index an input, or closes it.

@@ -1,7 +1,8 @@
 //! What identifies a state of the server.
 //!
-//! The dump is renewed whenever no session *holds* anything that its script cannot rebuild: a transaction id, a
-//! snapshot, a lock that can block a query, a timer, or a request in progress.
+//! A session *holds* something if its script cannot rebuild it: a transaction id, a snapshot, a lock that can block a
+//! query, a timer, or a request in progress. For that long it has a *seat* in the log. The dump is renewed whenever no
+//! session has one.
 
 use crate::cluster::backend::Input;
 use crate::digest::{Bytes, Chain, Shared};
@@ -20,13 +21,26 @@ pub struct Dump {
 /// A step that has been taken.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Entry {
-    /// Identifies the session. In a log, sessions are numbered in the order of their first steps.
+    /// Seats are numbered in the order of their first steps.
     pub seat: u32,
     pub startup: Bytes,
+    /// For the first step of a seat: the session before it.
+    pub opens: Option<Shared<Script>>,
     /// `None` closes the session.
     pub input: Option<Input>,
     /// What the backend has sent in this step.
     pub output: Bytes,
+    pub effect: Effect,
+}
+
+/// What a step has done besides replying.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+pub struct Effect {
+    /// A hash of the rows that it has locked, and of the data on which its snapshot or its writes depend.
+    pub digest: u128,
+    pub may_write: bool,
+    pub commits: bool,
+    pub is_serializable: bool,
 }
 
 /// The part of a state that all sessions share.
@@ -39,14 +53,16 @@ pub struct Image {
     /// The data at the start of the log.
     pub base: Shared<Dump>,
     pub log: Chain<Entry>,
-    /// How many sessions the log has.
-    pub seats: usize,
+    /// How many seats the log has had.
+    pub seats: u32,
     /// The size of the setup's requests.
     pub setup_bytes: usize,
     /// The committed data.
     pub data: Shared<Dump>,
-    /// Since the start of the log, somebody has asked for a lock on a table that conflicts with ordinary statements.
-    pub has_table_locks: bool,
+    /// The index of the first step that has asked for a table lock which conflicts with ordinary statements. From then
+    /// on, every step is logged.
+    pub first_table_lock: Option<usize>,
+    pub has_listeners: bool,
     /// How many steps have drawn random numbers. It is the seed of the next one.
     pub draws: u32,
 }
@@ -66,9 +82,8 @@ impl Image {
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Session {
     pub startup: Bytes,
-    /// Rebuilds it as it was at the start of the log, or before its first step in that.
-    pub base: Shared<Script>,
-    /// Rebuilds it as it is now, unless it holds something.
+    pub seat: Option<u32>,
+    /// Rebuilds it, unless it holds something.
     pub script: Shared<Script>,
     pub holds: bool,
     /// Its transaction has failed, or it is within a pipeline or a `COPY`.
@@ -96,17 +111,8 @@ pub struct Waiting {
 
 impl Session {
     pub fn new(startup: Bytes) -> Self {
-        let script = Shared::<Script>::default();
-        Self {
-            startup,
-            base: script.clone(),
-            script,
-            holds: false,
-            is_unsettled: false,
-            waiting: None,
-            deadline: None,
-            is_over: false,
-        }
+        let (seat, script, waiting, deadline) = Default::default();
+        Self { startup, seat, script, holds: false, is_unsettled: false, waiting, deadline, is_over: false }
     }
 
     /// Whether no other session can tell that this one exists.
@@ -120,7 +126,7 @@ impl Session {
     }
 }
 
-/// A state as one step needs it. The sessions of the log come first, and those that cannot matter are left out.
+/// A state as one step needs it. The sessions with seats come first and in that order, and those that cannot matter are left out.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct State {
     pub image: Shared<Image>,

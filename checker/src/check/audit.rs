@@ -1,30 +1,34 @@
 //! Repeats runs on real servers without the restores of the search: every counterexample, and a sample for a pass.
 
-use overtake_platform::Refusal;
 use overtake_sim::world::{Reductions, World};
 
+use super::deepening::Deepened;
 use super::evaluate::Conclusion;
 use super::{Finding, Reason};
 use crate::finding::replay::replay;
 
 const SAMPLES: u64 = 8;
 
-/// The conclusion, unless a server behaves differently in such a run.
-pub(super) fn audited(world: &World, conclusion: Conclusion, reductions: Reductions) -> Conclusion {
-    let result = match &conclusion {
-        _ if !world.view(world.initial()).servers().has_real() => Ok(()),
+/// The result of a search, unless a server behaves differently in such a run.
+pub(super) fn audited(world: &World, deepened: Deepened, reductions: Reductions) -> Deepened {
+    if !world.view(world.initial()).servers().has_real() {
+        return deepened;
+    }
+    let found_in = deepened.world_of_finding.as_ref().unwrap_or(world);
+    match &deepened.conclusion {
         Conclusion::Proved => world.audit_samples(SAMPLES, reductions),
-        Conclusion::Falsified(findings) => findings.iter().try_for_each(|finding| audit(world, finding)),
-        Conclusion::Undecided(_) => Ok(()),
-    };
-    result.map_or_else(|refusal| Conclusion::Undecided(Reason::Server(refusal)), |()| conclusion)
+        Conclusion::Falsified(findings) => findings.iter().for_each(|finding| audit(found_in, finding)),
+        Conclusion::Undecided(_) => return deepened,
+    }
+    let Some(error) = found_in.error() else { return deepened };
+    world.automaton().fail(error.clone());
+    Deepened::new(deepened.seen, Conclusion::Undecided(Reason::Client(error.clone())))
 }
 
-fn audit(world: &World, finding: &Finding) -> Result<(), Refusal> {
+fn audit(world: &World, finding: &Finding) {
     let (selection, lines) = (world.selection(), Vec::from_iter(finding.taken.iter().map(|it| it.text.clone())));
     // Replaying selects the instants of the trace.
-    let taken = replay(world, &lines).map_err(|_| Refusal::internal("a counterexample does not replay"));
-    let result = taken.and_then(|taken| world.audit(taken.iter().map(|taken| taken.step)));
+    let taken = replay(world, &lines).unwrap_or_else(|_| unreachable!("a counterexample has been replayed before"));
+    world.audit(taken.iter().map(|taken| taken.step));
     selection.into_iter().for_each(|selection| world.select((*selection).clone()));
-    result
 }

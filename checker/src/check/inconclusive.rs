@@ -1,7 +1,7 @@
 //! Why a search ended in neither a proof nor a counterexample.
 
+use overtake_platform::Diagnostic;
 use overtake_platform::advice::{Setting, Source};
-use overtake_platform::{Diagnostic, Refusal};
 use overtake_sim::program::ProgramError;
 
 use super::Verdict;
@@ -43,8 +43,6 @@ pub(crate) enum Reason {
     /// A violation disappeared when its state was evaluated again.
     Irreproducible,
     Client(ProgramError),
-    /// A real server behaves differently without the restores of the search.
-    Server(Refusal),
 }
 
 impl Reason {
@@ -56,7 +54,7 @@ impl Reason {
             | Self::UnboundedClientState(_)
             | Self::OverBudget { .. }
             | Self::NotExhaustive(_) => Verdict::Inconclusive(self.message(source)),
-            Self::ShorteningCutOff(_) | Self::Irreproducible | Self::Client(_) | Self::Server(_) => {
+            Self::ShorteningCutOff(_) | Self::Irreproducible | Self::Client(_) => {
                 Verdict::NotCheckable(self.message(source))
             }
         }
@@ -65,7 +63,6 @@ impl Reason {
     pub(crate) fn message(&self, source: Source) -> String {
         let cut_off = |limit, evidence| cut_off(limit, evidence, source);
         let diagnostic = match self {
-            Self::Server(refusal) => refusal.diagnostic.clone(),
             Self::CutOff { limit, states, factor: Some(Factor { evidence, help }), .. } => {
                 let diagnostic = cut_off(*limit, format!("{states} states were explored; {evidence}"));
                 Diagnostic { help: format!("{}; try {help}", diagnostic.help), ..diagnostic }

@@ -235,11 +235,12 @@ fn search(
         let (seen, conclusion, classes) = rounds.run(|round| evaluate(scenario, &options.since(start), round, scope));
         (Deepened::new(seen, conclusion), classes)
     };
+    let deepened = audit::audited(&world, deepened, options.reductions);
     let Deepened { seen, conclusion, coverage, warnings, is_shortest, world_of_finding, .. } = deepened;
     let (program_runs, run_time) = (world.automaton().runs(), world.automaton().run_time());
     let world = world_of_finding.unwrap_or(world);
     let searched = classes.as_ref().unwrap_or(&world);
-    let (verdict, reason, assumptions) = match audit::audited(&world, conclusion, options.reductions) {
+    let (verdict, reason, assumptions) = match conclusion {
         Conclusion::Proved => (Verdict::Proved, None, assumptions::of_proof(searched)),
         Conclusion::Falsified(findings) => (Verdict::Falsified(findings), None, Vec::new()),
         Conclusion::Undecided(reason) => (reason.verdict(scenario.wording()), Some(reason), Vec::new()),

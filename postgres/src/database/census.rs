@@ -1,8 +1,11 @@
 //! What each backend holds and waits for, from the server's own views.
 
+use std::collections::BTreeSet;
+
 use super::Catalog;
 use crate::Result;
 use crate::cluster::connection::Connection;
+use crate::digest::digest;
 
 /// The table locks that ordinary statements take, as the server reports them and as `LOCK` names them. They do not
 /// conflict with each other, so a script can take them again.
@@ -16,6 +19,8 @@ struct Claim {
     mode: String,
     is_granted: bool,
     relation: String,
+    /// The key of an advisory lock.
+    key: String,
 }
 
 #[derive(Default)]
@@ -36,23 +41,24 @@ impl Census {
         let own = format!("({}, {guard})", admin.process);
         admin.execute(&format!(
             "prepare census as
-             select pid, locktype, mode, granted, relation from pg_lock_status()
+             select pid, locktype, mode, granted, relation, concat_ws(' ', classid, objid, objsubid) from pg_lock_status()
              where locktype <> 'virtualxid' and coalesce(pid, 0) not in {own}
-             union all select pid, 'snapshot', '', true, null from pg_stat_get_activity(null)
+             union all select pid, 'snapshot', '', true, null, null from pg_stat_get_activity(null)
              where backend_xmin is not null and pid not in {own}"
         ))
     }
 
     pub fn take(admin: &mut Connection) -> Result<Self> {
         let claims = admin.rows("execute census")?.into_iter().map(|row| {
-            let [process, kind, mode, granted, relation] = row.try_into().expect("the query has five columns");
-            Claim { process: process.parse().unwrap_or(0), kind, mode, is_granted: granted == "t", relation }
+            let [process, kind, mode, granted, relation, key] = row.try_into().expect("the query has six columns");
+            Claim { process: process.parse().unwrap_or(0), kind, mode, is_granted: granted == "t", relation, key }
         });
         Ok(Self(claims.collect()))
     }
 
     fn of(&self, process: u32) -> impl Iterator<Item = &Claim> {
-        self.0.iter().filter(move |claim| claim.process == process)
+        // A predicate lock can outlive its transaction, and even its session. Before that, there is a snapshot too.
+        self.0.iter().filter(move |claim| claim.process == process && !claim.is_predicate())
     }
 
     /// Whether the backend has something that a script cannot give it again. A lock on a sequence stands for `currval`.
@@ -68,6 +74,20 @@ impl Census {
         let mut locks: Vec<_> = self.of(process).filter(|claim| claim.is_granted).filter_map(statement).collect();
         locks.sort_unstable();
         locks
+    }
+
+    pub fn has_snapshot(&self, process: u32) -> bool {
+        self.of(process).any(|claim| claim.kind == "snapshot")
+    }
+
+    pub fn has_transaction_id(&self, process: u32) -> bool {
+        self.of(process).any(|claim| claim.kind == "transactionid" && claim.mode == "ExclusiveLock")
+    }
+
+    /// A hash of the backend's locks, without transaction ids and the addresses of rows.
+    pub fn digest(&self, process: u32) -> u128 {
+        let claims = self.of(process).map(|it| (&it.kind, &it.mode, it.is_granted, &it.relation, &it.key));
+        digest(&claims.collect::<BTreeSet<_>>())
     }
 
     /// The relation for which the backend waits.

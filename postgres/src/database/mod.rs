@@ -2,6 +2,7 @@
 
 mod catalog;
 mod census;
+mod merge;
 mod pool;
 mod step;
 mod straight;
@@ -10,6 +11,7 @@ mod tables;
 use std::sync::Arc;
 
 pub use self::catalog::{Catalog, Column, Table, lines};
+use self::merge::Representatives;
 use self::pool::Pool;
 pub use self::straight::Recorded;
 use self::straight::differs;
@@ -34,6 +36,7 @@ pub struct Database {
     live: Option<State>,
     /// By the index of their sessions; `None` for one that is closed.
     backends: Vec<Option<Backend>>,
+    representatives: Representatives,
     pool: Pool,
 }
 
@@ -65,12 +68,12 @@ impl Database {
         let mut admin = Connection::admin(&cluster)?;
         // Whoever owns the application's database may do this there.
         admin.execute("grant all on schema public to public; grant all on database postgres to public")?;
+        let (tables, live, backends, representatives) = Default::default();
         let pool = Pool::new(cluster);
-        let mut database = Self { setup: setup.clone(), tables: None, admin, live: None, backends: Vec::new(), pool };
-        for entry in setup.items() {
-            database.open_seat(entry)?;
-            database.replay(entry, &[])?;
-        }
+        let mut database = Self { setup: setup.clone(), tables, admin, live, backends, representatives, pool };
+        database
+            .replay(&State { image: Image { log: setup.clone(), ..Image::default() }.into(), sessions: Vec::new() })?;
+        database.forget_closed();
         Ok(database)
     }
 
@@ -82,12 +85,8 @@ impl Database {
         self.pool.greeting(startup)
     }
 
-    /// Gives the entry's session a backend, unless it has one.
-    fn open_seat(&mut self, entry: &Entry) -> Result<()> {
-        if self.backends.len() == entry.seat as usize {
-            self.backends.push(Some(self.pool.take(&entry.startup)?));
-        }
-        Ok(())
+    fn forget_closed(&mut self) {
+        self.backends.retain(|backend| backend.as_ref().is_some_and(|backend| backend.report.is_some()));
     }
 
     /// Closes the sessions from this index on.
@@ -99,27 +98,45 @@ impl Database {
     /// Brings the server into the state.
     fn restore(&mut self, state: &State) -> Result<()> {
         let (image, live) = (&state.image, self.live.take());
-        if image.is_in_setup {
-            // The setup only goes forward, and a session that has not taken a step yet is new.
-            let new = state.sessions.iter().skip(self.backends.len());
-            return new.into_iter().try_for_each(|session| self.rebuild(&session.startup, &session.base));
-        }
+        let seated = state.sessions.iter().filter(|session| session.seat.is_some()).count();
         let common = |live: &State| live.sessions.iter().zip(&state.sessions).take_while(|(a, b)| a == b).count();
-        // Without table locks, it makes no difference when a session outside the log is rebuilt.
-        let kept = live.filter(|live| live.image == *image && (!image.has_table_locks || live == state));
-        let kept = kept.as_ref().map(common).filter(|common| *common >= image.seats);
+        // Without table locks, it makes no difference when a session without a seat is rebuilt.
+        let kept = live.filter(|live| live.image == *image && (image.first_table_lock.is_none() || live == state));
+        // The setup only goes forward.
+        let kept = kept.as_ref().map(common).filter(|common| *common >= seated).or(image.is_in_setup.then_some(seated));
         self.close_sessions(kept.unwrap_or(0))?;
-        if kept.is_none() {
-            self.tables.as_mut().expect("the setup is over").load(&mut self.admin, &image.base)?;
+        if let Some(kept) = kept {
+            return state.sessions[kept..].iter().try_for_each(|it| self.rebuild(&it.startup, &it.script));
         }
-        for session in &state.sessions[kept.unwrap_or(0)..] {
-            self.rebuild(&session.startup, &session.base)?;
+        let tables = self.tables.as_mut().expect("the setup is over");
+        tables.load(&mut self.admin, &image.base)?;
+        if !image.log.is_empty() {
+            tables.touch();
         }
-        if kept.is_none() && !image.log.is_empty() {
-            self.tables.as_mut().expect("the setup is over").touch();
-            image.log.items().into_iter().try_for_each(|entry| self.replay(entry, &listeners(state)))?;
-        }
+        self.replay(state)?;
+        // So far, the backends are in the order of all seats, and those of the other sessions follow.
+        let others = self.backends.split_off(image.seats as usize);
+        let mut seats = std::mem::take(&mut self.backends);
+        self.backends.extend(state.sessions.iter().filter_map(|session| Some(seats[session.seat? as usize].take())));
+        self.backends.extend(others);
         Ok(())
+    }
+
+    /// Takes the steps of the log. Each session is rebuilt as late as possible, so that few backends are needed.
+    fn replay(&mut self, State { image, sessions }: &State) -> Result<()> {
+        let entries = image.log.items();
+        let seats = entries.iter().filter_map(|entry| Some((&entry.startup, entry.opens.as_ref()?)));
+        let others = sessions.iter().filter(|session| session.seat.is_none()).map(|it| (&it.startup, &it.script));
+        let mut missing = seats.chain(others);
+        for (index, entry) in entries.iter().enumerate() {
+            let is_next = entry.seat as usize == self.backends.len();
+            let count = if image.first_table_lock == Some(index) { usize::MAX } else { is_next.into() };
+            missing.by_ref().take(count).try_for_each(|(startup, script)| self.rebuild(startup, script))?;
+            let listeners = Vec::from_iter((0..self.backends.len()).filter(|_| image.has_listeners));
+            let sent = self.apply(entry.seat as usize, entry.input.as_ref(), &listeners)?;
+            straight::compare(entry, &sent.output)?;
+        }
+        missing.try_for_each(|(startup, script)| self.rebuild(startup, script))
     }
 
     fn rebuild(&mut self, startup: &Bytes, script: &Script) -> Result<()> {
@@ -132,11 +149,6 @@ impl Database {
         }
         self.backends.push(Some(backend));
         Ok(())
-    }
-
-    fn replay(&mut self, entry: &Entry, listeners: &[usize]) -> Result<()> {
-        let sent = self.apply(entry.seat as usize, entry.input.as_ref(), listeners)?;
-        straight::compare(entry, &sent.output)
     }
 
     /// Takes a step, and lets the listeners that are idle read their notifications.
@@ -155,10 +167,6 @@ impl Database {
         }
         Ok(sent)
     }
-}
-
-fn listeners(state: &State) -> Vec<usize> {
-    (0..state.sessions.len()).filter(|at| state.sessions[*at].script.listens).collect()
 }
 
 fn run(backend: &mut Backend, input: &Input) -> Result<Vec<u8>> {

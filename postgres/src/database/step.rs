@@ -3,14 +3,15 @@
 use overtake_platform::Refusal;
 
 use super::census::{Census, blockers};
-use super::tables::SCHEMA_CHANGE;
-use super::{Database, Sent, listeners};
+use super::merge::Holder;
+use super::tables::{SCHEMA_CHANGE, Version};
+use super::{Database, Sent};
 use crate::Result;
 use crate::cluster::backend::Input;
-use crate::digest::{Bytes, Shared};
+use crate::digest::{Bytes, Shared, digest};
 use crate::orders::{Action, Report, Wait};
 use crate::script::{Script, touches_data};
-use crate::state::{Entry, Image, Outcome, Session, State, Waiting};
+use crate::state::{Effect, Entry, Image, Outcome, Session, State, Waiting};
 use crate::wire::{self, Summary};
 
 /// The default of `deadlock_timeout` in milliseconds: a backend looks for a deadlock when it has waited this long.
@@ -25,6 +26,8 @@ struct Effects {
     /// A transaction with an id has ended, or a sequence has moved.
     has_marked: bool,
     written: Vec<usize>,
+    /// The table and the hash of each committed row that the step has locked.
+    locked: Vec<(usize, String)>,
 }
 
 impl Database {
@@ -60,7 +63,7 @@ impl Database {
             let (blockers, _) = self.blockers()?;
             return Ok(Some((sent, Effects { blockers, ..Effects::default() })));
         };
-        let census = if image.has_table_locks { Census::take(&mut self.admin)? } else { Census::default() };
+        let census = if image.first_table_lock.is_some() { Census::take(&mut self.admin)? } else { Census::default() };
         let marks_before = tables.marks(&mut self.admin)?;
         let versions_before = tables.versions(&mut self.admin, &tables.readable(&census))?;
 
@@ -78,20 +81,23 @@ impl Database {
         }
 
         let tables = self.tables.as_mut().expect("the setup is over");
-        let (marks, mut written) = (tables.marks(&mut self.admin)?, Vec::new());
-        if marks != marks_before || image.has_table_locks {
-            let readable = tables.readable(&census);
-            let versions = tables.versions(&mut self.admin, &readable)?;
-            let changed = versions.into_iter().filter(|version| !versions_before.contains(version));
-            let changed: Vec<_> = changed.map(|(table, _)| table).collect();
-            image.data = tables.dump(&mut self.admin, &image.data, &changed, &marks)?.into();
+        let marks = tables.marks(&mut self.admin)?;
+        let mut effects = Effects { blockers, has_marked: marks != marks_before, ..Effects::default() };
+        let is_writing = self.backends[at].as_ref().is_some_and(|backend| census.has_transaction_id(backend.process));
+        if effects.has_marked || is_writing || image.first_table_lock.is_some() {
+            let before = |table: usize| versions_before.iter().find(|version| version.table == table);
+            for Version { table, rows, locks } in tables.versions(&mut self.admin, &tables.readable(&census))? {
+                effects.written.extend(before(table).is_none_or(|it| it.rows != rows).then_some(table));
+                let new = locks.iter().filter(|lock| before(table).is_none_or(|it| !it.locks.contains(*lock)));
+                effects.locked.extend(new.filter_map(|lock| Some((table, lock.split_once('=')?.1.to_owned()))));
+            }
+            effects.locked.sort_unstable();
+            image.data = tables.dump(&mut self.admin, &image.data, &effects.written, &marks)?.into();
             // A table that was locked exclusively is only known to be written if its rows differ.
             let rows = |image: &Image, table| tables.catalog.rows(&image.data, table).clone();
-            let was_readable = |table| versions_before.iter().any(|(other, _)| *other == table);
-            written = changed;
-            written.retain(|table| was_readable(*table) || rows(image, *table) != rows(&state.image, *table));
+            effects.written.retain(|it| before(*it).is_some() || rows(image, *it) != rows(&state.image, *it));
         }
-        Ok(Some((sent, Effects { census, blockers, has_marked: marks != marks_before, written })))
+        Ok(Some((sent, Effects { census, ..effects })))
     }
 
     /// Who waits for whom, and whether somebody waits for the guard.
@@ -141,35 +147,43 @@ impl Database {
         let is_query = input.as_ref().is_some_and(|input| touches_data(input, &summary));
         let is_free = !old.holds && !new.holds && !effects.has_marked && !image.is_in_setup;
         let is_local = is_free && old.is_inert() && new.is_inert() && !is_query && !has_drawn && !new.script.listens;
-        image.has_table_locks |= effects.census.has_table_locks() || summary.has_tag(&["LOCK", "TRUNCATE"]);
-        image.draws += u32::from(has_drawn);
-        let is_traceless = is_free
-            && !image.has_table_locks
-            && !(is_query && effects.census.has_predicate_locks())
-            && (at >= image.seats || new.script == old.script && !new.is_over);
-
-        let entry = Entry { seat: at as u32, startup: old.startup.clone(), input, output };
-        let is_dumped = !is_traceless && !image.is_in_setup && sessions.iter().all(|session| !session.holds);
-        if is_dumped {
-            image = image.without_sessions();
-            sessions.iter_mut().for_each(|session| session.base = session.script.clone());
-        } else if !is_traceless {
-            image.log.push(entry.clone());
-            image.seats = image.seats.max(at + 1);
-        } else if at >= image.seats {
-            sessions[at].base = sessions[at].script.clone();
+        if effects.census.has_table_locks() || summary.has_tag(&["LOCK", "TRUNCATE"]) {
+            image.first_table_lock.get_or_insert_with(|| image.log.items().len());
         }
-        match &mut self.tables {
-            Some(tables) if !is_traceless => tables.touch(),
-            Some(_) => {}
-            None => {
-                image.setup_bytes += entry.input.as_ref().map_or(0, |input| input.request.len());
-                self.setup = image.log.clone();
-            }
+        image.draws += u32::from(has_drawn);
+        let is_serializable = effects.census.has_predicate_locks();
+        let is_traceless = is_free && image.first_table_lock.is_none() && !(is_query && is_serializable);
+
+        let (process, census) = (self.process(at).unwrap_or(0), &effects.census);
+        let may_write = effects.has_marked || census.has_transaction_id(process);
+        let seen = (may_write || census.has_snapshot(process)).then_some(&image.data);
+        let commits = !effects.written.is_empty();
+        let effect =
+            Effect { digest: digest(&(&effects.locked, seen, &effects.written)), may_write, commits, is_serializable };
+        let (seat, opens) = (old.seat.unwrap_or(image.seats), old.seat.is_none().then(|| old.script.clone()));
+        let entry = Entry { seat, startup: old.startup.clone(), opens, input, output, effect };
+
+        let mut is_live = true;
+        if !is_traceless {
+            is_live = log(&mut image, &mut sessions, at, &entry);
+            self.tables.iter_mut().for_each(|tables| tables.touch());
+        }
+        if image.is_in_setup {
+            image.setup_bytes += entry.input.as_ref().map_or(0, |input| input.request.len());
+            self.setup = image.log.clone();
+        } else if !is_traceless {
+            let holder = |(at, session): (usize, &Session)| {
+                let process = self.process(at).filter(|_| session.seat.is_some())?;
+                Some(Holder { at, locks: census.digest(process), has_snapshot: census.has_snapshot(process) })
+            };
+            let holders: Vec<_> = sessions.iter().enumerate().filter_map(holder).collect();
+            is_live &= !self.representatives.replace(&mut image, &mut sessions, &holders, &effects.blockers);
         }
         let state = State { image: image.into(), sessions: sessions.into_iter().map(Shared::from).collect() };
-        // A restore would put the rows of a new dump in other places.
-        self.live = (!is_dumped).then(|| state.clone());
+        self.live = is_live.then(|| state.clone());
+        if state.image.is_in_setup {
+            self.forget_closed();
+        }
         Outcome { state, entry, reply, pushes, blockers: effects.blockers, written: effects.written, is_local }
     }
 
@@ -238,6 +252,33 @@ impl Database {
             _ => (may_check && is_in_cycle(&effects.blockers, at)).then_some(Action::CheckDeadlock),
         };
     }
+}
+
+/// Adds the step to the log, or starts a new one. Returns whether the server is as a restore would leave it.
+fn log(image: &mut Image, sessions: &mut [Session], at: usize, entry: &Entry) -> bool {
+    if !image.is_in_setup && sessions.iter().all(|session| !session.holds) {
+        *image = image.without_sessions();
+        sessions.iter_mut().for_each(|session| session.seat = None);
+        return false;
+    }
+    image.log.push(entry.clone());
+    image.seats = image.seats.max(entry.seat + 1);
+    image.has_listeners |= sessions[at].script.listens;
+    let stays = |session: &Session| session.holds || image.first_table_lock.is_some() && !session.is_over;
+    sessions[at].seat = Some(entry.seat);
+    let mut is_live = true;
+    let leaving: Vec<_> = (0..sessions.len()).filter(|other| !stays(&sessions[*other])).collect();
+    for other in leaving {
+        let Some(seat) = sessions[other].seat.take() else { continue };
+        let (startup, (opens, input, output, effect)) = (sessions[other].startup.clone(), Default::default());
+        image.log.push(Entry { seat, startup, opens, input, output, effect });
+        is_live = false;
+    }
+    is_live
+}
+
+fn listeners(state: &State) -> Vec<usize> {
+    (0..state.sessions.len()).filter(|at| state.sessions[*at].script.listens).collect()
 }
 
 fn is_in_cycle(blockers: &[[usize; 2]], session: usize) -> bool {

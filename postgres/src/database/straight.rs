@@ -10,6 +10,7 @@ use super::{Database, lines};
 use crate::cluster::backend::Input;
 use crate::digest::Bytes;
 use crate::orders::Action;
+use crate::script::Script;
 use crate::state::{Entry, Image};
 use crate::{Result, describe, wire};
 
@@ -62,7 +63,9 @@ impl Database {
         let mut seats = BTreeMap::new();
         for Recorded { entry, pushes } in steps {
             let at = *seats.entry(entry.seat).or_insert(self.backends.len());
-            self.open_seat(&Entry { seat: at as u32, ..entry.clone() })?;
+            if at == self.backends.len() {
+                self.rebuild(&entry.startup, &Script::default())?;
+            }
             let sent = self.apply(at, entry.input.as_ref(), &Vec::from_iter(seats.values().copied()))?;
             compare(entry, &sent.output)?;
             let expected = |at: &usize| pushes.iter().find(|(seat, _)| seats.get(seat) == Some(at)).map(|it| &it.1);

@@ -2,6 +2,7 @@
 //!
 //! A guard session locks all other tables. A statement that blocks on it names its table, which is then *hot*.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use super::catalog::{Catalog, copy, sequence_query};
@@ -35,6 +36,15 @@ pub struct Marks {
     /// It changes when a transaction with an id ends.
     pub snapshot: String,
     pub sequences: Vec<String>,
+}
+
+/// What tells whether a step has touched a table.
+pub struct Version {
+    pub table: usize,
+    /// It changes when a write is committed.
+    pub rows: String,
+    /// For each committed row that somebody has locked, changed or deleted: who that was, `=`, and a hash of the row.
+    pub locks: BTreeSet<String>,
 }
 
 pub struct Tables {
@@ -126,11 +136,20 @@ impl Tables {
         self.hot.iter().copied().filter(|table| !census.is_exclusive(&self.catalog.tables[*table].id)).collect()
     }
 
-    /// For each of these tables, a text that changes when a write to it is committed.
-    pub fn versions(&self, admin: &mut Connection, tables: &[usize]) -> Result<Vec<(usize, String)>> {
-        let version = |name| format!("select sum(hashtextextended(ctid::text || xmin::text, 0)) from only {name};");
-        let versions = admin.rows(&self.names(tables).into_iter().map(version).collect::<String>())?;
-        Ok(tables.iter().copied().zip(versions.concat()).collect())
+    pub fn versions(&self, admin: &mut Connection, tables: &[usize]) -> Result<Vec<Version>> {
+        let version = |name| {
+            format!(
+                "select sum(hashtextextended(ctid::text || xmin::text, 0)),
+                    string_agg(concat(ctid, xmax, '=', hashtextextended(t.*::text, 0)), ' ') filter (where xmax <> 0)
+                 from only {name} t;"
+            )
+        };
+        let rows = admin.rows(&self.names(tables).into_iter().map(version).collect::<String>())?;
+        let version = |(table, row): (&usize, Vec<String>)| {
+            let locks = row[1].split_whitespace().map(str::to_owned).collect();
+            Version { table: *table, rows: row[0].clone(), locks }
+        };
+        Ok(tables.iter().zip(rows).map(version).collect())
     }
 
     /// `old` with the committed rows of these tables, and with the sequences of the marks.

@@ -1,6 +1,7 @@
 //! The engine's view of PostgreSQL.
 
 use std::hash::{Hash, Hasher};
+use std::sync::atomic::Ordering::Relaxed;
 
 use overtake_base::names::{Data, Id, OwnerId, VisitIds};
 use overtake_base::record::Record;
@@ -23,7 +24,7 @@ pub static KIND: Kind = Kind {
     noun: "PostgreSQL",
     builder: "`.postgres()`",
     faults: &[],
-    profile: Profile { step_cost: 1, is_real: true, ..Profile::SIMULATED },
+    profile: Profile { step_cost: 4, is_real: true, ..Profile::SIMULATED },
     endpoint: Some(Endpoint {
         advertised: 837..=837,
         default_port: 5432,
@@ -95,6 +96,10 @@ impl Postgres {
                 None => Ok((Served::Waits, false)),
             },
             (Ask::Send { .. }, None) if has_begun => Ok((Served::Done(Err(StoreError::Unknown)), false)),
+            (Ask::Send { .. }, _) if self.connections.iter().any(|connection| connection.goes_first) => {
+                self.aside.oracle.has_assumed_fairness.store(true, Relaxed);
+                Ok((Served::Waits, false))
+            }
             (Ask::Send { startup, messages, .. }, _) => {
                 let (mut startup, mut messages, count) = (startup.clone(), messages.clone(), self.aliases.len());
                 self.aliases.apply(&mut startup, descends);
@@ -255,7 +260,7 @@ impl Server for Postgres {
         self.image = self.image.without_sessions().into();
         self.connections.clear();
         self.aliases.descends = None;
-        self.history = None;
+        (self.has_deadlocked, self.history) = (false, None);
     }
 
     fn events(&self) -> Vec<usize> {
@@ -329,7 +334,8 @@ impl Server for Postgres {
     fn hash_data(&self, mut hasher: &mut dyn Hasher) {
         (&self.image.data.tables, self.image.is_in_setup.then_some(&self.image.log)).hash(&mut hasher);
         for connection in self.connections.iter().filter(|it| it.session.holds || !it.outbox.is_empty()) {
-            (&connection.session, connection.seat, connection.outbox.len()).hash(&mut hasher);
+            (connection.id, connection.session.holds, &connection.session.waiting, connection.outbox.len())
+                .hash(&mut hasher);
         }
     }
 
@@ -352,11 +358,15 @@ impl Server for Postgres {
 
     fn assumptions(&self) -> Vec<String> {
         let version = raising(self.aside.oracle.catalog(&self.image)).version.clone();
-        vec![
+        let mut assumptions = vec![
             format!(
                 "PostgreSQL {version} runs each statement atomically until it waits, and uses an index where it can"
             ),
             "no client depends on the order of rows without `ORDER BY`, or on which id a sequence gives".into(),
-        ]
+        ];
+        if self.aside.oracle.has_assumed_fairness.load(Relaxed) {
+            assumptions.push("from a run's second deadlock on, the survivor resumes before the victim retries".into());
+        }
+        assumptions
     }
 }

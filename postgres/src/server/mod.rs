@@ -32,6 +32,8 @@ pub struct Postgres {
     aliases: Aliases,
     /// The Unix time in milliseconds.
     now: i64,
+    /// Whether this run has had a deadlock.
+    has_deadlocked: bool,
     /// For an audit: the first image, and every step since.
     history: Option<(Shared<Image>, Chain<Recorded>)>,
     aside: Aside,
@@ -41,12 +43,13 @@ pub struct Postgres {
 struct Connection {
     id: ConnectionId,
     session: Shared<Session>,
-    /// Its index among the sessions of the log.
-    seat: Option<usize>,
     /// The connections that are in the way of its request.
     blockers: Vec<ConnectionId>,
     /// A timer or a cancellation has hit its request.
     interrupt: Option<Action>,
+    /// The victim of a further deadlock has freed it, so it resumes before any new request. A victim that retries could
+    /// otherwise take its first lock again every time, and no run would end.
+    goes_first: bool,
     /// What the server has sent by itself, and how often the client has fetched that.
     outbox: Vec<u8>,
     pushes: u32,
@@ -82,7 +85,7 @@ impl Hash for Aside {
 impl Default for Postgres {
     fn default() -> Self {
         let (image, connections, aliases, aside) = Default::default();
-        Self { image, connections, aliases, now: ANY_TIME, history: None, aside }
+        Self { image, connections, aliases, now: ANY_TIME, has_deadlocked: false, history: None, aside }
     }
 }
 
@@ -110,9 +113,9 @@ impl Postgres {
         self.find(id).unwrap_or_else(|| {
             let at = self.connections.partition_point(|connection| connection.id < id);
             let (blockers, outbox, session) = (Vec::new(), Vec::new(), Session::new(startup).into());
-            let (seat, interrupt, pushes, is_closed) = (None, None, 0, false);
+            let (interrupt, goes_first, pushes, is_closed) = (None, false, 0, false);
             self.connections
-                .insert(at, Connection { id, session, seat, blockers, interrupt, outbox, pushes, is_closed });
+                .insert(at, Connection { id, session, blockers, interrupt, goes_first, outbox, pushes, is_closed });
             at
         })
     }
@@ -120,27 +123,26 @@ impl Postgres {
     /// Gives the connection at this index an input, or ends its session.
     fn step(&mut self, at: usize, input: Option<Input>) -> Result<Arc<Outcome>> {
         // The order does not depend on who has the sessions, so that clients with the same code share their steps.
-        let matters = |it: &Connection| !it.session.is_inert() || it.session.script.listens;
-        let mut order: Vec<_> = (0..self.connections.len())
-            .filter(|other| {
-                *other == at || self.connections[*other].seat.is_some() || matters(&self.connections[*other])
-            })
-            .collect();
-        order.sort_by_key(|other| {
-            let connection = &self.connections[*other];
-            (connection.seat.unwrap_or(usize::MAX), *other != at, connection.session.digest())
-        });
+        let matters = |it: &Session| it.seat.is_some() || !it.is_inert() || it.script.listens;
+        let session = |other: &usize| &self.connections[*other].session;
+        let mut order =
+            Vec::from_iter((0..self.connections.len()).filter(|other| *other == at || matters(session(other))));
+        order.sort_by_key(|other| (session(other).seat.unwrap_or(u32::MAX), *other != at, session(other).digest()));
         let sessions = order.iter().map(|other| self.connections[*other].session.clone()).collect();
         let index = order.iter().position(|other| *other == at).expect("it is among them");
         let outcome = self.aside.oracle.step(&State { image: self.image.clone(), sessions }, index, input.as_ref())?;
 
         self.image = outcome.state.image.clone();
         self.aside.written.clone_from(&outcome.written);
-        self.connections[at].interrupt = None;
+        (self.connections[at].interrupt, self.connections[at].goes_first) = (None, false);
+        let is_victim = input.is_some_and(|it| it.action == Action::CheckDeadlock) && outcome.reply.is_some();
+        let is_further_victim = is_victim && std::mem::replace(&mut self.has_deadlocked, true);
         let ids: Vec<_> = order.iter().map(|other| self.connections[*other].id).collect();
         for (index, (other, session)) in order.iter().zip(&outcome.state.sessions).enumerate() {
             let connection = &mut self.connections[*other];
-            (connection.session, connection.seat) = (session.clone(), (index < self.image.seats).then_some(index));
+            connection.session = session.clone();
+            connection.goes_first =
+                (connection.goes_first || is_further_victim) && connection.next_action() == Some(Action::Resume);
             connection.blockers = outcome.blockers.iter().filter(|it| it[0] == index).map(|it| ids[it[1]]).collect();
             let pushes = outcome.pushes.iter().filter(|(to, _)| *to == index && !connection.is_closed);
             pushes.for_each(|(_, push)| connection.outbox.extend_from_slice(push));
@@ -161,7 +163,7 @@ impl Postgres {
     fn close(&mut self, at: usize) -> Result<()> {
         let connection = &mut self.connections[at];
         (connection.is_closed, connection.outbox, connection.pushes) = (true, Vec::new(), 0);
-        let is_trivial = connection.is_idle() && !self.image.is_in_setup;
+        let is_trivial = connection.is_idle() && connection.session.seat.is_none();
         if connection.session.waiting.is_none() && !connection.session.is_over && !is_trivial {
             self.step(at, None)?;
         }
@@ -173,7 +175,7 @@ impl Postgres {
         self.connections.retain(|it| {
             let is_new =
                 it.pushes == 0 && it.outbox.is_empty() && *it.session == Session::new(it.session.startup.clone());
-            it.seat.is_some() || !is_new && !it.is_closed
+            it.session.seat.is_some() || !is_new && !it.is_closed
         });
     }
 

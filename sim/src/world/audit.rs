@@ -1,47 +1,37 @@
 //! Repeats runs on the real servers of a world. A search restores their states, which loses what it does not know of.
 
 use overtake_base::time::Rng;
-use overtake_platform::Refusal;
 
-use super::{Engine, Reductions, ServerState, Step, World};
+use super::{Engine, Reductions, ServerState, Solo, Step, World};
+use crate::program::ProgramError;
 
+/// A difference becomes the world's [error](World::error).
 #[doc(hidden)]
 impl World {
     /// Audits the run with these steps.
-    ///
-    /// # Errors
-    /// If a real server behaves differently without restores.
-    pub fn audit(&self, steps: impl IntoIterator<Item = Step>) -> Result<(), Refusal> {
-        if !self.setup.stores.has_real() {
-            return Ok(());
-        }
+    pub fn audit(&self, steps: impl IntoIterator<Item = Step>) {
         let (mut engine, mut state) = (Engine::new(self, Reductions::NONE), self.recording_state());
         for step in steps {
             engine.take(&mut state, step);
         }
-        self.audit_state(&state)
+        self.audit_state(&state);
     }
 
     /// Audits so many random runs. With the reductions of a search, clients only have histories that it has seen.
-    ///
-    /// # Errors
-    /// If a real server behaves differently without restores.
-    pub fn audit_samples(&self, count: u64, reductions: Reductions) -> Result<(), Refusal> {
-        if !self.setup.stores.has_real() {
-            return Ok(());
-        }
+    pub fn audit_samples(&self, count: u64, reductions: Reductions) {
         let mut engine = Engine::new(self, Reductions { symmetry: false, ..reductions });
-        (0..count).try_for_each(|seed| {
+        for seed in (0..count).take_while(|_| self.error().is_none()) {
             let (mut rng, mut state) = (Rng::new(seed), engine.canonical(&self.recording_state()));
-            loop {
+            for _ in 0..Solo::MAX_STEPS {
                 let mut successors = Vec::new();
                 engine.successors(&state, |_, _, next| successors.push(next.to_vec()));
-                if successors.is_empty() || !self.has_clock() {
-                    return self.audit_state(&state);
+                if successors.is_empty() {
+                    break;
                 }
                 state = successors.swap_remove(rng.below(successors.len() as u64) as usize);
             }
-        })
+            self.audit_state(&state);
+        }
     }
 
     fn recording_state(&self) -> Vec<u32> {
@@ -51,7 +41,9 @@ impl World {
         state
     }
 
-    fn audit_state(&self, state: &[u32]) -> Result<(), Refusal> {
-        self.services.get(state[1]).stores.iter().try_for_each(|server| server.audit())
+    fn audit_state(&self, state: &[u32]) {
+        if let Err(refusal) = self.services.get(state[1]).stores.iter().try_for_each(|server| server.audit()) {
+            self.automaton.fail(ProgramError::refused(self.automaton.program_name(0), &refusal));
+        }
     }
 }
