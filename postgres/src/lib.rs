@@ -11,6 +11,7 @@
 //! | `state`, `script` | what identifies a state |
 //! | `database` | restoring a state, and taking a step from it |
 //! | `cluster` | the server's processes |
+//! | `stock` | a server without the library, for `replay --real` |
 //!
 //! This crate has no stable API.
 
@@ -24,6 +25,8 @@ mod orders;
 mod script;
 mod server;
 mod state;
+#[doc(hidden)]
+pub mod stock;
 mod time;
 pub mod wire;
 

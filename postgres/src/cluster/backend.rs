@@ -60,9 +60,9 @@ impl Backend {
     /// Connects as the client's user if the setup has created that role, and otherwise as the superuser. The inner
     /// error is the reply with which the server refuses the other parameters.
     pub fn open(cluster: &Cluster, startup: &Bytes) -> Result<std::result::Result<Self, Vec<u8>>> {
-        let (mut socket, mut greeting) = connection::open(cluster, &rewritten(startup, None))?;
+        let (mut socket, mut greeting) = connection::open(cluster, &rewritten(startup, None, true))?;
         if wire::Summary::of(&greeting).error.is_some_and(|[code, _]| code == "28000") {
-            (socket, greeting) = connection::open(cluster, &rewritten(startup, Some(b"postgres")))?;
+            (socket, greeting) = connection::open(cluster, &rewritten(startup, Some(b"postgres"), true))?;
         }
         let Some(process) = process_of(&greeting) else { return Ok(Err(greeting)) };
         let control = adopt(cluster)?;
@@ -170,10 +170,11 @@ fn adopt(cluster: &Cluster) -> Result<UnixStream> {
     Err(failed("the server has not loaded the library that controls it; it must link glibc dynamically"))
 }
 
-/// The startup message for the one database, and for a backend that the library adopts.
-fn rewritten(startup: &[u8], user: Option<&[u8]>) -> Vec<u8> {
+/// The startup message for the one database. It may ask the library to adopt the backend.
+pub fn rewritten(startup: &[u8], user: Option<&[u8]>, is_adopted: bool) -> Vec<u8> {
     let (version, parameters) = startup.split_at(4);
-    let mut own = vec![(&b"database"[..], &b"postgres"[..]), (orders::ADOPT.to_bytes(), b"on")];
+    let mut own = vec![(&b"database"[..], &b"postgres"[..])];
+    own.extend(is_adopted.then_some((orders::ADOPT.to_bytes(), &b"on"[..])));
     own.extend(user.map(|user| (&b"user"[..], user)));
     let mut fields = Fields(parameters);
     let given = std::iter::from_fn(|| Some((fields.string()?, fields.string()?)));

@@ -30,15 +30,15 @@ const MAX_PARENT_LEN: usize = 60;
 
 /// Runs the server until its standard input has a line or ends, which it does however the checker dies.
 const SUPERVISOR: &str = r#"
-folder=$1 programs=$2
-shift 2
+folder=$1 programs=$2 library=$3
+shift 3
 trap 'cd /; rm -rf -- "$folder"' EXIT
 trap '' HUP INT
 cd "$folder" || exit
 "$programs/initdb" --no-sync --auth=trust --username=postgres --encoding=UTF8 --no-locale --wal-segsize=1 data \
     >/dev/null </dev/null || exit
 exec 3<&0
-LD_PRELOAD=$folder/gate.so "$programs/postgres" -D data -k "$folder" "$@" </dev/null 3<&- &
+LD_PRELOAD=${library:+$folder/$library} "$programs/postgres" -D data -k "$folder" "$@" </dev/null 3<&- &
 server=$!
 # The server ignores the signal until it has installed its handler.
 { read -r line <&3; while kill -s QUIT "$server"; do sleep 0.1; done; } &
@@ -106,7 +106,18 @@ impl Cluster {
             let evidence = "the library that controls PostgreSQL needs Linux with glibc on x86-64";
             return Err(Refusal::unsupported(evidence, "run the check there, for example in a container"));
         }
-        let mut cluster = Self::spawn(Installation::find()?)
+        let cluster = Self::launch(true)?;
+        self_test::run(&cluster)?;
+        Ok(cluster)
+    }
+
+    /// A server that does not load the library, and looks for deadlocks by itself.
+    pub fn start_stock() -> Result<Self> {
+        Self::launch(false)
+    }
+
+    fn launch(is_gated: bool) -> Result<Self> {
+        let mut cluster = Self::spawn(Installation::find()?, is_gated)
             .map_err(|error| failed(format!("the server could not be started: {error}")))?;
         let deadline = Instant::now() + PATIENCE;
         while Connection::admin(&cluster).is_err() {
@@ -116,11 +127,10 @@ impl Cluster {
             }
             std::thread::sleep(POLL_PERIOD);
         }
-        self_test::run(&cluster)?;
         Ok(cluster)
     }
 
-    fn spawn(installation: Installation) -> io::Result<Self> {
+    fn spawn(installation: Installation, is_gated: bool) -> io::Result<Self> {
         let log = tempfile::tempfile()?;
         // The server refuses to run as root.
         let user = (log.metadata()?.uid() == 0).then(nobody);
@@ -133,8 +143,10 @@ impl Cluster {
 
         let mut shell = Command::new("/bin/sh");
         shell.args(["-c", SUPERVISOR, "overtake-postgres"]).arg(folder.path()).arg(&installation.folder);
+        shell.arg(if is_gated { "gate.so" } else { "" });
         let io_method = (installation.major >= 18).then_some("io_method=sync");
         shell.args(SETTINGS.iter().copied().chain(io_method).map(|setting| format!("--{setting}")));
+        shell.args((!is_gated).then_some("--deadlock_timeout=1s"));
         let inherited = ["PATH", "LD_LIBRARY_PATH"].map(|name| Some((name, std::env::var_os(name)?)));
         shell.env_clear().envs(inherited.into_iter().flatten()).env("LC_ALL", "C").current_dir("/").process_group(0);
         if let Some((user, group)) = user {
@@ -147,7 +159,7 @@ impl Cluster {
         Ok(Self { installation, folder: folder.keep(), gate, supervisor, log })
     }
 
-    fn connect(&self) -> io::Result<UnixStream> {
+    pub fn connect(&self) -> io::Result<UnixStream> {
         let stream = UnixStream::connect(self.folder.join(".s.PGSQL.5432"))?;
         stream.set_read_timeout(Some(PATIENCE))?;
         Ok(stream)

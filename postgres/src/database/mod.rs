@@ -26,6 +26,9 @@ use crate::script::Script;
 use crate::state::{Entry, Image, State};
 use crate::wire::{self, Summary};
 
+/// Whoever owns the application's database may do this there.
+pub const GRANTS: &str = "grant all on schema public to public; grant all on database postgres to public";
+
 pub struct Database {
     /// The steps of the setup that it has taken.
     setup: Chain<Entry>,
@@ -66,8 +69,7 @@ impl Database {
     fn start(setup: &Chain<Entry>) -> Result<Self> {
         let cluster = Cluster::start()?;
         let mut admin = Connection::admin(&cluster)?;
-        // Whoever owns the application's database may do this there.
-        admin.execute("grant all on schema public to public; grant all on database postgres to public")?;
+        admin.execute(GRANTS)?;
         let (tables, live, backends, representatives) = Default::default();
         let pool = Pool::new(cluster);
         let mut database = Self { setup: setup.clone(), tables, admin, live, backends, representatives, pool };

@@ -2,6 +2,7 @@
 
 mod aliases;
 mod as_server;
+pub mod inspect;
 mod records;
 
 use std::hash::{Hash, Hasher};

@@ -1,5 +1,6 @@
 //! Finds the held requests that a step applies, and forwards them.
 
+use overtake_postgres::Postgres;
 use overtake_sim::stores::server::AnyRequest;
 use overtake_sim::world::{CallStatus, ClientView, Step};
 
@@ -9,7 +10,7 @@ use super::kind::Address;
 use super::server::Servers;
 
 /// In a step, the numbers of late calls start here.
-const FIRST_LATE: usize = 200;
+pub const FIRST_LATE: usize = 200;
 
 /// A call that a store takes one step further.
 pub struct Served {
@@ -48,7 +49,7 @@ impl Served {
     /// Forwards a request whole, in the last step of its first call.
     pub fn forward_whole(&self, client: &mut Client) -> Result<()> {
         let server = Address::of(&self.call);
-        let rank = self.older.iter().filter(|(call, _)| Address::of(call) == server).count();
+        let rank = self.older.iter().filter(|(call, _)| server.gets(call)).count();
         let Some(connection) = self.choose(client, rank, |_| true).filter(|_| self.is_finished) else {
             return Ok(());
         };
@@ -85,6 +86,8 @@ impl Served {
 pub fn is_half_applied(client: &Client, simulated: &ClientView<'_>) -> bool {
     let calls = (0..simulated.statuses().len()).filter_map(|at| simulated.pending_call(at));
     let late = simulated.abandoned_calls().iter().map(|late| (late.call.clone(), late.progress.clone()));
-    calls.chain(late).any(|(call, progress)| progress.is_some() && !Address::of(&call).kind.takes_calls_in_parts())
+    // PostgreSQL keeps track of its own requests.
+    let mut calls = calls.chain(late).filter(|(call, _)| call.of::<Postgres>().is_none());
+    calls.any(|(call, progress)| progress.is_some() && !Address::of(&call).kind.takes_calls_in_parts())
         || client.connections.iter().any(|connection| connection.is_in_batch)
 }

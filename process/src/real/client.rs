@@ -4,12 +4,14 @@ use std::collections::{BTreeMap, VecDeque};
 
 use crate::replica_set;
 use overtake_platform::Refusal;
+use overtake_sim::names::OwnerId;
 use overtake_sim::stores::mongodb;
 use overtake_sim::stores::server::AnyRequest;
 
 use super::data::{list, masked};
 use super::kind::RealKind;
 use super::link::{Link, Reply};
+use super::postgres::{self, Database, Requests};
 use super::protocol::{Expected, Likeness};
 use super::server::Servers;
 use super::zookeeper::sessions::{Sessions, granted_index};
@@ -24,6 +26,7 @@ const MAX_TURNS: usize = 100_000;
 /// What the clients share.
 pub struct Stage {
     pub servers: Servers,
+    pub postgres: Option<Database>,
     pub sessions: Sessions,
     /// Why the current step has happened in another way than in the trace.
     pub deviation: Option<&'static str>,
@@ -53,33 +56,38 @@ pub struct Connection {
 /// A client through all its lives.
 pub struct Client {
     name: String,
+    /// Its current life, as the simulated stores know it.
+    pub life: OwnerId,
     command: Option<Command>,
     process: Option<Instance>,
     /// The oldest comes first.
     pub connections: Vec<Connection>,
     /// The connections of the recorded process. They only count its requests, and forward none.
     recorded: BTreeMap<ConnectionId, Link>,
+    recorded_postgres: BTreeMap<ConnectionId, Requests>,
     writes: usize,
 }
 
 impl Client {
-    pub fn new(name: &str) -> Self {
-        let (command, process, connections, recorded, writes) = Default::default();
-        Self { name: name.into(), command, process, connections, recorded, writes }
+    pub fn new(name: &str, life: OwnerId) -> Self {
+        let (command, process, connections, recorded, recorded_postgres, writes) = Default::default();
+        Self { name: name.into(), life, command, process, connections, recorded, recorded_postgres, writes }
     }
 
     pub fn start(&mut self, command: &Command, launch: &Launch) -> Result<()> {
         self.recorded.clear();
+        self.recorded_postgres.clear();
         self.command = Some(command.clone());
         self.process = Some(Instance::start(command, launch)?);
         Ok(())
     }
 
-    pub fn kill(&mut self) {
-        self.end(State::Broken);
+    pub fn kill(&mut self, stage: &mut Stage) {
+        self.end(State::Broken, stage);
     }
 
-    fn end(&mut self, state: State) {
+    fn end(&mut self, state: State, stage: &mut Stage) {
+        stage.postgres.iter_mut().for_each(|database| database.abandon(self.life, None));
         self.process = None;
         self.connections.iter_mut().filter(|it| matches!(it.state, State::Open(_))).for_each(|it| it.state = state);
     }
@@ -102,7 +110,9 @@ impl Client {
                 Event::Data(id, bytes) => Event::Data(*id, self.receive_like(*id, bytes, stage)?),
                 Event::Open(id, _) | Event::Close(id) => {
                     self.open(*id).into_iter().for_each(|connection| connection.state = State::Broken);
+                    stage.postgres.iter_mut().for_each(|database| database.abandon(self.life, Some(*id)));
                     self.recorded.remove(id);
+                    self.recorded_postgres.remove(id);
                     event.clone()
                 }
             });
@@ -111,7 +121,7 @@ impl Client {
         let simulated = describe(expected, &self.count_recorded(expected, &stage.servers));
         Stop::unless_equal(format!("what {} does next", self.name), simulated, describe(&reaction, &sent))?;
         if let Rest::Exited(_) = reaction.rest {
-            self.end(State::Closed);
+            self.end(State::Closed, stage);
         }
         let opens = reaction.events.iter().any(|event| matches!(event, Event::Open(..)));
         self.disconnect(|kind| !kind.closes_in_a_step() || opens);
@@ -121,6 +131,9 @@ impl Client {
     /// Takes as many real frames as there are recorded ones. Each must agree.
     fn receive_like(&mut self, id: ConnectionId, mut recorded: &[u8], stage: &mut Stage) -> Result<Vec<u8>> {
         let name = self.name.clone();
+        if let Some(database) = stage.postgres.as_mut().filter(|database| database.is_open(self.life, id)) {
+            return database.receive_like(self.life, id, recorded, &name);
+        }
         let connection = self.open(id).expect("both processes have opened the same connections");
         let (kind, mut bytes) = (connection.link.kind(), Vec::new());
         connection.is_in_batch = false;
@@ -155,14 +168,21 @@ impl Client {
     }
 
     /// Returns the reaction, and how many requests it has completed on each connection.
-    fn take_turn(&mut self, turn: &Turn, stage: &Stage) -> Result<(Reaction, BTreeMap<ConnectionId, usize>)> {
+    fn take_turn(&mut self, turn: &Turn, stage: &mut Stage) -> Result<(Reaction, BTreeMap<ConnectionId, usize>)> {
         let reaction = self.process.as_mut().expect("the client is running").take_turn(turn)?;
         let mut sent = BTreeMap::new();
         for event in &reaction.events {
             self.writes += 1;
             let order = self.writes;
-            match event {
-                Event::Open(id, port) => {
+            match (event, &mut stage.postgres) {
+                (Event::Open(id, port), Some(database)) if postgres::has_port(*port) => database.open(self.life, *id),
+                (Event::Data(id, bytes), Some(database)) if database.is_open(self.life, *id) => {
+                    *sent.entry(*id).or_default() += database.hold(self.life, *id, bytes);
+                }
+                (Event::Close(id), Some(database)) if database.is_open(self.life, *id) => {
+                    database.abandon(self.life, Some(*id));
+                }
+                (Event::Open(id, port), _) => {
                     let unreachable = || refusals::closed_port("localhost", *port, false);
                     let link = stage.servers.behind(*port).ok_or_else(unreachable)?.link();
                     let state = State::Open(*id);
@@ -177,10 +197,12 @@ impl Client {
                         expected,
                     });
                 }
-                Event::Data(id, bytes) => {
+                (Event::Data(id, bytes), _) => {
                     *sent.entry(*id).or_default() += self.open(*id).map_or(0, |it| it.link.hold(bytes, order));
                 }
-                Event::Close(id) => self.open(*id).into_iter().for_each(|connection| connection.state = State::Closed),
+                (Event::Close(id), _) => {
+                    self.open(*id).into_iter().for_each(|connection| connection.state = State::Closed)
+                }
             }
         }
         Ok((reaction, sent))
@@ -191,11 +213,16 @@ impl Client {
         let mut sent = BTreeMap::new();
         for event in &reaction.events {
             match event {
+                Event::Open(id, port) if postgres::has_port(*port) => {
+                    self.recorded_postgres.insert(*id, Requests::default());
+                }
                 Event::Open(id, port) => self.recorded.extend(servers.behind(*port).map(|it| (*id, it.link()))),
                 Event::Data(id, bytes) => {
-                    *sent.entry(*id).or_default() += self.recorded.get_mut(id).map_or(0, |link| link.hold(bytes, 0));
+                    let count = self.recorded_postgres.get_mut(id).map(|requests| requests.hold(bytes));
+                    let count = count.or_else(|| Some(self.recorded.get_mut(id)?.hold(bytes, 0)));
+                    *sent.entry(*id).or_default() += count.unwrap_or(0);
                 }
-                Event::Close(id) => _ = self.recorded.remove(id),
+                Event::Close(id) => _ = (self.recorded.remove(id), self.recorded_postgres.remove(id)),
             }
         }
         sent
@@ -231,7 +258,7 @@ impl Client {
             link.forward(usize::MAX)?;
             stage.servers.at(link.address).settle()?;
         }
-        let mut events = Vec::new();
+        let mut events = stage.postgres.as_mut().map_or(Ok(Vec::new()), Database::exchange)?;
         for connection in &mut self.connections {
             let State::Open(id) = connection.state else { continue };
             let replies = connection.link.take_all()?.into_iter();

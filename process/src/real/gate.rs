@@ -1,12 +1,14 @@
 //! Takes the steps of a run on the real servers.
 
 use overtake_platform::Refusal;
-use overtake_sim::names::slot_of;
+use overtake_postgres::Postgres;
+use overtake_sim::names::{slot_of, who};
 use overtake_sim::world::{Action, ClientView, Detail, ServerData, Step, StepKind, View};
 
 use super::calls::{self, Served};
 use super::client::{Client, Stage, State};
 use super::kind::{Address, KINDS};
+use super::postgres::{self, Database};
 use super::server::Servers;
 use super::tape::Recording;
 use super::zookeeper::sessions::Sessions;
@@ -41,15 +43,18 @@ pub fn force(recording: &Recording, run: &Run<'_>, titles: &mut Vec<String>) -> 
         }
     }
     let servers = Servers::start(addresses).map_err(|stop| (Place::Start, stop))?;
+    let postgres = Database::start(&views[0]).map_err(|stop| (Place::Start, stop))?;
     *titles = servers.titles();
+    titles.extend(postgres.iter().map(|database| database.title.clone()));
+    let clients = views[0].clients().map(|client| Client::new(client.name(), who(client.slot(), 0)));
     let mut gate = Gate {
         recording,
-        stage: Stage { servers, sessions: Sessions::default(), deviation: None },
-        clients: views[0].clients().map(|client| (Client::new(client.name()), Progress::default())).collect(),
+        stage: Stage { servers, postgres, sessions: Sessions::default(), deviation: None },
+        clients: clients.map(|client| (client, Progress::default())).collect(),
         seeds: Vec::new(),
     };
     let opening = run.steps.iter().take_while(|(step, detail, _)| is_opening(*step, detail)).count();
-    gate.begin(run.scenario, &views[opening]).map_err(|stop| (Place::Start, stop))?;
+    gate.begin(run.scenario, &views[opening]).map_err(|stop| (Place::Start, gate.qualify(stop)))?;
 
     let mut deviation = None;
     let result = run.steps.iter().enumerate().skip(opening).try_for_each(|(at, (step, detail, _))| {
@@ -58,7 +63,8 @@ pub fn force(recording: &Recording, run: &Run<'_>, titles: &mut Vec<String>) -> 
         let is_last_call = is_last && matches!(step.kind, StepKind::Call | StepKind::Serve);
         let result = if is_last_call { gate.stage.servers.compare_data(&views[at]) } else { Ok(()) };
         let result = result.and_then(|()| gate.take(*step, detail, [&views[at], &views[at + 1]], is_last));
-        deviation = deviation.or(gate.stage.deviation.map(|why| (at, why)));
+        let why = gate.stage.deviation.or(gate.stage.postgres.as_ref().and_then(|database| database.deviation));
+        deviation = deviation.or(why.map(|why| (at, why)));
         result.map_err(|stop| (Place::Step(at), stop))
     });
     let result = result.and_then(|()| gate.finish(run, &views[run.steps.len()]).map_err(|stop| (Place::End, stop)));
@@ -67,7 +73,7 @@ pub fn force(recording: &Recording, run: &Run<'_>, titles: &mut Vec<String>) -> 
         ((_, Stop::Differs { what, .. }), Some((at, why))) => {
             (Place::Step(at), Stop::Unforceable(format!("{why}, and {what} differs after that")))
         }
-        (stopped, _) => stopped,
+        ((place, stop), _) => (place, gate.qualify(stop)),
     })
 }
 
@@ -83,7 +89,7 @@ fn obstacle(step: Step, detail: &Detail, before: &View<'_>) -> Option<&'static s
         Action::Store(_) if step.is_of_clock() => None,
         Action::Store(_) => {
             let event = &before.servers().events()[usize::from(step.arg)];
-            if KINDS.iter().any(|kind| kind.is_removal(event)) {
+            if KINDS.iter().any(|kind| kind.is_removal(event)) || event.of::<Postgres>().is_some() {
                 return None;
             }
             let own = KINDS.iter().find_map(|kind| kind.obstacle(event));
@@ -101,18 +107,28 @@ fn obstacle(step: Step, detail: &Detail, before: &View<'_>) -> Option<&'static s
 }
 
 impl Gate<'_> {
+    /// A difference says nothing if the run has done something that a stock PostgreSQL cannot repeat.
+    fn qualify(&self, stop: Stop) -> Stop {
+        match (stop, self.stage.postgres.as_ref().and_then(Database::caveat)) {
+            (Stop::Differs { what, .. }, Some(why)) => Stop::Unforceable(format!("{why}, and {what} differs")),
+            (stop, _) => stop,
+        }
+    }
+
     /// Runs the setup, and starts the clients that are not held back.
     fn begin(&mut self, scenario: &str, view: &View<'_>) -> Result<()> {
         if let Some(reaction) = self.run_alone("the setup", &Role::Setup(scenario.into()), None)? {
             Stop::unless_equal("the end of the setup", SUCCESS.into(), ending(&reaction))?;
             self.stage.sessions.end_all(&mut self.stage.servers)?;
             self.stage.servers.compare_data(view)?;
+            self.stage.postgres.iter_mut().try_for_each(|database| database.compare_data(view))?;
         }
         self.take_turns(None, view)
     }
 
     fn finish(&mut self, run: &Run<'_>, view: &View<'_>) -> Result<()> {
         self.stage.servers.compare_data(view)?;
+        self.stage.postgres.iter_mut().try_for_each(|database| database.finish(view))?;
         let Some(because) = run.failed_check else { return Ok(()) };
         self.clients.clear();
         self.stage.sessions.end_all(&mut self.stage.servers)?;
@@ -131,7 +147,7 @@ impl Gate<'_> {
     fn run_alone(&mut self, name: &str, role: &Role, origin: Option<u64>) -> Result<Option<Reaction>> {
         let Some((command, launch)) = self.recording.auxiliary(role) else { return Ok(None) };
         let wall_clock = ServerData::START as u64 + origin.unwrap_or(0);
-        let mut client = Client::new(name);
+        let mut client = Client::new(name, postgres::ALONE);
         client.start(&command, &self.unique(Launch { wall_clock, ..launch }))?;
         client.run_alone(origin, &mut self.stage).map(Some)
     }
@@ -146,14 +162,17 @@ impl Gate<'_> {
     }
 
     fn take(&mut self, step: Step, detail: &Detail, [before, after]: [&View<'_>; 2], is_last: bool) -> Result<()> {
-        let (slot, Stage { servers, sessions, deviation }) = (usize::from(step.slot), &mut self.stage);
+        let (slot, Stage { servers, postgres, sessions, deviation }) = (usize::from(step.slot), &mut self.stage);
         if detail.order != 0 {
             *deviation = Some("a real server chooses this order itself");
         }
         match &detail.action {
             Action::Call { late, outcome, .. } => {
                 let served = Served::new(&before.client(slot), step, *late, outcome.is_some());
-                served.forward(&mut self.clients[slot].0, servers)?;
+                match postgres.as_mut().filter(|_| served.call.of::<Postgres>().is_some()) {
+                    Some(database) => database.take_call(step, self.clients[slot].0.life, [before, after])?,
+                    None => served.forward(&mut self.clients[slot].0, servers)?,
+                }
                 // Others can see the state between two steps of a request, and so can the end of the trace.
                 let mut seen = after.clients().filter(|client| client.slot() != slot || is_last);
                 if seen.any(|client| calls::is_half_applied(&self.clients[client.slot()].0, &client)) {
@@ -171,8 +190,13 @@ impl Gate<'_> {
             Action::Expire { at_once: false, .. } => sessions.expire(session(step), servers)?,
             Action::Expire { .. } | Action::End { .. } => sessions.end(session(step), servers)?,
             Action::Crash => {
-                self.clients[slot].0.kill();
+                self.clients[slot].0.kill(&mut self.stage);
                 self.clients[slot].0.disconnect(|_| true);
+            }
+            Action::Restart => self.clients[slot].0.life += 1,
+            Action::Store(_) if !step.is_of_clock() && postgres_event(step, before).is_some() => {
+                let event = postgres.as_mut().zip(postgres_event(step, before));
+                event.map_or(Ok(()), |(database, index)| database.take_event(index, [before, after]))?;
             }
             Action::Sweep { .. } | Action::Store(_) if step.client().is_none() && !step.passes_time() => {
                 servers.remove_expired(before, after, step.is_of_clock())?;
@@ -181,6 +205,9 @@ impl Gate<'_> {
             _ => {}
         }
         self.take_turns(Some(before), after)?;
+        if let Some(database) = &mut self.stage.postgres {
+            database.follow(after, &Vec::from_iter(self.clients.iter().map(|(client, _)| client.life)))?;
+        }
         if step.passes_time() {
             self.flush_polls(after)?;
         }
@@ -244,6 +271,11 @@ fn ending(reaction: &Reaction) -> String {
         Rest::Exited(Err(how)) => format!("it ends with {how}{last_line}"),
         _ => format!("it waits forever{last_line}"),
     }
+}
+
+/// The event of a store's own step, if that store is PostgreSQL.
+fn postgres_event(step: Step, before: &View<'_>) -> Option<usize> {
+    before.servers().events()[usize::from(step.arg)].of::<Postgres>().copied()
 }
 
 fn is_alive(client: &ClientView<'_>) -> bool {

@@ -21,7 +21,8 @@ pub const KINDS: &[&dyn RealKind] = &[&memcached::Memcached, &mongodb::MongoDb, 
 /// The kind with this name in the registry.
 pub fn named(name: &str) -> Result<&'static dyn RealKind> {
     KINDS.iter().copied().find(|kind| kind.simulated().name == name).ok_or_else(|| {
-        let names = KINDS.iter().map(|kind| kind.simulated().name).collect::<Vec<_>>().join(", ");
+        let names = KINDS.iter().map(|kind| kind.simulated().name).chain([overtake_postgres::KIND.name]);
+        let names = names.collect::<Vec<_>>().join(", ");
         let evidence = format!("`--real` does not support the server `{name}`; it supports {names}");
         Refusal::unsupported(evidence, "replay the trace without `--real`").into()
     })
@@ -41,10 +42,11 @@ impl PartialEq for Address {
 }
 
 impl Address {
-    /// The servers of a world that a process can reach. Fails if one is not supported.
+    /// The servers of a world that a process can reach, apart from PostgreSQL. Fails if one is not supported.
     pub fn all(view: &View<'_>) -> Result<Vec<Self>> {
         let mut counts = vec![(overtake_sim::zookeeper::KIND.name, view.has_zookeeper().into())];
         let stores = registry::entries().filter_map(|entry| Some((entry.kind.name, view.servers().get(entry.kind)?)));
+        let stores = stores.filter(|(name, _)| *name != overtake_postgres::KIND.name);
         counts.extend(stores.map(|(name, store)| (name, store.instances())));
         let servers = counts.into_iter().flat_map(|(name, count)| (0..count as u8).map(move |index| (name, index)));
         servers.map(|(name, index)| Ok(Self { kind: named(name)?, index })).collect()
@@ -54,6 +56,10 @@ impl Address {
     pub fn of(call: &AnyRequest) -> Self {
         let kind = KINDS.iter().find(|kind| kind.simulated() == call.kind());
         Self { kind: *kind.expect("a process reaches only the servers that were started"), index: call.instance() }
+    }
+
+    pub fn gets(self, call: &AnyRequest) -> bool {
+        self.kind.simulated() == call.kind() && self.index == call.instance()
     }
 
     pub fn has_port(self, port: u16) -> bool {

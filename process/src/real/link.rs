@@ -10,7 +10,7 @@ use super::protocol::{Expect, Request};
 use super::{Result, Stop};
 
 /// How long a real server may take to send what it owes.
-const PATIENCE: Duration = Duration::from_secs(30);
+pub const PATIENCE: Duration = Duration::from_secs(30);
 
 pub struct Reply {
     pub bytes: Vec<u8>,

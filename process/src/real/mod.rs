@@ -5,7 +5,7 @@
 //! a request or a reply passes. Every byte that a client receives comes from a real server, and is compared with the
 //! recorded one. So a confirmed run is a real execution, even where the gate has mistaken one request for another.
 //!
-//! `kind` lists the supported servers. What is specific to one of them is in the module with its name.
+//! `kind` lists the supported servers, apart from PostgreSQL. What is specific to one is in the module with its name.
 
 mod calls;
 mod client;
@@ -16,6 +16,7 @@ mod kind;
 mod link;
 mod memcached;
 mod mongodb;
+mod postgres;
 mod protocol;
 mod redis;
 mod server;

@@ -13,6 +13,7 @@ mod new_server;
 mod passes;
 mod real;
 mod real_order;
+mod real_postgres;
 mod sessions;
 mod static_id;
 mod stores;

@@ -11,7 +11,6 @@ use crate::real::Result;
 use crate::real::calls::Served;
 use crate::real::client::{Client, Connection};
 use crate::real::data::masked;
-use crate::real::kind::Address;
 
 /// Forwards those of the `commands` that the step applies.
 pub fn forward(served: &Served, commands: &[Command], client: &mut Client) -> Result<()> {
@@ -52,7 +51,7 @@ fn first_command(call: &AnyRequest) -> Vec<String> {
 }
 
 fn is_alike(one: &AnyRequest, other: &AnyRequest) -> bool {
-    Address::of(one) == Address::of(other) && first_command(one) == first_command(other)
+    one.kind() == other.kind() && one.instance() == other.instance() && first_command(one) == first_command(other)
 }
 
 /// How many of a pipeline's requests each of its steps takes: one, or a whole transaction.
