@@ -27,6 +27,8 @@ mod server;
 mod state;
 #[doc(hidden)]
 pub mod stock;
+#[cfg(test)]
+mod tests;
 mod time;
 pub mod wire;
 

@@ -11,6 +11,8 @@ use std::sync::Arc;
 use overtake_base::names::OwnerId;
 
 use self::aliases::Aliases;
+#[cfg(test)]
+pub use self::as_server::Begun;
 pub use self::as_server::KIND;
 use crate::Result;
 use crate::cluster::backend::{ANY_TIME, Input};
