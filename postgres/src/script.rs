@@ -70,7 +70,8 @@ impl Script {
         if std::mem::take(&mut self.has_open_settings) {
             self.is_lost |= is_open_lost;
             let requests = open.into_iter().filter(|(_, is_lock)| !is_lock);
-            let requests = Shared::from(Vec::from_iter(requests.map(|(input, _)| Input { now: ANY_TIME, ..input })));
+            let requests =
+                Shared::from(Vec::from_iter(requests.map(|(input, _)| Input { now: ANY_TIME, micros: 0, ..input })));
             self.lasting.extend((self.lasting.last() != Some(&requests)).then_some(requests));
         }
     }

@@ -20,7 +20,7 @@ pub fn format_since_2000(micros: i64) -> String {
     format!("{year:04}-{month:02}-{day:02} {hour:02}:{minute:02}:{second:02}{}", fraction.trim_end_matches(['0', '.']))
 }
 
-/// The Unix time in milliseconds of a text such as `2027-12-31 23:59:59.999+00`.
+/// The Unix time in microseconds of a text such as `2027-12-31 23:59:59.999+00`.
 pub fn parse(text: &str) -> Option<i64> {
     let number = |range| text.get(range).and_then(|digits: &str| digits.parse::<i64>().ok());
     let (year, month, day) = (number(0..4)?, number(5..7)?, number(8..10)?);
@@ -28,8 +28,14 @@ pub fn parse(text: &str) -> Option<i64> {
     let (year, month) = if month <= 2 { (year - 1, month + 9) } else { (year, month - 3) };
     let days = 365 * year + year / 4 - year / 100 + year / 400 + (153 * month + 2) / 5 + day - 1 - DAYS_TO_1970;
     let fraction = text[19..].strip_prefix('.').unwrap_or_default().chars().take_while(char::is_ascii_digit);
-    let millis: i64 = fraction.chain("000".chars()).take(3).collect::<String>().parse().ok()?;
-    Some(1000 * (days * SECONDS_PER_DAY + time) + millis)
+    let micros: i64 = fraction.chain("000000".chars()).take(6).collect::<String>().parse().ok()?;
+    Some(1_000_000 * (days * SECONDS_PER_DAY + time) + micros)
+}
+
+/// The text without the microseconds that only order the commits of one millisecond.
+pub fn in_whole_millis(text: &str) -> String {
+    let Some(micros) = parse(text) else { return text.into() };
+    format_since_2000(micros - micros.rem_euclid(1000) - 1_000_000 * SECONDS_PER_DAY * DAYS_TO_2000)
 }
 
 #[cfg(test)]
@@ -41,7 +47,7 @@ mod tests {
         for (text, millis) in
             [("2027-12-31 23:59:59.999", 1_830_297_599_999), ("2028-02-29 00:00:10", 1_835_395_210_000)]
         {
-            assert_eq!(parse(&format!("{text}+00")), Some(millis));
+            assert_eq!(parse(&format!("{text}+00")), Some(1000 * millis));
             assert_eq!(format_since_2000(1000 * (millis - 1000 * SECONDS_PER_DAY * DAYS_TO_2000)), text);
         }
     }

@@ -25,6 +25,8 @@ pub struct Input {
     pub request: Bytes,
     /// The Unix time in milliseconds.
     pub now: i64,
+    /// The microseconds beyond that.
+    pub micros: u16,
     pub seed: u32,
     /// Whether the step ends with its first statement.
     pub yields: bool,
@@ -32,7 +34,7 @@ pub struct Input {
 
 impl Input {
     pub fn new(action: Action, now: i64) -> Self {
-        Self { action, request: Bytes::default(), now, seed: 0, yields: false }
+        Self { action, request: Bytes::default(), now, micros: 0, seed: 0, yields: false }
     }
 
     pub fn send(request: Vec<u8>, now: i64) -> Self {
@@ -81,8 +83,9 @@ impl Backend {
 
     /// Runs it until it waits, and returns the messages that it has sent.
     pub fn run(&mut self, input: &Input) -> Result<Vec<u8>> {
-        let Input { action, now, seed, yields, .. } = *input;
-        let mut order = Order { action, now: 1000 * now, seed: Some(seed), yields, is_partial: false };
+        let Input { action, now, micros, seed, yields, .. } = *input;
+        let mut order =
+            Order { action, now: 1000 * now + i64::from(micros), seed: Some(seed), yields, is_partial: false };
         self.unsent.extend_from_slice(&input.request);
         self.is_used = true;
         while self.report.is_some() {
@@ -108,9 +111,10 @@ impl Backend {
     }
 
     /// Closes the unnamed portal, which keeps its snapshot until the next statement.
-    pub fn close_portal(&mut self, now: i64) -> Result<()> {
+    pub fn close_portal(&mut self, input: &Input) -> Result<()> {
         let report = self.report;
-        self.run(&Input::send([wire::message(b'C', b"P\0"), wire::sync()].concat(), now))?;
+        let request = [wire::message(b'C', b"P\0"), wire::sync()].concat();
+        self.run(&Input { micros: input.micros, ..Input::send(request, input.now) })?;
         self.report = self.report.and(report);
         Ok(())
     }

@@ -72,7 +72,7 @@ pub fn rows_of(reply: &[u8]) -> Vec<Row> {
 }
 
 /// Sends a startup message, and returns the server's greeting, which may be an error.
-pub(super) fn open(cluster: &Cluster, startup: &[u8]) -> Result<(UnixStream, Vec<u8>)> {
+pub fn open(cluster: &Cluster, startup: &[u8]) -> Result<(UnixStream, Vec<u8>)> {
     let mut stream = cluster.connect().map_err(broken)?;
     stream.write_all(startup).map_err(broken)?;
     let greeting = read_reply(&mut stream)?;
@@ -80,7 +80,7 @@ pub(super) fn open(cluster: &Cluster, startup: &[u8]) -> Result<(UnixStream, Vec
 }
 
 /// `None` if the connection was refused.
-pub(super) fn process_of(greeting: &[u8]) -> Option<u32> {
+pub fn process_of(greeting: &[u8]) -> Option<u32> {
     let (_, key) = wire::split(greeting).find(|(kind, _)| *kind == b'K')?;
     Fields(key).integer().filter(|_| Summary::of(greeting).status.is_some())
 }

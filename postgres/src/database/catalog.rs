@@ -18,7 +18,8 @@ const RELATIONS: &str = "
 const COLUMNS: &str = "
     select attrelid, attnum, attname, typcategory in ('N', 'B'),
         exists (select from pg_constraint where conrelid = attrelid and contype = 'p' and attnum = any (conkey)),
-        attidentity <> '' or coalesce(pg_get_expr(adbin, adrelid) like '%nextval(%', false)
+        attidentity <> '' or coalesce(pg_get_expr(adbin, adrelid) like '%nextval(%', false),
+        coalesce(nullif(typbasetype, 0), atttypid) in ('timestamp'::regtype, 'timestamptz'::regtype)
     from pg_attribute join pg_type on pg_type.oid = atttypid left join pg_attrdef on (adrelid, adnum) = (attrelid, attnum)
     where attrelid >= 16384 and attnum > 0 and not attisdropped and attgenerated = '' order by attrelid, attnum";
 
@@ -53,6 +54,7 @@ pub struct Column {
     /// Its values are numbers or booleans.
     pub is_bare: bool,
     pub is_key: bool,
+    pub is_timestamp: bool,
     /// If a sequence fills it or the column that it refers to: the ids that the setup has used.
     pub first_ids: Option<Arc<HashSet<Vec<u8>>>>,
 }
@@ -60,6 +62,16 @@ pub struct Column {
 /// The rows of a dump.
 pub fn lines(rows: &[u8]) -> impl Iterator<Item = &[u8]> {
     rows.split_inclusive(|byte| *byte == b'\n').map(|line| &line[..line.len() - 1])
+}
+
+impl Table {
+    pub fn cells<'a>(&'a self, row: &'a [u8]) -> impl Iterator<Item = (&'a Column, &'a [u8])> {
+        self.columns.iter().zip(row.split(|byte| *byte == b'\t'))
+    }
+
+    pub fn has_timestamps(&self) -> bool {
+        self.columns.iter().any(|column| column.is_timestamp)
+    }
 }
 
 impl Catalog {
@@ -75,7 +87,8 @@ impl Catalog {
             let value = |line: &[u8]| line.split(|byte| *byte == b'\t').nth(table.columns.len()).map(<[u8]>::to_vec);
             let first_ids = (row[5] == "t").then(|| Arc::new(lines(&table.rows).filter_map(value).collect()));
             let (number, name) = (row[1].clone(), row[2].clone());
-            table.columns.push(Column { number, name, is_bare: row[3] == "t", is_key: row[4] == "t", first_ids });
+            let [is_bare, is_key, is_timestamp] = [3, 4, 6].map(|at| row[at] == "t");
+            table.columns.push(Column { number, name, is_bare, is_key, is_timestamp, first_ids });
         }
         follow_foreign_keys(&mut tables, &admin.rows(FOREIGN_KEYS)?);
 
@@ -85,6 +98,10 @@ impl Catalog {
         }
         let lockable = of_kind("rpv").map(|row| (row[0].clone(), row[1].clone())).collect();
         Ok(Self { version, tables, sequences, lockable, sequence_ids: of_kind("S").map(|it| it[0].clone()).collect() })
+    }
+
+    pub fn has_timestamps(&self) -> bool {
+        self.tables.iter().any(Table::has_timestamps)
     }
 
     pub fn rows<'a>(&'a self, dump: &'a Dump, table: usize) -> &'a Bytes {

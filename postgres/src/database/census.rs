@@ -105,7 +105,9 @@ impl Census {
     }
 
     pub fn is_exclusive(&self, relation: &str) -> bool {
-        self.0.iter().any(|claim| claim.relation == relation && claim.mode == "AccessExclusiveLock")
+        self.0
+            .iter()
+            .any(|claim| claim.kind == "relation" && claim.relation == relation && claim.mode == "AccessExclusiveLock")
     }
 }
 

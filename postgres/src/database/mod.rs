@@ -2,6 +2,7 @@
 
 mod catalog;
 mod census;
+mod clock;
 mod merge;
 mod pool;
 mod step;
@@ -10,7 +11,7 @@ mod tables;
 
 use std::sync::Arc;
 
-pub use self::catalog::{Catalog, Column, Table, lines};
+pub use self::catalog::{Catalog, Table, lines};
 use self::merge::Representatives;
 use self::pool::Pool;
 pub use self::straight::Recorded;
@@ -177,7 +178,7 @@ fn run(backend: &mut Backend, input: &Input) -> Result<Vec<u8>> {
     // A portal was bound and has run to its end.
     let has_spent_portal = has(b'2') && has(b'C') && !has(b's') && Summary::of(&output).status == Some(b'T');
     if has_spent_portal && backend.wait() == Some(Wait::Request) {
-        backend.close_portal(input.now)?;
+        backend.close_portal(input)?;
     }
     Ok(output)
 }

@@ -32,7 +32,11 @@ struct Effects {
 
 impl Database {
     pub fn step(&mut self, state: &State, at: usize, input: Option<&Input>) -> Result<Outcome> {
-        let mut input = input.map(|input| Input { seed: state.image.draws, ..input.clone() });
+        let mut input = input.map(|input| {
+            let micros =
+                self.tables.as_mut().map_or(0, |it| it.clock.micros(&it.catalog, &state.image.data, input.now));
+            Input { micros, seed: state.image.draws, ..input.clone() }
+        });
         loop {
             self.restore(state)?;
             let mut image = Image::clone(&state.image);
@@ -146,7 +150,16 @@ impl Database {
         let new = &sessions[at];
         let is_query = input.as_ref().is_some_and(|input| touches_data(input, &summary));
         let is_free = !old.holds && !new.holds && !effects.has_marked && !image.is_in_setup;
-        let is_local = is_free && old.is_inert() && new.is_inert() && !is_query && !has_drawn && !new.script.listens;
+        // The start of a transaction is its `now()`, which depends on the committed timestamps.
+        let has_timestamps = self.tables.as_ref().is_some_and(|tables| tables.catalog.has_timestamps());
+        let reads_clock = has_timestamps && summary.has_tag(&["BEGIN", "START"]);
+        let is_local = is_free
+            && !reads_clock
+            && old.is_inert()
+            && new.is_inert()
+            && !is_query
+            && !has_drawn
+            && !new.script.listens;
         if effects.census.has_table_locks() || summary.has_tag(&["LOCK", "TRUNCATE"]) {
             image.first_table_lock.get_or_insert_with(|| image.log.items().len());
         }

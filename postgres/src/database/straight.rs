@@ -41,6 +41,8 @@ fn not_repeatable(evidence: String) -> Refusal {
 pub fn compare(entry: &Entry, output: &[u8]) -> Result<()> {
     fn sorted(output: &[u8]) -> Vec<(u8, &[u8])> {
         let mut messages: Vec<_> = wire::split(output).collect();
+        // A description has the id of its table, which differs for a temporary one.
+        messages.retain(|(kind, _)| *kind != b'T');
         messages.chunk_by_mut(|a, b| a.0 == b.0 && b"Dd".contains(&a.0)).for_each(<[_]>::sort_unstable);
         messages
     }

@@ -7,6 +7,7 @@ use std::sync::Arc;
 
 use super::catalog::{Catalog, copy, sequence_query};
 use super::census::Census;
+use super::clock::Clock;
 use crate::Result;
 use crate::cluster::Cluster;
 use crate::cluster::connection::Connection;
@@ -50,6 +51,7 @@ pub struct Version {
 pub struct Tables {
     pub catalog: Arc<Catalog>,
     pub guard: Connection,
+    pub clock: Clock,
     /// Sorted.
     hot: Vec<usize>,
     /// The dump that was loaded, if nothing has touched the tables since.
@@ -66,7 +68,8 @@ impl Tables {
         Census::prepare(admin, guard.process)?;
 
         // The planner then knows as much about a cold table as about a hot one.
-        let mut tables = Self { hot: (0..catalog.tables.len()).collect(), catalog, guard, loaded: None };
+        let mut tables =
+            Self { hot: (0..catalog.tables.len()).collect(), catalog, guard, clock: Clock::default(), loaded: None };
         tables.load(admin, &Shared::default())?;
         tables.hot.clear();
         tables.heat(&[])?;

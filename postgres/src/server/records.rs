@@ -7,17 +7,13 @@ use overtake_base::names::Data;
 use overtake_base::record::{ANY_ID, Ignored, Life, Record, Shape};
 
 use super::Postgres;
-use crate::database::{Catalog, Column, Table, lines};
+use crate::database::{Catalog, Table, lines};
 use crate::orders::UUID_MARK;
-use crate::{Result, describe, time};
+use crate::{Result, describe, time, wire};
 
 /// A database with at most this many rows is shown whole.
 const MAX_SHOWN_ROWS: usize = 12;
 const NULL: &[u8] = b"\\N";
-
-fn cells<'a>(table: &'a Table, row: &'a [u8]) -> impl Iterator<Item = (&'a Column, &'a [u8])> {
-    table.columns.iter().zip(row.split(|byte| *byte == b'\t'))
-}
 
 /// The table's name as users write it in a pattern.
 fn name(table: &Table) -> String {
@@ -67,9 +63,10 @@ impl Postgres {
         for (table, row) in self.rows(&catalog) {
             let (table, mut key, mut fields) = (&catalog.tables[table], Vec::new(), Vec::new());
             let group = name(table);
-            for (column, cell) in cells(table, row) {
+            for (column, cell) in table.cells(row) {
                 let text = match &column.first_ids {
                     _ if cell == NULL => "NULL".into(),
+                    _ if column.is_timestamp => time::in_whole_millis(&wire::text(cell)),
                     Some(first_ids) if !first_ids.contains(cell) => ANY_ID.into(),
                     _ => without_random_uuids(ignored.data(&self.resolved(cell))),
                 };
@@ -93,7 +90,7 @@ impl Postgres {
         let mut contents = Vec::new();
         for (table, row) in self.rows(&catalog) {
             let (table, mut key, mut fields) = (&catalog.tables[table], Vec::new(), Vec::new());
-            for (column, cell) in cells(table, row) {
+            for (column, cell) in table.cells(row) {
                 let text = self.resolved(cell).short().replace(char::is_control, " ");
                 match () {
                     () if column.is_key => key.push(text),
@@ -153,6 +150,10 @@ impl Postgres {
     pub(super) fn instants(&self) -> Vec<i64> {
         let cells = self.image.data.tables.iter().flat_map(|(_, rows)| rows.split(|byte| b"\t\n".contains(byte)));
         let texts = cells.filter(|cell| (10..=32).contains(&cell.len())).flat_map(str::from_utf8);
-        texts.filter_map(|text| time::parse(text).or_else(|| text.split('.').next()?.parse().ok())).collect()
+        texts
+            .filter_map(|text| {
+                time::parse(text).map(|micros| micros / 1000).or_else(|| text.split('.').next()?.parse().ok())
+            })
+            .collect()
     }
 }

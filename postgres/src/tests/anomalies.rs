@@ -31,10 +31,12 @@ fn has_values((_, rows): &End, values: [u32; 2]) -> bool {
 /// that the clients run as intended.
 #[track_caller]
 fn check(first: usize, clients: &[String], is_anomaly: impl Fn(&End) -> bool, near: impl Fn(&End) -> bool) {
-    let server = after_setup("create table cell (id text primary key, n int); insert into cell values ('x', 0), ('y', 0)");
+    let server =
+        after_setup("create table cell (id text primary key, n int); insert into cell values ('x', 0), ('y', 0)");
     for (at, level) in LEVELS.iter().enumerate() {
         let end = |client: &str| if client.ends_with("rollback") { "" } else { " / commit" };
-        let clients = Vec::from_iter(clients.iter().map(|it| format!("begin isolation level {level} / {it}{}", end(it))));
+        let clients =
+            Vec::from_iter(clients.iter().map(|it| format!("begin isolation level {level} / {it}{}", end(it))));
         let ends = ends(&server, &programs(&Vec::from_iter(clients.iter().map(String::as_str))));
         assert_eq!(ends.iter().any(&is_anomaly), at < first, "{level}: {ends:#?}");
         assert!(ends.iter().any(&near), "{level}: {ends:#?}");
@@ -78,9 +80,8 @@ fn g1c_circular_information_flow() {
 #[ignore = "needs PostgreSQL"]
 fn otv_observed_transaction_vanishes() {
     let clients = [writes_both(1), writes_both(2), format!("{READ_X} / {READ_Y}")];
-    let vanishes = |end: &End| {
-        has_read(end, 2, &["(1)", "(0)"]) || has_read(end, 2, &["(2)", "(1)"]) && has_values(end, [2, 2])
-    };
+    let vanishes =
+        |end: &End| has_read(end, 2, &["(1)", "(0)"]) || has_read(end, 2, &["(2)", "(1)"]) && has_values(end, [2, 2]);
     check(READ_COMMITTED, &clients, vanishes, |end| has_read(end, 2, &["(1)", "(1)"]));
 }
 
@@ -118,7 +119,8 @@ fn g2_item_write_skew() {
 #[test]
 #[ignore = "needs PostgreSQL"]
 fn g2_anti_dependency_cycles() {
-    let clients = ["a", "b"].map(|id| format!("select count(*) from cell where n = 5 / insert into cell values ('{id}', 5)"));
+    let clients =
+        ["a", "b"].map(|id| format!("select count(*) from cell where n = 5 / insert into cell values ('{id}', 5)"));
     let is_cyclic = |end: &End| has_read(end, 0, &["(0)"]) && has_read(end, 1, &["(0)"]);
     check(SERIALIZABLE, &clients, is_cyclic, |end| has_read(end, 1, &["(1)"]));
 }

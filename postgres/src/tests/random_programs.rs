@@ -32,7 +32,8 @@ fn statement(rng: &mut Rng) -> String {
         5 => format!("select n from cell where id = {id} for share"),
         6..9 => format!("update cell set n = 2 * n + {new} where id = {id}"),
         9 => format!("update cell set n = {id} where id = {id}"),
-        10 => "update cell set n = n + 10 where id = (select id from cell order by id limit 1 for update skip locked)".into(),
+        10 => "update cell set n = n + 10 where id = (select id from cell order by id limit 1 for update skip locked)"
+            .into(),
         11 => format!("update cell set n = (select sum(n) + 1 from cell) where id = {id}"),
         12 => format!("insert into cell values ({new}, 5) on conflict (id) do update set n = cell.n + 5"),
         13 => format!("delete from cell where id = {new} and n = 0"),
@@ -141,7 +142,8 @@ impl Stock {
 
 /// The stock server resumes a waiter at once, and the last member of a deadlock is its victim.
 fn settled(mut run: Run, programs: &[Vec<String>], last: usize) -> Run {
-    let waiters = |run: &Run| [last, 1 - last].into_iter().filter(|it| run.is_waiting[*it]).find_map(|it| run.step(programs, it));
+    let waiters =
+        |run: &Run| [last, 1 - last].into_iter().filter(|it| run.is_waiting[*it]).find_map(|it| run.step(programs, it));
     while let Some(next) = waiters(&run) {
         run = next;
     }
@@ -157,7 +159,8 @@ fn random_runs_of_two_clients_are_those_of_a_stock_server() {
         for _ in 0..RUNS {
             admin.execute(&format!("drop table if exists cell, event; {SCHEMA}")).unwrap();
             let (mut run, mut sessions) = (Run::new(server, 2), [0, 1].map(|_| Stock::open(&cluster)));
-            while let ready = Vec::from_iter((0..2).filter(|it| !run.is_waiting[*it] && run.replies[*it].len() < programs[*it].len()))
+            while let ready =
+                Vec::from_iter((0..2).filter(|it| !run.is_waiting[*it] && run.replies[*it].len() < programs[*it].len()))
                 && !ready.is_empty()
             {
                 let client = ready[rng.below(ready.len() as u64) as usize];

@@ -11,7 +11,8 @@ use crate::{Ask, Postgres, Request};
 
 const SCHEMA: &str = "
     create table cell (id int primary key, n int); insert into cell values (1, 0), (2, 0);
-    create table event (id serial primary key, token uuid default gen_random_uuid(), chance float8 default random());
+    create table event (id serial primary key, token uuid default gen_random_uuid(), chance float8 default random(),
+        at timestamptz default now());
     create function bump() returns void language plpgsql as $$ declare old int; begin
         select n into old from cell where id = 1; update cell set n = old + 1 where id = 1; end $$;
     create function configure() returns void language plpgsql as $$ begin
@@ -101,6 +102,14 @@ fn random_values_repeat_and_differ_between_steps() {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
+fn a_committed_timestamp_is_in_the_past() {
+    let client =
+        "insert into event default values / select bool_and(at < now()), count(distinct at) = count(*) from event";
+    assert_eq!(replies(&[client; 2], 1), set(&["(t, t) | (t, t)"]));
+}
+
+#[test]
+#[ignore = "needs PostgreSQL"]
 fn a_listener_is_notified_at_the_commit() {
     let push = |server: &Postgres| server.clone().serve(who(0, 0), &Request { connection: 0, ask: Ask::Push }, None);
     let mut server = after_setup(SCHEMA);
@@ -131,7 +140,8 @@ fn the_waiting_statement_of_a_dead_client_still_commits() {
 fn the_audit_finds_session_state_that_a_restore_loses() {
     let mut server = after_setup(SCHEMA);
     server.record_history();
-    let [run] = &last_states(&server, &programs(&[&format!("select configure() / {} / show work_mem", BUMP[0])]))[..] else {
+    let [run] = &last_states(&server, &programs(&[&format!("select configure() / {} / show work_mem", BUMP[0])]))[..]
+    else {
         panic!("one client has one run")
     };
     let refusal = run.server.audit().unwrap_err().to_string();

@@ -88,7 +88,16 @@ pub(super) fn client_lane(views: &[View<'_>], moments: &[Moment<'_>], slot: usiz
             StepKind::Duplicate => "✕ call sent twice",
             _ => continue,
         };
-        lane.notes.push(Note { at: moment.number, text: format!("{text}{}", moment.session_label()), tone: Tone::Bad });
+        // No other step shows a statement that has never arrived.
+        let call = match &moment.taken.detail.action {
+            Action::NoAnswer { call, .. } if moment.before.servers().has_real() => format!(" to {call}"),
+            _ => String::new(),
+        };
+        lane.notes.push(Note {
+            at: moment.number,
+            text: format!("{text}{call}{}", moment.session_label()),
+            tone: Tone::Bad,
+        });
     }
     for moment in moments {
         let (was, is) = (moment.before.client(slot), moment.after.client(slot));
