@@ -1,8 +1,8 @@
 //! A connection to the stock server, and the process that serves it.
 //!
 //! A backend that waits is stopped with `SIGSTOP` until the trace lets it go on. The server then behaves as on a busy
-//! machine: it grants the lock, but the statement resumes only in its own step. `deadlock_timeout` also takes effect only
-//! then, so the victim of a deadlock is the one that the trace has chosen.
+//! machine: it grants the lock, but the statement resumes only in its own step. `deadlock_timeout` also takes effect
+//! only then, so the victim of a deadlock is the one that the trace has chosen.
 
 use std::collections::VecDeque;
 use std::io::{ErrorKind, Read, Write};
