@@ -1,4 +1,4 @@
-//! The functions of the C library and of OpenSSL that the library replaces.
+//! The functions of the C library, OpenSSL and libuuid that the library replaces.
 //!
 //! Each has the C signature of the original, and passes its arguments on in a process that is not adopted.
 #![allow(unsafe_code, reason = "it replaces functions of the C library")]
@@ -68,6 +68,14 @@ unsafe extern "C" fn RAND_bytes(bytes: *mut u8, count: c_int) -> c_int {
         std::slice::from_raw_parts_mut(bytes, count)
     });
     1
+}
+
+/// `uuid_generate_v4()` of the extension `uuid-ossp` calls this. The checker's own connections never do.
+#[unsafe(no_mangle)]
+extern "C" fn uuid_generate_random(result: &mut MaybeUninit<[u8; 16]>) {
+    let uuid = result.write([0; 16]);
+    crate::fill_randomly(uuid);
+    (uuid[6], uuid[8]) = (uuid[6] & 0x0F | 0x40, uuid[8] & 0x3F | 0x80);
 }
 
 #[unsafe(no_mangle)]

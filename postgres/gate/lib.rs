@@ -36,6 +36,7 @@ static HAS_STARTED: AtomicBool = AtomicBool::new(false);
 static HAS_ENDED: AtomicBool = AtomicBool::new(false);
 static HAS_GAP: AtomicBool = AtomicBool::new(false);
 static YIELDS: AtomicBool = AtomicBool::new(false);
+static DEFERS_COMMIT: AtomicBool = AtomicBool::new(false);
 
 fn is_adopted() -> bool {
     CONTROL.get().is_some()
@@ -86,6 +87,7 @@ fn obey(order: Order) {
         FIRST_RANDOM.store(server::random(), Relaxed);
         server::set_seed(seed);
         YIELDS.store(order.yields, Relaxed);
+        DEFERS_COMMIT.store(order.defers_commit, Relaxed);
         [&HAS_DRAWN, &HAS_ENDED, &HAS_GAP].into_iter().for_each(|flag| flag.store(false, Relaxed));
     }
     match order.action {
@@ -108,6 +110,13 @@ fn statement_ends() {
         if YIELDS.load(Relaxed) {
             park(Wait::NextStatement, 0);
         }
+    }
+}
+
+/// Another statement can take its snapshot before this commit, as in a race of two `INSERT … WHERE NOT EXISTS`.
+fn write_commits() {
+    if HAS_ENDED.load(Relaxed) && DEFERS_COMMIT.load(Relaxed) {
+        park(Wait::NextStatement, 0);
     }
 }
 

@@ -14,6 +14,9 @@ const YEAR_2000: i64 = 946_684_800_000_000;
 /// The class of the wait events for heavyweight locks.
 const LOCK_CLASS: u32 = 3;
 
+/// `XACT_EVENT_PRE_COMMIT`.
+const PRE_COMMIT: c_int = 5;
+
 type Datum = u64;
 type SqlFunction = unsafe extern "C" fn(*mut c_void) -> Datum;
 type StartHook = unsafe extern "C" fn(*mut c_void, c_int);
@@ -35,6 +38,8 @@ unsafe extern "C" {
     fn standard_ExecutorEnd(query: *mut c_void);
     fn get_timeout_active(id: c_int) -> bool;
     fn get_timeout_finish_time(id: c_int) -> i64;
+    fn RegisterXactCallback(callback: extern "C" fn(c_int, *mut c_void), argument: *mut c_void);
+    safe fn GetTopTransactionIdIfAny() -> u32;
     /// Whether a trigger of a foreign key is running.
     safe fn InNoForceRLSOperation() -> bool;
     safe fn CheckDeadLockAlert();
@@ -125,6 +130,13 @@ pub fn hook_executor() {
         NEXT_HOOKS.get_or_init(|| (start.unwrap_or(standard_ExecutorStart), end.unwrap_or(standard_ExecutorEnd)));
         ExecutorStart_hook = Some(executor_start);
         ExecutorEnd_hook = Some(executor_end);
+        RegisterXactCallback(transaction_event, std::ptr::null_mut());
+    }
+}
+
+extern "C" fn transaction_event(event: c_int, _: *mut c_void) {
+    if event == PRE_COMMIT && GetTopTransactionIdIfAny() != 0 {
+        crate::write_commits();
     }
 }
 

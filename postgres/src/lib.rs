@@ -34,6 +34,6 @@ pub mod wire;
 
 pub use self::cluster::installation::use_programs_in;
 pub use self::messages::{Ask, Messages, Reply, Request};
-pub use self::server::{KIND, Postgres};
+pub use self::server::{Event, KIND, Postgres};
 
 type Result<T> = std::result::Result<T, overtake_platform::Refusal>;

@@ -26,7 +26,7 @@ pub enum Wait {
     Write,
     Lock,
     Sleep,
-    /// A statement has ended, and the request has another.
+    /// A statement has ended, and the request goes on with another or with a commit.
     NextStatement,
 }
 
@@ -40,6 +40,8 @@ pub struct Order {
     pub seed: Option<u32>,
     /// Whether to park at the end of a statement.
     pub yields: bool,
+    /// Whether to park between a statement that has written and its commit.
+    pub defers_commit: bool,
     /// A part of the request did not fit into the socket.
     pub is_partial: bool,
 }
@@ -70,7 +72,8 @@ fn number(frame: &Frame, index: usize) -> i64 {
 #[allow(dead_code, reason = "each side needs one direction")]
 impl Order {
     pub fn encode(self) -> Frame {
-        let flags = [self.action as u8, self.yields.into(), self.is_partial.into(), 0, 0, 0, 0, 0];
+        let flags =
+            [self.action as u8, self.yields.into(), self.is_partial.into(), self.defers_commit.into(), 0, 0, 0, 0];
         encode(flags, [self.now, self.seed.map_or(-1, i64::from)])
     }
 
@@ -82,6 +85,7 @@ impl Order {
             seed: number(frame, 1).try_into().ok(),
             yields: frame[1] != 0,
             is_partial: frame[2] != 0,
+            defers_commit: frame[3] != 0,
         }
     }
 }

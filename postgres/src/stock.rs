@@ -10,7 +10,6 @@ use crate::cluster::connection::Connection;
 use crate::database::{Catalog, GRANTS, lines};
 pub use crate::describe::reply as describe_reply;
 pub use crate::server::inspect::{Next, SessionView};
-pub use crate::time::parse as parse_time;
 use crate::wire::{self, Fields};
 
 /// The name of a table, and its rows in the text format of `COPY`.
@@ -81,4 +80,9 @@ impl Stock {
         let tables = Catalog::read(&mut self.admin, String::new())?.tables.into_iter();
         Ok(tables.map(|table| (table.name, lines(&table.rows).map(Vec::from).collect())).collect())
     }
+}
+
+/// The Unix time in milliseconds of a timestamp's text.
+pub fn parse_time(text: &str) -> Option<i64> {
+    crate::time::parse(text).map(|micros| micros.div_euclid(1000))
 }

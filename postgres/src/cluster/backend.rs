@@ -30,11 +30,13 @@ pub struct Input {
     pub seed: u32,
     /// Whether the step ends with its first statement.
     pub yields: bool,
+    /// Whether the commit after a statement that has written is a step of its own.
+    pub defers_commit: bool,
 }
 
 impl Input {
     pub fn new(action: Action, now: i64) -> Self {
-        Self { action, request: Bytes::default(), now, micros: 0, seed: 0, yields: false }
+        Self { action, request: Bytes::default(), now, micros: 0, seed: 0, yields: false, defers_commit: false }
     }
 
     pub fn send(request: Vec<u8>, now: i64) -> Self {
@@ -83,9 +85,15 @@ impl Backend {
 
     /// Runs it until it waits, and returns the messages that it has sent.
     pub fn run(&mut self, input: &Input) -> Result<Vec<u8>> {
-        let Input { action, now, micros, seed, yields, .. } = *input;
-        let mut order =
-            Order { action, now: 1000 * now + i64::from(micros), seed: Some(seed), yields, is_partial: false };
+        let Input { action, now, micros, seed, yields, defers_commit, .. } = *input;
+        let mut order = Order {
+            action,
+            now: 1000 * now + i64::from(micros),
+            seed: Some(seed),
+            yields,
+            defers_commit,
+            is_partial: false,
+        };
         self.unsent.extend_from_slice(&input.request);
         self.is_used = true;
         while self.report.is_some() {

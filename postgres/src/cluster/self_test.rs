@@ -56,6 +56,10 @@ pub fn run(cluster: &Cluster) -> Result<()> {
     ensure(has_error(&first.run(&Input::new(Action::CheckDeadlock, ANY_TIME))?, "40P01"), "a deadlock")?;
     ensure(has_error(&second.run(&Input::new(Action::FireTimers, ANY_TIME + 30))?, "55P03"), "a timeout")?;
 
+    first.run(&Input { defers_commit: true, ..sql("select pg_current_xact_id()") })?;
+    ensure(first.wait() == Some(Wait::NextStatement), "the start of a commit")?;
+    first.run(&Input::new(Action::Resume, ANY_TIME))?;
+
     first.run(&sql("begin; set local idle_in_transaction_session_timeout = 70"))?;
     ensure(deadline(&first) == Some(70), "the timeout of an idle transaction")?;
     first.close().and(second.close())

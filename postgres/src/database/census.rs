@@ -95,8 +95,9 @@ impl Census {
         self.of(process).find(|claim| !claim.is_granted).map(|claim| &*claim.relation)
     }
 
-    pub fn has_table_locks(&self) -> bool {
-        self.0.iter().any(|claim| claim.kind == "relation" && claim.weak_mode().is_none() && !claim.is_predicate())
+    pub fn has_table_locks(&self, catalog: &Catalog) -> bool {
+        let is_shared = |claim: &&Claim| claim.kind == "relation" && catalog.lockable.contains_key(&claim.relation);
+        self.0.iter().filter(is_shared).any(|claim| claim.weak_mode().is_none() && !claim.is_predicate())
     }
 
     /// Whether a read can still make a serializable transaction fail.

@@ -35,7 +35,7 @@ impl Database {
         let mut input = input.map(|input| {
             let micros =
                 self.tables.as_mut().map_or(0, |it| it.clock.micros(&it.catalog, &state.image.data, input.now));
-            Input { micros, seed: state.image.draws, ..input.clone() }
+            Input { micros, defers_commit: !state.image.is_in_setup, seed: state.image.draws, ..input.clone() }
         });
         loop {
             self.restore(state)?;
@@ -160,7 +160,8 @@ impl Database {
             && !is_query
             && !has_drawn
             && !new.script.listens;
-        if effects.census.has_table_locks() || summary.has_tag(&["LOCK", "TRUNCATE"]) {
+        let has_table_locks = self.tables.as_ref().is_some_and(|it| effects.census.has_table_locks(&it.catalog));
+        if has_table_locks || summary.has_tag(&["LOCK", "TRUNCATE"]) {
             image.first_table_lock.get_or_insert_with(|| image.log.items().len());
         }
         image.draws += u32::from(has_drawn);

@@ -3,13 +3,14 @@
 use std::hash::{Hash, Hasher};
 use std::sync::atomic::Ordering::Relaxed;
 
+use overtake_base::fault::Fault;
 use overtake_base::names::{Data, Id, OwnerId, VisitIds};
 use overtake_base::record::Record;
 use overtake_platform::Refusal;
 use overtake_recipes::StoreError;
 use overtake_stores::server::{Deadline, Endpoint, Kind, Profile, RecordNames, Served, Server, Writes};
 
-use super::{ConnectionId, Postgres};
+use super::{Connection, ConnectionId, Postgres};
 use crate::cluster::backend::Input;
 use crate::digest::Chain;
 use crate::messages::{Ask, Messages, Reply, Request};
@@ -48,6 +49,15 @@ pub static KIND: Kind = Kind {
 /// A request that has begun.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Begun;
+
+/// What happens to the connection at this index without a call.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub enum Event {
+    /// It is closed, and its request goes on.
+    GoesOn(usize),
+    /// It is lost between two requests, which frees its locks. Its client notices that with the next one.
+    Breaks(usize),
+}
 
 impl VisitIds for Begun {
     fn names(&mut self, _: &mut dyn FnMut(Id<'_>)) {}
@@ -159,8 +169,7 @@ impl Server for Postgres {
     type Request = Request;
     type Reply = Reply;
     type Progress = Begun;
-    /// The request of the closed connection at this index goes on.
-    type Event = usize;
+    type Event = Event;
     /// The timer of the connection at this index.
     type Expiring = usize;
 
@@ -263,26 +272,43 @@ impl Server for Postgres {
         (self.has_deadlocked, self.history) = (false, None);
     }
 
-    fn events(&self) -> Vec<usize> {
-        let can_go_on = |at: &usize| self.connections[*at].is_closed && self.connections[*at].next_action().is_some();
-        (0..self.connections.len()).filter(can_go_on).collect()
+    fn events(&self) -> Vec<Event> {
+        let event = |(at, it): (usize, &Connection)| match it.is_closed {
+            true => it.next_action().map(|_| Event::GoesOn(at)),
+            false => (it.session.waiting.is_none() && !it.session.is_inert()).then_some(Event::Breaks(at)),
+        };
+        self.connections.iter().enumerate().filter_map(event).collect()
     }
 
-    fn take(&mut self, at: &usize) {
-        let action = self.connections[*at].next_action().expect("the event is enabled");
-        raising(self.take_input(*at, Input::new(action, self.now)));
+    fn fault(event: &Event) -> Option<Fault> {
+        matches!(event, Event::Breaks(_)).then_some(Fault::Timeout)
+    }
+
+    fn victim(&self, event: &Event) -> Option<OwnerId> {
+        let Event::Breaks(at) = event else { return None };
+        Some(self.connections[*at].id.0)
+    }
+
+    fn take(&mut self, event: &Event) {
+        match *event {
+            Event::GoesOn(at) => {
+                let action = self.connections[at].next_action().expect("the event is enabled");
+                raising(self.take_input(at, Input::new(action, self.now)));
+            }
+            Event::Breaks(at) => drop(raising(self.step(at, None))),
+        }
         self.tidy();
     }
 
-    fn describe_event(&self, at: &usize) -> String {
-        let waiting = self.connections[*at].session.waiting.as_ref().expect("the event is enabled");
+    fn describe_event(&self, event: &Event) -> String {
+        let (Event::GoesOn(at) | Event::Breaks(at)) = *event;
+        let connection = self.describe_connection(at);
+        let Some(waiting) = &self.connections[at].session.waiting else {
+            return format!("{connection} is lost, and PostgreSQL ends its session");
+        };
         let mut sql = Data::from(waiting.request.request.to_vec());
         self.aliases.resolve(&mut sql);
-        format!(
-            "PostgreSQL goes on with {}, although {} is closed",
-            describe::request(&sql),
-            self.describe_connection(*at)
-        )
+        format!("PostgreSQL goes on with {}, although {connection} is closed", describe::request(&sql))
     }
 
     fn set_time(&mut self, now: i64) {
@@ -360,7 +386,7 @@ impl Server for Postgres {
         let version = raising(self.aside.oracle.catalog(&self.image)).version.clone();
         let mut assumptions = vec![
             format!(
-                "PostgreSQL {version} runs each statement atomically until it waits, and uses an index where it can"
+                "PostgreSQL {version} runs each statement atomically until it waits or commits, and uses an index where it can"
             ),
             "no client depends on the order of rows without `ORDER BY`, or on which id a sequence gives".into(),
         ];

@@ -13,7 +13,7 @@ use overtake_base::names::OwnerId;
 use self::aliases::Aliases;
 #[cfg(test)]
 pub use self::as_server::Begun;
-pub use self::as_server::KIND;
+pub use self::as_server::{Event, KIND};
 use crate::Result;
 use crate::cluster::backend::{ANY_TIME, Input};
 use crate::database::Recorded;
@@ -25,6 +25,9 @@ use crate::state::{Entry, Image, Outcome, Session, State};
 
 /// One life of a client, and the number of its connection.
 type ConnectionId = (OwnerId, u16);
+
+/// The index of a table, and a line of its dump.
+type Row = (usize, Vec<u8>);
 
 /// The state of a real server, and the connections that it knows.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -69,8 +72,8 @@ struct Aside {
     is_late: bool,
     /// The tables to which the last step has committed a write.
     written: Vec<usize>,
-    /// If this only stands for some rows: the table of each, and the row.
-    excerpt: Option<Arc<Vec<(usize, Vec<u8>)>>>,
+    /// The rows that it stands for, if those are not all.
+    excerpt: Option<Arc<Vec<Row>>>,
 }
 
 impl PartialEq for Aside {

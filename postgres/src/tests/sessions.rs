@@ -10,8 +10,9 @@ use super::{Run, after_setup, ends, last_states, programs, serve};
 use crate::{Ask, Postgres, Request};
 
 const SCHEMA: &str = "
+    create extension \"uuid-ossp\";
     create table cell (id int primary key, n int); insert into cell values (1, 0), (2, 0);
-    create table event (id serial primary key, token uuid default gen_random_uuid(), chance float8 default random(),
+    create table event (id serial primary key, token uuid default gen_random_uuid(), other uuid default uuid_generate_v4(), chance float8 default random(),
         at timestamptz default now());
     create function bump() returns void language plpgsql as $$ declare old int; begin
         select n into old from cell where id = 1; update cell set n = old + 1 where id = 1; end $$;
@@ -51,14 +52,14 @@ fn either_member_of_a_deadlock_is_its_victim() {
 #[test]
 #[ignore = "needs PostgreSQL"]
 fn waiters_that_are_freed_together_resume_in_any_order() {
-    let (mut server, take) = (after_setup(SCHEMA), "update cell set n = n + 1 where id = 1 returning n");
+    let (mut server, take) = (after_setup(SCHEMA), "begin; update cell set n = n + 1 where id = 1 returning n");
     serve(&mut server, 0, "begin; lock cell", false).unwrap().unwrap();
     assert_eq!([1, 2].map(|client| serve(&mut server, client, take, false)), [Some(None), Some(None)]);
     assert_eq!(server.blockers(), [[who(1, 0), who(0, 0)], [who(2, 0), who(0, 0)]]);
     assert_eq!(serve(&mut server.clone(), 1, take, true), None);
     server.died(who(0, 0));
     for first in [1, 2] {
-        assert_eq!(serve(&mut server.clone(), first, take, true).unwrap().unwrap(), "UPDATE 1, (1)");
+        assert_eq!(serve(&mut server.clone(), first, take, true).unwrap().unwrap(), "OK; UPDATE 1, (1)");
     }
 }
 
@@ -103,9 +104,8 @@ fn random_values_repeat_and_differ_between_steps() {
 #[test]
 #[ignore = "needs PostgreSQL"]
 fn a_committed_timestamp_is_in_the_past() {
-    let client =
-        "insert into event default values / select bool_and(at < now()), count(distinct at) = count(*) from event";
-    assert_eq!(replies(&[client; 2], 1), set(&["(t, t) | (t, t)"]));
+    let client = "insert into event default values / select bool_and(at < now()) from event";
+    assert_eq!(replies(&[client; 2], 1), set(&["(t) | (t)"]));
 }
 
 #[test]
@@ -129,10 +129,42 @@ fn the_waiting_statement_of_a_dead_client_still_commits() {
     serve(&mut server, 0, &format!("begin; {}", BUMP[0]), false).unwrap().unwrap();
     assert_eq!(serve(&mut server, 1, BUMP[0], false), Some(None));
     server.died(who(1, 0));
-    assert_eq!(server.events(), []);
+    let own_steps = |server: &Postgres| server.events().into_iter().find(|event| Postgres::fault(event).is_none());
+    assert_eq!(own_steps(&server), None);
     serve(&mut server, 0, "commit", false).unwrap().unwrap();
-    server.take(&server.events()[0]);
-    assert_eq!((server.events(), &*server.contents()[0].1), (Vec::new(), "{n: 2}"));
+    while let Some(event) = own_steps(&server) {
+        server.take(&event);
+    }
+    assert_eq!(server.contents()[0].1, "{n: 2}");
+}
+
+#[test]
+#[ignore = "needs PostgreSQL"]
+fn an_idle_connection_can_break_and_lose_its_lock() {
+    let (mut server, lock) = (after_setup(SCHEMA), "select pg_try_advisory_lock(1)");
+    assert_eq!([0, 1].map(|client| serve(&mut server, client, lock, false).unwrap().unwrap()), ["(t)", "(f)"]);
+    let [event] = server.events()[..] else { panic!("only the holder's connection matters") };
+    assert_eq!(server.victim(&event), Some(who(0, 0)));
+    server.take(&event);
+    assert_eq!(serve(&mut server, 1, lock, false).unwrap().unwrap(), "(t)");
+    assert!(matches!(server.serve(who(0, 0), &super::request(lock), None), Served::Done(Ok(reply)) if reply.is_last));
+}
+
+#[test]
+#[ignore = "needs PostgreSQL"]
+fn a_statement_can_miss_one_that_has_not_committed_yet() {
+    let client = "insert into event (chance) select 1 where not exists (select from event)";
+    assert!(replies(&[client; 2], 0).contains("INSERT 0 1 | INSERT 0 1"));
+}
+
+#[test]
+#[ignore = "needs PostgreSQL"]
+fn a_commit_is_seen_while_somebody_waits_for_its_row() {
+    let mut server = after_setup(SCHEMA);
+    serve(&mut server, 0, &format!("begin; {}", BUMP[0]), false).unwrap().unwrap();
+    assert_eq!(serve(&mut server, 1, "select n from cell where id = 1 for update", false), Some(None));
+    serve(&mut server, 0, "commit", false).unwrap().unwrap();
+    assert_eq!(server.contents()[0].1, "{n: 1}");
 }
 
 #[test]

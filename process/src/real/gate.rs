@@ -274,7 +274,7 @@ fn ending(reaction: &Reaction) -> String {
 }
 
 /// The event of a store's own step, if that store is PostgreSQL.
-fn postgres_event(step: Step, before: &View<'_>) -> Option<usize> {
+fn postgres_event(step: Step, before: &View<'_>) -> Option<overtake_postgres::Event> {
     before.servers().events()[usize::from(step.arg)].of::<Postgres>().copied()
 }
 

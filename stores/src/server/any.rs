@@ -156,6 +156,10 @@ any_server! {
             Server::describe_event(self, event.of::<S>().expect(OWN))
         }
 
+        fn victim(&self, event: &AnyEvent) -> Option<OwnerId> {
+            Server::victim(self, event.of::<S>().expect(OWN))
+        }
+
         fn left_by(&self, event: &AnyEvent) -> Option<OwnerId> {
             Server::left_by(self, event.of::<S>().expect(OWN))
         }

@@ -247,6 +247,11 @@ pub trait Server: Value + VisitIds {
         None
     }
 
+    /// The client that the fault hits, which the scenario may spare.
+    fn victim(&self, event: &Self::Event) -> Option<OwnerId> {
+        None
+    }
+
     /// Takes an enabled event.
     fn take(&mut self, event: &Self::Event) {}
 

@@ -165,7 +165,9 @@ impl Connection {
             self.pass(&reply);
             return Some(Ok(()));
         }
-        if let Some(answer) = self.push.as_mut().and_then(|push| push.as_mut().now_or_never()) {
+        // Only the reply to an open request says whether a push comes before it.
+        let push = self.push.as_mut().filter(|_| self.call.is_none());
+        if let Some(answer) = push.and_then(|push| push.as_mut().now_or_never()) {
             self.push = None;
             return Some(answer.map(|reply| {
                 self.pushes += u32::from(reply.messages != Messages::default());

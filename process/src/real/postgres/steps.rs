@@ -3,7 +3,7 @@
 use std::time::{Duration, Instant};
 
 use overtake_postgres::stock::{Next, SessionView, Wait};
-use overtake_postgres::{Ask, Postgres};
+use overtake_postgres::{Ask, Event, Postgres};
 use overtake_sim::names::{OwnerId, slot_of, who};
 use overtake_sim::world::{CallStatus, Step, View};
 
@@ -15,7 +15,8 @@ use crate::real::{Result, Stop};
 /// The server's default.
 const DEADLOCK_TIMEOUT: Duration = Duration::from_secs(1);
 
-const BETWEEN_STATEMENTS: &str = "a stock server cannot be stopped between two statements of one request";
+const BETWEEN_STATEMENTS: &str =
+    "a stock server cannot be stopped between two statements of one request, or before its commit";
 const SLEEP: &str = "`pg_sleep` follows the real clock";
 
 type Id = (OwnerId, u16);
@@ -94,9 +95,14 @@ impl Database {
         likeness::compare_outcomes(&what, &reply.messages.to_bytes(|_| {}), &real)
     }
 
-    /// Lets the request of the closed connection at this index go on.
-    pub fn take_event(&mut self, index: usize, views: [&View<'_>; 2]) -> Result<()> {
-        self.position(simulated(views[0]).sessions()[index].id).map_or(Ok(()), |at| self.advance(at, views))
+    /// Lets the request of a closed connection go on, or breaks a connection.
+    pub fn take_event(&mut self, event: Event, views: [&View<'_>; 2]) -> Result<()> {
+        let (Event::GoesOn(index) | Event::Breaks(index)) = event;
+        let Some(at) = self.position(simulated(views[0]).sessions()[index].id) else { return Ok(()) };
+        match event {
+            Event::GoesOn(_) => self.advance(at, views),
+            Event::Breaks(_) => self.connections[at].backend.iter_mut().try_for_each(|backend| backend.close()),
+        }
     }
 
     /// Runs a backend as far as its session goes between two states.

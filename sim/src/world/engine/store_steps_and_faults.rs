@@ -199,11 +199,21 @@ impl Engine<'_> {
         let inner = self.service(words[1]).inner.clone();
         let mut forced = 0;
         for (at, fault) in inner {
+            if fault && self.world.setup.stores.has_real() && self.spares_victim(words, at) {
+                continue;
+            }
             let kind = if fault { StepKind::StoreFault } else { StepKind::Store };
             forced += usize::from(!fault);
             visit(self, Step::new(kind, 0, at));
         }
         forced
+    }
+
+    /// Whether the event at this index would hit a client that faults must not hit now.
+    fn spares_victim(&mut self, words: &Words, at: u16) -> bool {
+        let stores = &self.world.services.get(words[1]).stores;
+        let event = stores.events().swap_remove(at.into());
+        stores.at(event.kind()).victim(&event).map(slot_of).is_some_and(|slot| !self.may_be_hit(slot, words[2 + slot]))
     }
 
     /// Whether all clients have ended, and only expiries of their keys remain. A run waits only for the keys of a
