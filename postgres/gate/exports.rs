@@ -15,7 +15,7 @@ type Time<'a> = Option<&'a mut MaybeUninit<[i64; 2]>>;
 
 unsafe extern "C" {
     fn dlsym(handle: *mut c_void, name: *const c_char) -> *mut c_void;
-    safe fn __errno_location() -> &'static mut c_int;
+    safe fn __errno_location() -> *mut c_int;
 }
 
 /// Calls the replaced function.
@@ -87,7 +87,8 @@ extern "C" fn epoll_wait(set: c_int, events: *mut c_void, max: c_int, timeout: c
         0 => {
             crate::park(wait, timeout);
             // The server then looks at its latch and its clock again.
-            *__errno_location() = EINTR;
+            // SAFETY: the pointer leads to this thread's `errno`.
+            unsafe { *__errno_location() = EINTR };
             -1
         }
         ready => ready,

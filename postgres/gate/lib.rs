@@ -67,6 +67,7 @@ fn park(wait: Wait, timeout: i32) {
     let report = Report {
         wait,
         deadline: server::next_timer().into_iter().chain(end_of_sleep).min(),
+        deadlock_timeout: server::deadlock_timeout(),
         has_drawn: HAS_DRAWN.load(Relaxed),
         has_gap: HAS_GAP.load(Relaxed),
         has_temporary_schema: server::has_temporary_schema(),
@@ -116,7 +117,7 @@ fn statement_ends() {
 /// Another statement can take its snapshot before this commit, as in a race of two `INSERT … WHERE NOT EXISTS`.
 fn write_commits() {
     if HAS_ENDED.load(Relaxed) && DEFERS_COMMIT.load(Relaxed) {
-        park(Wait::NextStatement, 0);
+        park(Wait::Commit, 0);
     }
 }
 

@@ -88,6 +88,13 @@ pub fn next_timer() -> Option<i64> {
     ids.filter_map(|id| unsafe { get_timeout_active(id).then(|| get_timeout_finish_time(id) + YEAR_2000) }).min()
 }
 
+/// The server is started with the highest value, so that no backend looks for a deadlock by itself. That stands for the
+/// default.
+pub fn deadlock_timeout() -> i64 {
+    let millis = with_setting(c"deadlock_timeout", |value| str::from_utf8(value).ok()?.parse().ok()).flatten();
+    millis.filter(|millis| *millis != i64::from(i32::MAX)).unwrap_or(1000)
+}
+
 pub fn has_temporary_schema() -> bool {
     let (mut namespace, mut toast_namespace) = (0, 0);
     // SAFETY: it only writes to its arguments.

@@ -26,8 +26,10 @@ pub enum Wait {
     Write,
     Lock,
     Sleep,
-    /// A statement has ended, and the request goes on with another or with a commit.
+    /// A statement has ended, and the request has another.
     NextStatement,
+    /// A statement has written, and the same request commits that.
+    Commit,
 }
 
 /// Lets a backend run until it waits.
@@ -52,6 +54,8 @@ pub struct Report {
     pub wait: Wait,
     /// When its next timer is due, or its sleep ends.
     pub deadline: Option<i64>,
+    /// Its `deadlock_timeout` in milliseconds.
+    pub deadlock_timeout: i64,
     pub has_drawn: bool,
     /// A statement has started after another had ended.
     pub has_gap: bool,
@@ -94,14 +98,18 @@ impl Order {
 impl Report {
     pub fn encode(self) -> Frame {
         let [drawn, gap, temporary] = [self.has_drawn, self.has_gap, self.has_temporary_schema].map(u8::from);
-        encode([self.wait as u8, drawn, gap, temporary, 0, 0, 0, 0], [self.deadline.unwrap_or(0), 0])
+        encode(
+            [self.wait as u8, drawn, gap, temporary, 0, 0, 0, 0],
+            [self.deadline.unwrap_or(0), self.deadlock_timeout],
+        )
     }
 
     pub fn decode(frame: &Frame) -> Self {
         use Wait::*;
         Self {
-            wait: [Request, Write, Lock, Sleep, NextStatement][usize::from(frame[0])],
+            wait: [Request, Write, Lock, Sleep, NextStatement, Commit][usize::from(frame[0])],
             deadline: Some(number(frame, 0)).filter(|deadline| *deadline != 0),
+            deadlock_timeout: number(frame, 1),
             has_drawn: frame[1] != 0,
             has_gap: frame[2] != 0,
             has_temporary_schema: frame[3] != 0,

@@ -5,6 +5,7 @@
 //! request brings its own.
 
 use crate::cluster::backend::{ANY_TIME, Input};
+use crate::describe;
 use crate::digest::Shared;
 use crate::wire::{self, Summary};
 
@@ -34,7 +35,10 @@ fn mentions(request: &Input, word: &[u8]) -> bool {
 
 /// Whether the request has done more than to change its session, or to begin or end a transaction.
 pub fn touches_data(request: &Input, reply: &Summary) -> bool {
-    let only_configures = reply.tags == ["SELECT"] && mentions(request, b"set_config") && !mentions(request, b"from");
+    let only_configures = reply.tags == ["SELECT"] && mentions(request, b"set_config") && {
+        let sql = describe::request(&request.request).to_ascii_lowercase();
+        sql.matches('(').count() == sql.matches("set_config(").count() && !sql.contains("from") && !sql.contains('…')
+    };
     let is_query = |tag: &String| tag != "SHOW" && !BRACKETS.contains(&&**tag) && !SETTINGS.contains(&&**tag);
     reply.error.is_some() || !only_configures && reply.tags.iter().any(is_query)
 }
@@ -55,7 +59,9 @@ impl Script {
         // A notification is queued in the backend until the commit.
         self.is_open_lost |= is_bracket && has_queries || mentions(request, b"notify") || reply.status.is_none();
         self.has_open_settings |= is_setting;
-        if is_setting || is_bracket && !has_queries {
+        // The `COMMIT` of a failed transaction would succeed without the query that has failed.
+        let is_rollback = reply.tags == ["ROLLBACK"] && reply.status == Some(b'I');
+        if is_setting || is_bracket && !has_queries && !is_rollback {
             self.open.push((Input { seed: 0, ..request.clone() }, false));
         }
         self.is_in_transaction = reply.status != Some(b'I');

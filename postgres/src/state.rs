@@ -6,7 +6,7 @@
 
 use crate::cluster::backend::Input;
 use crate::digest::{Bytes, Chain, Shared};
-use crate::orders::Action;
+use crate::orders::Wait;
 use crate::script::Script;
 
 /// How the data differs from that of the setup. Rows are in their physical order, in the text format of `COPY`.
@@ -86,6 +86,8 @@ pub struct Session {
     /// Rebuilds it, unless it holds something.
     pub script: Shared<Script>,
     pub holds: bool,
+    /// While it holds something: a hash that changes with its locks, and with each step that may write.
+    pub claims: u128,
     /// Its transaction has failed, or it is within a pipeline or a `COPY`.
     pub is_unsettled: bool,
     pub waiting: Option<Waiting>,
@@ -101,18 +103,18 @@ pub struct Waiting {
     pub request: Input,
     /// The beginning of the reply.
     pub received: Bytes,
-    /// When this wait began.
-    pub since: i64,
-    /// How it can go on now.
-    pub next: Option<Action>,
-    /// A backend looks for a deadlock only once in each wait.
-    pub has_checked: bool,
+    pub wait: Wait,
+    /// Nothing is in its way any more.
+    pub can_resume: bool,
+    /// When it looks for a deadlock, which it does once in each wait for a lock.
+    pub time_of_check: Option<i64>,
+    pub is_in_cycle: bool,
 }
 
 impl Session {
     pub fn new(startup: Bytes) -> Self {
         let (seat, script, waiting, deadline) = Default::default();
-        Self { startup, seat, script, holds: false, is_unsettled: false, waiting, deadline, is_over: false }
+        Self { startup, seat, script, holds: false, claims: 0, is_unsettled: false, waiting, deadline, is_over: false }
     }
 
     /// Whether no other session can tell that this one exists.

@@ -110,6 +110,8 @@ impl Summary {
         for (kind, body) in split(reply) {
             match kind {
                 b'C' => summary.tags.extend(body.split(|byte| matches!(byte, b' ' | 0)).next().map(text)),
+                // A statement that has reached its limit on rows has no tag, and neither has a function call.
+                b's' | b'V' => summary.tags.push("SELECT".into()),
                 b'E' if summary.error.is_none() => {
                     if let Some(Message::ErrorResponse(error)) = parse(&message(kind, body)).next() {
                         summary.error = Some(error_of(error.fields()));
@@ -164,6 +166,11 @@ fn without_numbers(text: &[u8]) -> Vec<u8> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_suspended_portal_is_a_query() {
+        assert_eq!(Summary::of(&[message(b's', b""), message(b'Z', b"I")].concat()).tags, ["SELECT"]);
+    }
 
     #[test]
     fn a_deadlock_report_loses_its_ids_and_another_error_does_not() {

@@ -2,6 +2,7 @@
 //!
 //! The text is `page.md`. What stands there in double brackets is filled in from the catalogue, whose verdicts the main job has just seen: `[[NAME]]`
 //! is a scenario with its verdict, `[[locks]]`, `[[two groups]]`, `[[bugs]]` and `[[crates]]` are tables. The last is `crates.md`, which `checked-crates` prints.
+//! `[[postgres]]` is `postgres.md`, which `examples/postgres/levels` prints.
 
 use std::fmt::Write;
 
@@ -9,6 +10,7 @@ use overtake_checker::{Expected, Scenario};
 use overtake_models::bugs::{Evidence, known};
 
 const PAGE: &str = include_str!("page.md");
+const POSTGRES: &str = include_str!("postgres.md");
 const CRATES: &str = include_str!("crates.md");
 
 /// The page.
@@ -42,6 +44,7 @@ pub fn render(scenarios: &[Scenario]) -> Result<String, String> {
                 ],
             ),
             "bugs" => bugs(),
+            "postgres" => POSTGRES.trim_end().to_owned(),
             "crates" => CRATES.trim_end().to_owned(),
             name => evidence(scenarios, name)?,
         };

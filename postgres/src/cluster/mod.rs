@@ -33,7 +33,7 @@ const SUPERVISOR: &str = r#"
 folder=$1 programs=$2 library=$3
 shift 3
 trap 'cd /; rm -rf -- "$folder"' EXIT
-trap '' HUP INT
+trap '' HUP INT TERM
 cd "$folder" || exit
 "$programs/initdb" --no-sync --auth=trust --username=postgres --encoding=UTF8 --no-locale --wal-segsize=1 data \
     >/dev/null </dev/null || exit
@@ -43,7 +43,7 @@ server=$!
 # The server ignores the signal until it has installed its handler.
 { read -r line <&3; while kill -s QUIT "$server"; do sleep 0.1; done; } &
 wait "$server"
-kill "$!" 2>/dev/null
+kill -s KILL "$!" 2>/dev/null
 "#;
 
 const SETTINGS: &[&str] = &[

@@ -57,7 +57,7 @@ pub fn run(cluster: &Cluster) -> Result<()> {
     ensure(has_error(&second.run(&Input::new(Action::FireTimers, ANY_TIME + 30))?, "55P03"), "a timeout")?;
 
     first.run(&Input { defers_commit: true, ..sql("select pg_current_xact_id()") })?;
-    ensure(first.wait() == Some(Wait::NextStatement), "the start of a commit")?;
+    ensure(first.wait() == Some(Wait::Commit), "the start of a commit")?;
     first.run(&Input::new(Action::Resume, ANY_TIME))?;
 
     first.run(&sql("begin; set local idle_in_transaction_session_timeout = 70"))?;

@@ -19,7 +19,8 @@ const COLUMNS: &str = "
     select attrelid, attnum, attname, typcategory in ('N', 'B'),
         exists (select from pg_constraint where conrelid = attrelid and contype = 'p' and attnum = any (conkey)),
         attidentity <> '' or coalesce(pg_get_expr(adbin, adrelid) like '%nextval(%', false),
-        coalesce(nullif(typbasetype, 0), atttypid) in ('timestamp'::regtype, 'timestamptz'::regtype)
+        coalesce(nullif(typbasetype, 0), atttypid) in ('timestamp'::regtype, 'timestamptz'::regtype),
+        exists (select from pg_constraint where conrelid = attrelid and contype = 'f' and attnum = any (conkey))
     from pg_attribute join pg_type on pg_type.oid = atttypid left join pg_attrdef on (adrelid, adnum) = (attrelid, attnum)
     where attrelid >= 16384 and attnum > 0 and not attisdropped and attgenerated = '' order by attrelid, attnum";
 
@@ -55,6 +56,8 @@ pub struct Column {
     pub is_bare: bool,
     pub is_key: bool,
     pub is_timestamp: bool,
+    /// It belongs to a foreign key.
+    pub is_reference: bool,
     /// If a sequence fills it or the column that it refers to: the ids that the setup has used.
     pub first_ids: Option<Arc<HashSet<Vec<u8>>>>,
 }
@@ -87,8 +90,8 @@ impl Catalog {
             let value = |line: &[u8]| line.split(|byte| *byte == b'\t').nth(table.columns.len()).map(<[u8]>::to_vec);
             let first_ids = (row[5] == "t").then(|| Arc::new(lines(&table.rows).filter_map(value).collect()));
             let (number, name) = (row[1].clone(), row[2].clone());
-            let [is_bare, is_key, is_timestamp] = [3, 4, 6].map(|at| row[at] == "t");
-            table.columns.push(Column { number, name, is_bare, is_key, is_timestamp, first_ids });
+            let [is_bare, is_key, is_timestamp, is_reference] = [3, 4, 6, 7].map(|at| row[at] == "t");
+            table.columns.push(Column { number, name, is_bare, is_key, is_timestamp, is_reference, first_ids });
         }
         follow_foreign_keys(&mut tables, &admin.rows(FOREIGN_KEYS)?);
 

@@ -2,6 +2,8 @@
 
 use std::collections::BTreeSet;
 
+use overtake_platform::Refusal;
+
 use super::Catalog;
 use crate::Result;
 use crate::cluster::connection::Connection;
@@ -103,6 +105,16 @@ impl Census {
     /// Whether a read can still make a serializable transaction fail.
     pub fn has_predicate_locks(&self) -> bool {
         self.0.iter().any(Claim::is_predicate)
+    }
+
+    /// The checker's own queries would wait for that lock.
+    pub fn refuse_locked_sequence(&self, catalog: &Catalog) -> Result<()> {
+        let is_locked = |claim: &Claim| catalog.sequence_ids.contains(&claim.relation) && claim.weak_mode().is_none();
+        if self.0.iter().any(is_locked) {
+            let evidence = "the client locks a sequence of PostgreSQL, as `TRUNCATE … RESTART IDENTITY` does";
+            return Err(Refusal::unsupported(evidence, "restart the sequence with `setval`"));
+        }
+        Ok(())
     }
 
     pub fn is_exclusive(&self, relation: &str) -> bool {

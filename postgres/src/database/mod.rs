@@ -11,7 +11,7 @@ mod tables;
 
 use std::sync::Arc;
 
-pub use self::catalog::{Catalog, Table, lines};
+pub use self::catalog::{Catalog, Column, Table, lines};
 use self::merge::Representatives;
 use self::pool::Pool;
 pub use self::straight::Recorded;

@@ -14,9 +14,6 @@ use crate::script::{Script, touches_data};
 use crate::state::{Effect, Entry, Image, Outcome, Session, State, Waiting};
 use crate::wire::{self, Summary};
 
-/// The default of `deadlock_timeout` in milliseconds: a backend looks for a deadlock when it has waited this long.
-const DEADLOCK_TIMEOUT: i64 = 1000;
-
 /// What a step has done to the server.
 #[derive(Default)]
 struct Effects {
@@ -74,6 +71,7 @@ impl Database {
         let sent = self.apply(at, input.as_ref(), &listeners(state))?;
         refuse_schema_change(&sent.output)?;
         let (census, (blockers, is_guarded)) = (Census::take(&mut self.admin)?, self.blockers()?);
+        census.refuse_locked_sequence(&self.catalog())?;
         let guarded = self.guarded_tables(at, &census, is_guarded, &sent.output);
         let has_gap = self.report(at).is_some_and(|report| report.has_gap);
         if let Some(input) = input.as_mut().filter(|input| has_gap && !input.yields || !guarded.is_empty()) {
@@ -171,6 +169,8 @@ impl Database {
         let (process, census) = (self.process(at).unwrap_or(0), &effects.census);
         let may_write = effects.has_marked || census.has_transaction_id(process);
         let seen = (may_write || census.has_snapshot(process)).then_some(&image.data);
+        let writes = may_write.then_some(old.claims);
+        sessions[at].claims = if sessions[at].holds { digest(&(census.digest(process), writes)) } else { 0 };
         let commits = !effects.written.is_empty();
         let effect =
             Effect { digest: digest(&(&effects.locked, seen, &effects.written)), may_write, commits, is_serializable };
@@ -222,9 +222,10 @@ impl Database {
         };
         let request = waiting.as_ref().map_or(input, |waiting| &waiting.request).clone();
         if report.wait != Wait::Request {
-            let has_checked = input.action == Action::CheckDeadlock;
-            let since = waiting.filter(|_| has_checked).map_or(input.now, |waiting| waiting.since);
-            session.waiting = Some(Waiting { request, received, since, next: None, has_checked });
+            let is_new_wait = report.wait == Wait::Lock && input.action != Action::CheckDeadlock;
+            let time_of_check = is_new_wait.then_some(input.now + report.deadlock_timeout);
+            let (wait, can_resume, is_in_cycle) = (report.wait, false, false);
+            session.waiting = Some(Waiting { request, received, wait, can_resume, time_of_check, is_in_cycle });
             return (None, summary);
         }
         if let Some(tables) = self.tables.as_ref().filter(|_| has_request) {
@@ -257,14 +258,9 @@ impl Database {
             // Its notifications are held back until its transaction ends.
             || session.script.listens && session.script.is_in_transaction;
         let Some(waiting) = &mut session.waiting else { return };
-        let time_of_check = waiting.since + DEADLOCK_TIMEOUT;
-        let is_ahead = waiting.next == Some(Action::CheckDeadlock) || input.is_some_and(|it| it.now <= time_of_check);
-        let may_check = !waiting.has_checked && is_ahead && session.deadline.is_none_or(|it| it >= time_of_check);
-        waiting.next = match report.wait {
-            Wait::Sleep => None,
-            _ if effects.blockers.iter().all(|pair| pair[0] != at) => Some(Action::Resume),
-            _ => (may_check && is_in_cycle(&effects.blockers, at)).then_some(Action::CheckDeadlock),
-        };
+        waiting.can_resume = report.wait != Wait::Sleep && effects.blockers.iter().all(|pair| pair[0] != at);
+        waiting.time_of_check.take_if(|time| input.is_some_and(|input| *time < input.now));
+        waiting.is_in_cycle = is_in_cycle(&effects.blockers, at);
     }
 }
 

@@ -60,6 +60,10 @@ pub struct Tables {
 
 impl Tables {
     pub fn new(cluster: &Cluster, admin: &mut Connection) -> Result<Self> {
+        // Every 32nd `nextval` of a logged sequence takes a transaction id, and a restore does not keep that count.
+        for row in admin.rows("select oid::regclass from pg_class where relkind = 'S' and relpersistence = 'p'")? {
+            admin.execute(&format!("alter sequence {} set unlogged", row[0]))?;
+        }
         let catalog = Arc::new(Catalog::read(admin, cluster.installation.version.clone())?);
         let values = catalog.sequences.iter().map(|(name, _)| format!(", ({})", sequence_query(name)));
         admin.execute(&format!("prepare marks as select pg_current_snapshot(){}", String::from_iter(values)))?;

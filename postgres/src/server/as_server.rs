@@ -321,19 +321,20 @@ impl Server for Postgres {
 
     fn deadlines(&self) -> Vec<Deadline<usize>> {
         let running = self.connections.iter().enumerate().filter(|(_, connection)| connection.interrupt.is_none());
-        running.filter_map(|(at, connection)| Some(Deadline::at(connection.session.deadline?, at))).collect()
+        running.filter_map(|(at, connection)| Some(Deadline::at(connection.timer()?.0, at))).collect()
     }
 
     fn expire(&mut self, at: &usize) {
         match self.connections[*at].session.waiting {
             // The next step of its call may commit, which must count as that client's write.
-            Some(_) => self.connections[*at].interrupt = Some(Action::FireTimers),
+            Some(_) => self.connections[*at].interrupt = self.connections[*at].timer().map(|(_, action)| action),
             None => drop(raising(self.step(*at, Some(Input::new(Action::FireTimers, self.now))))),
         }
     }
 
     fn describe_expiring(&self, at: &usize) -> String {
-        format!("PostgreSQL's timer for {}", self.describe_connection(*at))
+        let is_check = matches!(self.connections[*at].timer(), Some((_, Action::CheckDeadlock)));
+        format!("the {} of {}", if is_check { "`deadlock_timeout`" } else { "timer" }, self.describe_connection(*at))
     }
 
     fn numbers(&self, _: i64) -> Vec<i64> {
@@ -360,7 +361,7 @@ impl Server for Postgres {
     fn hash_data(&self, mut hasher: &mut dyn Hasher) {
         (&self.image.data.tables, self.image.is_in_setup.then_some(&self.image.log)).hash(&mut hasher);
         for connection in self.connections.iter().filter(|it| it.session.holds || !it.outbox.is_empty()) {
-            (connection.id, connection.session.holds, &connection.session.waiting, connection.outbox.len())
+            (connection.id, connection.session.claims, &connection.session.waiting, connection.outbox.len())
                 .hash(&mut hasher);
         }
     }
@@ -389,6 +390,7 @@ impl Server for Postgres {
                 "PostgreSQL {version} runs each statement atomically until it waits or commits, and uses an index where it can"
             ),
             "no client depends on the order of rows without `ORDER BY`, or on which id a sequence gives".into(),
+            "references to new rows differ only in how many rows share them".into(),
         ];
         if self.aside.oracle.has_assumed_fairness.load(Relaxed) {
             assumptions.push("from a run's second deadlock on, the survivor resumes before the victim retries".into());

@@ -5,7 +5,7 @@ use overtake_base::names::OwnerId;
 use super::Postgres;
 use crate::Result;
 use crate::database::lines;
-use crate::orders::Action;
+use crate::orders::{self, Action};
 use crate::stock::{Rows, Wait};
 
 /// How a request in progress goes on.
@@ -28,6 +28,8 @@ pub struct SessionView {
     pub id: (OwnerId, u16),
     /// `None` if it has no request in progress.
     pub next: Option<Next>,
+    /// Its request only has to commit.
+    pub is_before_commit: bool,
     /// Another session is in the way of its request.
     pub is_blocked: bool,
     /// The server has seen the end of its connection.
@@ -51,6 +53,7 @@ impl Postgres {
                 Some(Action::CheckDeadlock) => Next::ChecksDeadlock,
                 Some(Action::FireTimers | Action::Cancel) => Next::IsInterrupted,
             }),
+            is_before_commit: it.session.waiting.as_ref().is_some_and(|it| it.wait == orders::Wait::Commit),
             is_blocked: !it.blockers.is_empty(),
             is_closed: it.is_closed,
             is_over: it.session.is_over,

@@ -98,7 +98,15 @@ impl Default for Postgres {
 impl Connection {
     /// How its request can go on.
     fn next_action(&self) -> Option<Action> {
-        self.interrupt.or(self.session.waiting.as_ref()?.next)
+        let can_resume = self.session.waiting.as_ref()?.can_resume;
+        self.interrupt.or(can_resume.then_some(Action::Resume))
+    }
+
+    /// When its next timer that has an effect is due, and what that does.
+    fn timer(&self) -> Option<(i64, Action)> {
+        let check = self.session.waiting.iter().filter(|it| it.is_in_cycle).filter_map(|it| it.time_of_check);
+        let timeout = self.session.deadline.map(|time| (time, Action::FireTimers));
+        check.map(|time| (time, Action::CheckDeadlock)).chain(timeout).min_by_key(|(time, _)| *time)
     }
 
     fn is_idle(&self) -> bool {
@@ -147,6 +155,8 @@ impl Postgres {
         for (index, (other, session)) in order.iter().zip(&outcome.state.sessions).enumerate() {
             let connection = &mut self.connections[*other];
             connection.session = session.clone();
+            let is_in_cycle = session.waiting.as_ref().is_some_and(|waiting| waiting.is_in_cycle);
+            connection.interrupt.take_if(|action| *action == Action::CheckDeadlock && !is_in_cycle);
             connection.goes_first =
                 (connection.goes_first || is_further_victim) && connection.next_action() == Some(Action::Resume);
             connection.blockers = outcome.blockers.iter().filter(|it| it[0] == index).map(|it| ids[it[1]]).collect();

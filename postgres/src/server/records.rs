@@ -7,7 +7,7 @@ use overtake_base::names::Data;
 use overtake_base::record::{ANY_ID, Ignored, Life, Record, Shape};
 
 use super::Postgres;
-use crate::database::{Catalog, Table, lines};
+use crate::database::{Catalog, Column, Table, lines};
 use crate::orders::UUID_MARK;
 use crate::{Result, describe, time, wire};
 
@@ -57,18 +57,34 @@ impl Postgres {
         data
     }
 
+    /// A value with [`ANY_ID`] for each generated id.
+    fn masked(&self, column: &Column, cell: &[u8], ignored: &Ignored) -> String {
+        match &column.first_ids {
+            _ if cell == NULL => "NULL".into(),
+            _ if column.is_timestamp => time::in_whole_millis(&wire::text(cell)),
+            Some(first_ids) if !first_ids.contains(cell) => ANY_ID.into(),
+            _ => without_random_uuids(ignored.data(&self.resolved(cell))),
+        }
+    }
+
+    fn refers_to_new_row(&self, (column, cell): (&Column, &[u8])) -> bool {
+        column.is_reference && self.masked(column, cell, &Ignored::default()).contains(ANY_ID)
+    }
+
     pub(super) fn to_records(&self, ignored: &Ignored) -> Result<Vec<Record>> {
         let Some(catalog) = self.catalog()? else { return Ok(Vec::new()) };
-        let mut records = Vec::new();
-        for (table, row) in self.rows(&catalog) {
-            let (table, mut key, mut fields) = (&catalog.tables[table], Vec::new(), Vec::new());
+        let (rows, mut records, mut shares) = (self.rows(&catalog), Vec::new(), HashMap::<_, usize>::new());
+        for (table, row) in &rows {
+            let references = catalog.tables[*table].cells(row).filter(|cell| self.refers_to_new_row(*cell));
+            references.for_each(|(column, cell)| *shares.entry((*table, &column.name, cell)).or_default() += 1);
+        }
+        for (at, row) in rows {
+            let (table, mut key, mut fields) = (&catalog.tables[at], Vec::new(), Vec::new());
             let group = name(table);
             for (column, cell) in table.cells(row) {
-                let text = match &column.first_ids {
-                    _ if cell == NULL => "NULL".into(),
-                    _ if column.is_timestamp => time::in_whole_millis(&wire::text(cell)),
-                    Some(first_ids) if !first_ids.contains(cell) => ANY_ID.into(),
-                    _ => without_random_uuids(ignored.data(&self.resolved(cell))),
+                let text = match shares.get(&(at, &column.name, cell)) {
+                    Some(count @ 2..) => format!("{ANY_ID} of {count} rows"),
+                    _ => self.masked(column, cell, ignored),
                 };
                 if column.is_key {
                     key.push(text);
@@ -131,8 +147,9 @@ impl Postgres {
             }
             // A write that has changed nothing still needs a record of its table.
             let kept = lines(&versions[0]).min().filter(|_| is_written && surplus.values().all(|count| *count == 0));
-            for (excerpt, rows) in excerpts.iter_mut().zip(&versions) {
-                let shown = lines(rows).filter(|row| surplus[row] != 0 || Some(*row) == kept);
+            for ((excerpt, rows), server) in excerpts.iter_mut().zip(&versions).zip([self, other]) {
+                let has_shares = |row| catalog.tables[table].cells(row).any(|cell| server.refers_to_new_row(cell));
+                let shown = lines(rows).filter(|row| surplus[row] != 0 || Some(*row) == kept || has_shares(row));
                 excerpt.extend(shown.map(|row| (table, row.to_vec())));
             }
         }

@@ -65,16 +65,20 @@ impl Run {
 
     /// Time passes only when nothing else can happen.
     fn successors(&self, programs: &[Vec<String>]) -> Vec<Self> {
-        let mut successors = Vec::from_iter((0..programs.len()).filter_map(|client| self.step(programs, client)));
-        if let Some(deadline) = self.server.deadlines().into_iter().min_by_key(|it| it.latest)
-            && successors.is_empty()
-        {
+        let steps = Vec::from_iter((0..programs.len()).filter_map(|client| self.step(programs, client)));
+        if steps.is_empty() { self.after_timers() } else { steps }
+    }
+
+    /// For each timer that is due first, the run in which that fires.
+    fn after_timers(&self) -> Vec<Self> {
+        let deadlines = self.server.deadlines();
+        let first = deadlines.iter().filter(|it| deadlines.iter().all(|other| it.latest <= other.latest));
+        Vec::from_iter(first.map(|deadline| {
             let mut next = self.clone();
             next.server.set_time(deadline.latest);
             next.server.expire(&deadline.what);
-            successors.push(next);
-        }
-        successors
+            next
+        }))
     }
 
     fn end(&self) -> End {

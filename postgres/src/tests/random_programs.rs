@@ -147,7 +147,8 @@ fn settled(mut run: Run, programs: &[Vec<String>], last: usize) -> Run {
     while let Some(next) = waiters(&run) {
         run = next;
     }
-    run
+    let victim = run.after_timers().into_iter().find_map(|next| next.step(programs, last));
+    victim.map_or(run, |next| settled(next, programs, last))
 }
 
 #[test]

@@ -191,3 +191,37 @@ fn a_change_of_the_schema_is_refused_unless_it_does_nothing() {
         assert!(refusal.contains(tag), "{refusal}");
     }
 }
+
+#[test]
+#[ignore = "needs PostgreSQL"]
+fn a_deadlock_lasts_for_its_timeout() {
+    let outcomes = |settings: &str| {
+        let clients = [[0, 1], [1, 0]].map(|[a, b]| format!("{settings}; begin; {} / {}", BUMP[a], BUMP[b]));
+        Vec::from_iter(replies(&[&clients[0], &clients[1]], 1)).concat()
+    };
+    let short_wait = outcomes("set lock_timeout = 500");
+    assert!(short_wait.contains("55P03") && !short_wait.contains("40P01"), "{short_wait}");
+    let early_check = outcomes("set lock_timeout = 500; set deadlock_timeout = 100");
+    assert!(early_check.contains("40P01") && !early_check.contains("55P03"), "{early_check}");
+}
+
+#[test]
+#[ignore = "needs PostgreSQL"]
+fn a_restore_repeats_neither_a_failed_setting_nor_the_call_beside_one() {
+    let failed = format!("begin / set work_mem = '9MB' / select 1/0 / commit / {} / show work_mem", BUMP[0]);
+    let mixed = "begin / select set_config('work_mem', '8MB', true), bump() / commit / select / select / show work_mem";
+    assert_eq!(replies(&[&failed, mixed], 5), set(&["('4MB') | ('4MB')"]));
+}
+
+#[test]
+#[ignore = "needs PostgreSQL"]
+fn a_further_lock_of_a_holder_is_a_change() {
+    let (mut server, mut prints) = (after_setup(SCHEMA), BTreeSet::new());
+    for sql in ["select pg_advisory_lock(1)", "select pg_advisory_lock(2)", "select n from cell"] {
+        serve(&mut server, 0, sql, false).unwrap().unwrap();
+        let mut hasher = std::hash::DefaultHasher::new();
+        server.hash_data(&mut hasher);
+        prints.insert(std::hash::Hasher::finish(&hasher));
+    }
+    assert_eq!(prints.len(), 2);
+}

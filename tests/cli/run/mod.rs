@@ -11,6 +11,7 @@ mod files;
 mod kernel;
 mod new_server;
 mod passes;
+mod postgres;
 mod real;
 mod real_order;
 mod real_postgres;

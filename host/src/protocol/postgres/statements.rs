@@ -47,6 +47,8 @@ impl Statements {
             let (first, is_statement) = (fields.string().unwrap_or_default(), body.first() == Some(&b'S'));
             match kind {
                 b'P' => {
+                    // Even a `Parse` that fails ends the unnamed statement.
+                    self.known.retain(|name, _| !name.is_empty() || !first.is_empty());
                     self.close(first, &mut out);
                     prepared.push(first.to_vec());
                     self.pending.push_back(Pending::Parse(Some((first.into(), fields.0.into()))));

@@ -24,6 +24,8 @@ const POLL_PERIOD: Timespec = Timespec { tv_sec: 0, tv_nsec: 2_000_000 };
 /// How long a statement may work, as in a check.
 const MAX_WORK: Duration = Duration::from_secs(120);
 
+const TRANSACTION_CONTROL: [&str; 5] = ["begin", "start", "commit", "rollback", "call"];
+
 /// What ends the reply to a request, apart from the end of the connection.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum End {
@@ -49,6 +51,10 @@ pub struct Backend {
     /// A message of the extended protocol has failed, so the server ignores all others up to a `Sync`.
     is_skipping: bool,
     is_in_simple_query: bool,
+    /// The transaction status of its last reply.
+    status: u8,
+    /// The checker has begun a transaction for a request that would have its own.
+    pub is_bracketed: bool,
 }
 
 impl Backend {
@@ -56,7 +62,20 @@ impl Backend {
         let stream = stock.connect()?;
         stream.set_nonblocking(true)?;
         let (process, inbox, wait, end, unsent, partial, is_skipping, is_in_simple_query) = Default::default();
-        Ok(Self { stream: Some(stream), process, inbox, wait, end, unsent, partial, is_skipping, is_in_simple_query })
+        let (stream, status, is_bracketed) = (Some(stream), b'I', false);
+        Ok(Self {
+            stream,
+            process,
+            inbox,
+            wait,
+            end,
+            unsent,
+            partial,
+            is_skipping,
+            is_in_simple_query,
+            status,
+            is_bracketed,
+        })
     }
 
     pub fn is_busy(&self) -> bool {
@@ -111,6 +130,44 @@ impl Backend {
         if !self.is_busy() {
             self.resume();
         }
+        Ok(())
+    }
+
+    /// Makes the implicit transaction of this request an explicit one, which can stop before its commit.
+    pub fn bracket(&mut self, stock: &mut Stock, next: &Request) -> Result<()> {
+        let mut words = next.bytes.split(|byte| !byte.is_ascii_alphabetic() && *byte != b'_');
+        let is_control = |word: &[u8]| TRANSACTION_CONTROL.iter().any(|it| word.eq_ignore_ascii_case(it.as_bytes()));
+        let is_whole = matches!(next.kind, Kind::Messages(b'Q' | b'S'));
+        if self.status == b'I' && !self.is_busy() && is_whole && !words.any(is_control) {
+            self.is_bracketed = true;
+            self.execute(stock, "begin", b"A")?;
+        }
+        Ok(())
+    }
+
+    /// Commits that transaction. The client gets the reply that it would have got without it.
+    pub fn end_bracket(&mut self, stock: &mut Stock) -> Result<()> {
+        if std::mem::take(&mut self.is_bracketed) && !self.has_exited() {
+            self.inbox.pop_back();
+            self.execute(stock, "commit", b"AEZ")?;
+        }
+        Ok(())
+    }
+
+    /// Runs a statement without touching the client's own, and keeps the messages of these types.
+    fn execute(&mut self, stock: &mut Stock, sql: &str, kept: &[u8]) -> Result<()> {
+        let messages = [
+            wire::message(b'C', b"Sovertake\0"),
+            wire::message(b'P', format!("overtake\0{sql}\0\0\0").as_bytes()),
+            wire::message(b'B', b"\0overtake\0\0\0\0\0\0\0"),
+            wire::message(b'E', &[0; 5]),
+            wire::message(b'S', &[]),
+        ];
+        let before = self.inbox.len();
+        self.send(Request { kind: Kind::Messages(b'S'), bytes: messages.concat() });
+        self.run(stock, |_| false)?;
+        let replies = self.inbox.split_off(before);
+        self.inbox.extend(replies.into_iter().filter(|message| kept.contains(&message[0])));
         Ok(())
     }
 
@@ -184,7 +241,7 @@ impl Backend {
         match kind {
             b'K' => self.process = Fields(body).integer(),
             b'E' => self.is_skipping = true,
-            b'Z' => (self.is_skipping, self.is_in_simple_query) = (false, false),
+            b'Z' => (self.is_skipping, self.is_in_simple_query, self.status) = (false, false, body[0]),
             _ => {}
         }
         self.end = match (self.end, kind) {

@@ -15,8 +15,7 @@ use crate::real::{Result, Stop};
 /// The server's default.
 const DEADLOCK_TIMEOUT: Duration = Duration::from_secs(1);
 
-const BETWEEN_STATEMENTS: &str =
-    "a stock server cannot be stopped between two statements of one request, or before its commit";
+const BETWEEN_STATEMENTS: &str = "a stock server cannot be stopped between two statements of one request";
 const SLEEP: &str = "`pg_sleep` follows the real clock";
 
 type Id = (OwnerId, u16);
@@ -80,7 +79,15 @@ impl Database {
             Ask::Send { .. } if session(before, id).is_some_and(|it| it.is_closed && it.next.is_some()) => {
                 return Ok(());
             }
-            Ask::Send { .. } if progress.is_none() => _ = self.forward(at)?,
+            Ask::Send { .. } if progress.is_none() => {
+                let Connection { backend, requests, .. } = &mut self.connections[at];
+                if let (Some(backend), Some(next)) = (backend, requests.held.front())
+                    && session(after, id).is_some_and(|it| it.next.is_some())
+                {
+                    backend.bracket(&mut self.stock, next)?;
+                }
+                self.forward(at)?;
+            }
             Ask::Send { .. } => {}
         }
         self.advance(at, [before, after])?;
@@ -115,11 +122,16 @@ impl Database {
             Some(Next::Waits(wait)) => Some(wait),
             _ => session.is_blocked.then_some(Wait::Lock),
         });
-        let is_between_statements = after.is_some() && expected.is_none();
+        let is_bracketed = self.connections[at].backend.as_ref().is_some_and(|backend| backend.is_bracketed);
+        let is_between_statements =
+            after.is_some_and(|it| !(it.is_before_commit && is_bracketed)) && expected.is_none();
         let begun = Instant::now();
         // The wait goes on until the server's own timer fires.
         let stops = |wait| Some(wait) == expected || wait == Wait::Lock && !(is_interrupted && after.is_none());
         self.run(at, stops)?;
+        if let Some(backend) = self.connections[at].backend.as_mut().filter(|it| after.is_none() && !it.is_busy()) {
+            backend.end_bracket(&mut self.stock)?;
+        }
         let real = self.connections[at].backend.as_ref().and_then(|backend| backend.wait);
 
         if is_interrupted && after.is_some() {

@@ -10,18 +10,24 @@ use super::config::finding;
 use super::{compile, expect};
 use crate::command_line_common::{Folder, Ran};
 
-const SCHEMA: &str =
+pub const SCHEMA: &str =
     "create table c (id int primary key, n int); insert into c values (1, 0), (2, 0); create sequence s";
-const READ: &str = "select n from c where id = 1";
-const WRITE: &str = "update c set n = $ + 1 where id = 1";
-const INCREMENT: &str = "update c set n = n + 1 where id = 1";
+pub const READ: &str = "select n from c where id = 1";
+pub const WRITE: &str = "update c set n = $ + 1 where id = 1";
+pub const INCREMENT: &str = "update c set n = n + 1 where id = 1";
+
+/// A folder in which `./client` is the test program.
+pub fn folder() -> Folder {
+    static CLIENT: LazyLock<PathBuf> = LazyLock::new(|| compile("postgres-client", include_str!("client.rs"), &[]));
+    let folder = Folder::new();
+    std::os::unix::fs::symlink(&*CLIENT, folder.path().join("client")).unwrap();
+    folder
+}
 
 /// Finds a counterexample that has this step, and replays it on real servers.
 #[track_caller]
 fn replay(flags: &str, queries: &[&str], step: &str) -> Ran {
-    static CLIENT: LazyLock<PathBuf> = LazyLock::new(|| compile("postgres-client", include_str!("client.rs"), &[]));
-    let folder = Folder::new();
-    std::os::unix::fs::symlink(&*CLIENT, folder.path().join("client")).unwrap();
+    let folder = folder();
     let setup = format!("./client '{SCHEMA}'");
     let run = ["run", "--postgres", "--name", "bug", "--save", "overtake.toml", "--setup", &setup];
     let flags = shlex::split(flags).unwrap();
@@ -55,6 +61,16 @@ fn the_victim_of_a_deadlock_is_forced_and_the_survivor_resumes() {
 
 #[test]
 #[ignore = "needs postgresql; cargo test --test cli real -- --ignored"]
+fn a_statement_is_stopped_before_its_commit() {
+    confirms(
+        "",
+        &["insert into c select 2 + nextval('s'), 7 where not exists (select from c where n = 7)"],
+        "one step",
+    );
+}
+
+#[test]
+#[ignore = "needs postgresql; cargo test --test cli real -- --ignored"]
 fn faults_are_forced() {
     confirms("--clients 1 --connection-losses 1", &["begin", INCREMENT, "commit"], "no answer to commit");
     confirms("--clients 1 --crashes 1 --restarts 1", &[INCREMENT, "begin", INCREMENT, "commit"], "process dies");
@@ -82,7 +98,7 @@ fn a_difference_is_reported() {
 #[ignore = "needs postgresql; cargo test --test cli real -- --ignored"]
 fn what_a_stock_server_cannot_repeat_is_no_difference() {
     expect(&replay("", &["select random()", READ, WRITE], "random"), 3, &["cannot be forced", "random values"]);
-    let copy = "select set_config('my.n', n::text, true) from c where id = 1; \
-                update c set n = current_setting('my.n')::int + 1 where id = 1";
-    expect(&replay("", &[copy], "set_config"), 3, &["cannot be forced", "between two statements"]);
+    let reread = "select set_config('my.n', n::text, true) from c where id = 1; \
+                select 1 / (n::text = current_setting('my.n'))::int from c where id = 1";
+    expect(&replay("", &[reread, INCREMENT], "set_config"), 3, &["cannot be forced", "between two statements"]);
 }

@@ -1,0 +1,130 @@
+//! `run --postgres`: starting and stopping the server, and the other commands on its traces.
+
+use std::os::unix::fs::PermissionsExt;
+use std::path::Path;
+use std::process::{Command, Stdio};
+use std::time::{Duration, Instant};
+
+use super::config::finding;
+use super::real_postgres::{INCREMENT, READ, SCHEMA, WRITE, folder};
+use super::{SERIAL, expect};
+use crate::command_line_common::{Folder, overtake, ran};
+
+fn command(folder: &Folder, flags: &str, queries: &[&str]) -> Command {
+    let mut command = overtake(folder);
+    command.args(["run", "--postgres", "--name", "sale", "--setup", &format!("./client '{SCHEMA}'")]);
+    command.args(shlex::split(flags).unwrap()).args(["--", "./client"]).args(queries);
+    command
+}
+
+#[track_caller]
+fn check(flags: &str, queries: &[&str], code: i32, texts: &[&str]) {
+    expect(&ran(&mut command(&folder(), flags, queries)), code, texts);
+}
+
+#[test]
+fn a_missing_server_names_its_package() {
+    let ran = ran(&mut command(&folder(), "--postgres-bin .", &[READ]));
+    expect(&ran, 5, &["PostgreSQL not found", ". has no `initdb`", "install the package `postgresql`"]);
+}
+
+#[test]
+fn an_old_server_is_refused() {
+    let folder = folder();
+    for program in ["initdb", "postgres"] {
+        folder.write(program, "#!/bin/sh\necho 'postgres (PostgreSQL) 14.2'\n");
+        std::fs::set_permissions(folder.path().join(program), PermissionsExt::from_mode(0o755)).unwrap();
+    }
+    let ran = ran(command(&folder, "", &[READ]).env("OVERTAKE_POSTGRES_BIN", "."));
+    expect(&ran, 5, &["has PostgreSQL 14.2, and a check needs 15 or later"]);
+}
+
+#[test]
+#[ignore = "needs postgresql"]
+fn a_lost_update_replays_and_guards_its_fix() {
+    let folder = folder();
+    let falsified = ran(&mut command(&folder, "--save overtake.toml", &[READ, WRITE]));
+    expect(&falsified, 1, &[SERIAL, "c[1] is {n: 1}, and would be {n: 2}"]);
+    let trace = finding(&folder, ".trace");
+    expect(&folder.run(&["replay", &trace]), 0, &["still violates", "`c[1]` is now {n: 1}"]);
+    expect(&folder.run(&["replay", "--html", &trace]), 0, &[".html"]);
+    expect(&folder.run(&["hunt", "sale", "--runs", "50"]), 1, &[SERIAL]);
+    expect(&folder.run(&["replay", "--guard", &trace]), 1, &[]);
+    folder.write("overtake.toml", &folder.read("overtake.toml").replace(WRITE, INCREMENT));
+    expect(&folder.run(&["replay", "--guard", &trace]), 0, &[]);
+    expect(&folder.run(&["check", "sale"]), 0, &["holds", "runs each statement atomically"]);
+}
+
+#[test]
+#[ignore = "needs postgresql"]
+fn a_deadlock_says_who_waits_for_whom() {
+    let (first, second) = ("update c set n = n + 1 where id = $", "update c set n = n + 1 where id = 3 - $");
+    let waits = ["Client 1 waits for a lock of client 2", "Client 2 waits for a lock of client 1", "40P01"];
+    check("-v", &["select nextval('s')", "begin", first, second, "commit"], 1, &waits);
+}
+
+#[test]
+#[ignore = "needs postgresql"]
+fn a_commit_whose_reply_is_lost_is_repeated() {
+    check("--connection-losses 1", &["begin", INCREMENT, "commit"], 1, &["is {n: 3}, and would be {n: 2}"]);
+    check("--crashes 1 --pauses 1", &["begin", INCREMENT, "commit"], 0, &["holds"]);
+}
+
+#[test]
+#[ignore = "needs postgresql"]
+fn what_a_restore_loses_is_not_checkable_in_a_pass_or_in_a_counterexample() {
+    let next = "select count(nextval('s'))";
+    // The first fails in the search, and the second only leaves other rows.
+    let lenient = "do 'begin perform lastval(); update c set n = 1; exception when others then null; end'";
+    for query in ["select lastval()", lenient] {
+        check("", &[next, query], 6, &["not checkable", "PostgreSQL does not repeat itself", "`lastval`"]);
+    }
+}
+
+#[test]
+#[ignore = "needs postgresql"]
+fn new_ids_do_not_count_but_a_shared_parent_does() {
+    let (folder, child) = (folder(), "insert into child (parent) values ($)");
+    let schema =
+        "create table parent (id serial primary key); create table child (id serial, parent int references parent)";
+    let run = |queries: &[&str]| {
+        folder.run(
+            &[&["run", "--postgres", "--setup", &format!("./client '{schema}'"), "--", "./client"], queries].concat(),
+        )
+    };
+    expect(&run(&["insert into parent default values returning id", child]), 0, &["generated ids"]);
+    expect(&run(&["insert into parent default values", "select max(id) from parent", child]), 1, &["<id> of 2 rows"]);
+}
+
+fn runs_in(folder: &Path) -> bool {
+    let processes = std::fs::read_dir("/proc").unwrap().flatten();
+    let lines = processes.filter_map(|process| std::fs::read(process.path().join("cmdline")).ok());
+    lines.into_iter().any(|line| String::from_utf8_lossy(&line).contains(folder.to_str().unwrap()))
+}
+
+#[track_caller]
+fn wait_until(mut holds: impl FnMut() -> bool) {
+    let start = Instant::now();
+    while !holds() {
+        assert!(start.elapsed() < Duration::from_secs(120));
+        std::thread::sleep(Duration::from_millis(10));
+    }
+}
+
+#[test]
+#[ignore = "needs postgresql"]
+fn nothing_outlives_a_checker_that_is_killed() {
+    // While `initdb` runs, and while a backend does.
+    for file in ["data", ".s.PGSQL.5432"] {
+        let (folder, parent) = (folder(), tempfile::tempdir_in("/tmp").unwrap());
+        std::fs::set_permissions(parent.path(), PermissionsExt::from_mode(0o777)).unwrap();
+        let mut run = command(&folder, "", &["do 'begin loop end loop; end'"]);
+        let mut checker = run.env("TMPDIR", parent.path()).stdout(Stdio::null()).spawn().unwrap();
+        let entries = || Vec::from_iter(std::fs::read_dir(parent.path()).unwrap().map(|entry| entry.unwrap().path()));
+        wait_until(|| entries().iter().any(|cluster| cluster.join(file).exists()));
+        assert!(runs_in(parent.path()));
+        checker.kill().unwrap();
+        checker.wait().unwrap();
+        wait_until(|| entries().is_empty() && !runs_in(parent.path()));
+    }
+}
