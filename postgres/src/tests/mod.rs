@@ -87,7 +87,6 @@ impl Run {
 }
 
 /// The last state of each run. With a history, no two runs meet.
-#[expect(clippy::mutable_key_type, reason = "the oracle takes no part in the hash")]
 fn last_states(server: &Postgres, programs: &[Vec<String>]) -> Vec<Run> {
     let (mut seen, mut open, mut last) = (HashSet::new(), vec![Run::new(server, programs.len())], Vec::new());
     while let Some(run) = open.pop() {

@@ -8,12 +8,14 @@ use rustc_hash::{FxBuildHasher, FxHashMap};
 
 const SHARDS: usize = 16;
 
+type Shards<T> = Box<[Mutex<T>; SHARDS]>;
+
 /// Assigns an id to each distinct value. All threads share it, and reads take no lock.
 #[derive(Debug)]
 pub struct Interner<T> {
     items: Box<boxcar::Vec<T>>,
     /// The number of each value, and half of its hash. Growing a table thus reads no value.
-    shards: Box<[Mutex<HashTable<(u32, u32)>>; SHARDS]>,
+    shards: Shards<HashTable<(u32, u32)>>,
 }
 
 impl<T> Default for Interner<T> {
@@ -152,7 +154,7 @@ type SharedKey = (u8, u32, u32);
 /// own [`Memo`] has no answer.
 #[derive(Debug)]
 pub struct Shared<V> {
-    shards: Box<[Mutex<FxHashMap<SharedKey, V>>; SHARDS]>,
+    shards: Shards<FxHashMap<SharedKey, V>>,
 }
 
 impl<V> Default for Shared<V> {
