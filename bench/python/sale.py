@@ -1,4 +1,7 @@
-"""Sells one item under a row lock, on the server in the PG variables. Usage: sale.py [setup]"""
+"""Sells one item by compare-and-set, on the server in the PG variables. Usage: sale.py [setup]
+
+frontrun 0.7 gives no verdict if processes wait for a row lock.
+"""
 
 import sys
 
@@ -12,14 +15,16 @@ def reset() -> None:
         db.execute("INSERT INTO stock VALUES ('lamp', 10)")
 
 
-def amount(db: psycopg.Connection, lock: str = "") -> int:
-    [(found,)] = db.execute("SELECT amount FROM stock WHERE item = 'lamp'" + lock)
+def amount(db: psycopg.Connection) -> int:
+    [(found,)] = db.execute("SELECT amount FROM stock WHERE item = 'lamp'")
     return int(found)
 
 
 def sell(_: object = None) -> None:
-    with psycopg.connect() as db:
-        db.execute("UPDATE stock SET amount = %s WHERE item = 'lamp'", [amount(db, " FOR UPDATE") - 1])
+    update = "UPDATE stock SET amount = %s WHERE item = 'lamp' AND amount = %s"
+    with psycopg.connect(autocommit=True) as db:
+        while not db.execute(update, [(old := amount(db)) - 1, old]).rowcount:
+            pass
 
 
 if __name__ == "__main__":

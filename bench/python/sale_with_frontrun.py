@@ -21,7 +21,7 @@ def main(clients: int) -> None:
         preemption_bound=2,
         invariant=is_right,
     )
-    sys.exit(0 if result.property_holds else f"not proved: {result}")
+    sys.exit(0 if result.property_holds else f"not proved: {result.explanation}")
 
 
 if __name__ == "__main__":

@@ -28,8 +28,8 @@ macro_rules! original {
             if ADDRESS.load(Relaxed).is_null() {
                 ADDRESS.store(dlsym(RTLD_NEXT, $name.as_ptr()), Relaxed);
             }
-            let original = std::mem::transmute::<*mut c_void, extern "C" fn($($type),*) -> c_int>(ADDRESS.load(Relaxed));
-            original($($argument),*)
+            let address = ADDRESS.load(Relaxed);
+            std::mem::transmute::<*mut c_void, extern "C" fn($($type),*) -> c_int>(address)($($argument),*)
         }
     }};
 }

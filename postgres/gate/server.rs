@@ -68,7 +68,7 @@ pub fn current_wait() -> Option<Wait> {
 }
 
 fn with_setting<T>(name: &CStr, read: impl FnOnce(&[u8]) -> T) -> Option<T> {
-    // SAFETY: with these flags the function raises no error. It returns null, or a string that lasts until its next call.
+    // SAFETY: with these flags it raises no error. It returns null, or a string that lasts until its next call.
     unsafe {
         let value = GetConfigOption(name.as_ptr(), true, false);
         (!value.is_null()).then(|| read(CStr::from_ptr(value).to_bytes()))

@@ -128,7 +128,8 @@ impl Session {
     }
 }
 
-/// A state as one step needs it. The sessions with seats come first and in that order, and those that cannot matter are left out.
+/// A state as one step needs it. The sessions with seats come first and in that order, and those that cannot
+/// matter are left out.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct State {
     pub image: Shared<Image>,

@@ -1,4 +1,4 @@
-//! Timestamps as the server writes them, with the algorithms of Hinnant's "chrono-Compatible Low-Level Date Algorithms".
+//! Timestamps as the server writes them, after Hinnant's "chrono-Compatible Low-Level Date Algorithms".
 
 const SECONDS_PER_DAY: i64 = 86_400;
 /// The days from 1 March of the year 0 to 1970, and from then to 2000.

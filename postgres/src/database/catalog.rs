@@ -21,7 +21,8 @@ const COLUMNS: &str = "
         attidentity <> '' or coalesce(pg_get_expr(adbin, adrelid) like '%nextval(%', false),
         coalesce(nullif(typbasetype, 0), atttypid) in ('timestamp'::regtype, 'timestamptz'::regtype),
         exists (select from pg_constraint where conrelid = attrelid and contype = 'f' and attnum = any (conkey))
-    from pg_attribute join pg_type on pg_type.oid = atttypid left join pg_attrdef on (adrelid, adnum) = (attrelid, attnum)
+    from pg_attribute join pg_type on pg_type.oid = atttypid
+        left join pg_attrdef on (adrelid, adnum) = (attrelid, attnum)
     where attrelid >= 16384 and attnum > 0 and not attisdropped and attgenerated = '' order by attrelid, attnum";
 
 const FOREIGN_KEYS: &str = "

@@ -43,7 +43,8 @@ impl Census {
         let own = format!("({}, {guard})", admin.process);
         admin.execute(&format!(
             "prepare census as
-             select pid, locktype, mode, granted, relation, concat_ws(' ', classid, objid, objsubid) from pg_lock_status()
+             select pid, locktype, mode, granted, relation, concat_ws(' ', classid, objid, objsubid)
+             from pg_lock_status()
              where locktype <> 'virtualxid' and coalesce(pid, 0) not in {own}
              union all select pid, 'snapshot', '', true, null, null from pg_stat_get_activity(null)
              where backend_xmin is not null and pid not in {own}"

@@ -2,6 +2,7 @@
 
 mod aliases;
 mod as_server;
+mod calls;
 pub mod inspect;
 mod records;
 
@@ -11,9 +12,9 @@ use std::sync::Arc;
 use overtake_base::names::OwnerId;
 
 use self::aliases::Aliases;
-#[cfg(test)]
-pub use self::as_server::Begun;
 pub use self::as_server::{Event, KIND};
+#[cfg(test)]
+pub use self::calls::Begun;
 use crate::Result;
 use crate::cluster::backend::{ANY_TIME, Input};
 use crate::database::Recorded;

@@ -12,8 +12,8 @@ use crate::{Ask, Postgres, Request};
 const SCHEMA: &str = "
     create extension \"uuid-ossp\";
     create table cell (id int primary key, n int); insert into cell values (1, 0), (2, 0);
-    create table event (id serial primary key, token uuid default gen_random_uuid(), other uuid default uuid_generate_v4(), chance float8 default random(),
-        at timestamptz default now());
+    create table event (id serial primary key, token uuid default gen_random_uuid(),
+        other uuid default uuid_generate_v4(), chance float8 default random(), at timestamptz default now());
     create function bump() returns void language plpgsql as $$ declare old int; begin
         select n into old from cell where id = 1; update cell set n = old + 1 where id = 1; end $$;
     create function configure() returns void language plpgsql as $$ begin

@@ -12,7 +12,7 @@ from django.db import connection, models, transaction
 
 database = {"ENGINE": "django.db.backends.postgresql", "NAME": "shop", "USER": "shop", "HOST": "localhost"}
 apps = [f"django.contrib.{app}" for app in ["auth", "contenttypes", "sessions"]]
-settings.configure(DATABASES={"default": database}, INSTALLED_APPS=apps, DEFAULT_AUTO_FIELD="django.db.models.AutoField")
+settings.configure(DATABASES={"default": database}, INSTALLED_APPS=apps)
 django.setup()
 
 

@@ -1,8 +1,9 @@
-// Sells one item through the pool of node-postgres. Usage: with_pg.js setup|bug|fix
+// Sells one item through the pool of node-postgres. Usage: with_pg.js setup|bug|fix [RECEIPTS]
+// The receipts are inserted concurrently.
 
 const { Pool } = require("pg");
 
-async function main(mode) {
+async function main(mode, receipts) {
   const pool = new Pool();
   if (mode === "setup") {
     await Promise.all([pool.query("CREATE TABLE stock (amount int)"), pool.query("CREATE TABLE sale (amount int)")]);
@@ -14,9 +15,9 @@ async function main(mode) {
     await db.query("UPDATE stock SET amount = $1", [rows[0].amount - 1]);
     await db.query("COMMIT");
     db.release();
-    await Promise.all([1, 2].map((amount) => pool.query("INSERT INTO sale VALUES ($1)", [amount])));
+    await Promise.all(Array.from({ length: receipts }, (_, at) => pool.query("INSERT INTO sale VALUES ($1)", [at])));
   }
   await pool.end();
 }
 
-main(process.argv[2]);
+main(process.argv[2], Number(process.argv[3] ?? 0));
