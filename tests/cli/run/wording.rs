@@ -90,7 +90,7 @@ fn rust_files(path: PathBuf) -> Vec<PathBuf> {
 #[test]
 fn no_message_spells_out_a_method_that_has_a_flag() {
     // Below the checker, only clients in Rust are told to add a server.
-    const SERVERS: [&str; 4] = ["redis", "zookeeper", "mongodb", "memcached"];
+    const SERVERS: [&str; 5] = ["redis", "zookeeper", "mongodb", "memcached", "postgres"];
     let help = folder().run(&["run", "--help"]).out;
     let flags = help.split_whitespace().filter_map(|word| word.strip_prefix("--"));
     let others = ["depth", "final_check", "ignoring", "spared", "strict"];
