@@ -41,6 +41,7 @@ fn headlines() -> BTreeSet<String> {
         "host/src",
         "models/src",
         "platform/src",
+        "postgres/src",
         "process/src",
         "sim/src",
         "src",

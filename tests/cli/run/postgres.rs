@@ -28,15 +28,46 @@ fn a_missing_server_names_its_package() {
     expect(&ran, 5, &["PostgreSQL not found", ". has no `initdb`", "install the package `postgresql`"]);
 }
 
+/// A folder with these scripts, which the user `nobody` can run.
+fn installation(scripts: &[(&str, &str)]) -> tempfile::TempDir {
+    let folder = tempfile::tempdir_in("/tmp").unwrap();
+    for (name, script) in scripts {
+        std::fs::write(folder.path().join(name), format!("#!/bin/sh\n{script}\n")).unwrap();
+    }
+    for name in scripts.iter().map(|(name, _)| *name).chain([""]) {
+        std::fs::set_permissions(folder.path().join(name), PermissionsExt::from_mode(0o755)).unwrap();
+    }
+    folder
+}
+
+#[track_caller]
+fn refuses(installation: &Path, texts: &[&str]) {
+    expect(&ran(command(&folder(), "", &[READ]).env("OVERTAKE_POSTGRES_BIN", installation)), 5, texts);
+}
+
 #[test]
 fn an_old_server_is_refused() {
-    let folder = folder();
-    for program in ["initdb", "postgres"] {
-        folder.write(program, "#!/bin/sh\necho 'postgres (PostgreSQL) 14.2'\n");
-        std::fs::set_permissions(folder.path().join(program), PermissionsExt::from_mode(0o755)).unwrap();
-    }
-    let ran = ran(command(&folder, "", &[READ]).env("OVERTAKE_POSTGRES_BIN", "."));
-    expect(&ran, 5, &["has PostgreSQL 14.2, and a check needs 15 or later"]);
+    let old = installation(&[("initdb", ""), ("postgres", "echo 'postgres (PostgreSQL) 14.2'")]);
+    refuses(old.path(), &["has PostgreSQL 14.2, and a check needs 15 or later"]);
+}
+
+#[test]
+fn a_server_that_does_not_start_is_quoted() {
+    let broken =
+        installation(&[("initdb", "echo 'no room' >&2; exit 1"), ("postgres", "echo 'postgres (PostgreSQL) 15'")]);
+    refuses(broken.path(), &["PostgreSQL failed", "> no room"]);
+}
+
+#[test]
+#[ignore = "needs postgresql"]
+fn the_self_test_notices_a_timer_that_it_has_not_set() {
+    let find = "command -v initdb || ls /usr/lib/postgresql/*/bin/initdb | tail -n 1";
+    let initdb = String::from_utf8(Command::new("sh").args(["-c", find]).output().unwrap().stdout).unwrap();
+    let initdb = Path::new(initdb.trim()).canonicalize().unwrap();
+    let script = format!("'{}' \"$@\" && echo 'statement_timeout = 7' >>data/postgresql.conf", initdb.display());
+    let mutant = installation(&[("initdb", &script)]);
+    std::os::unix::fs::symlink(initdb.with_file_name("postgres"), mutant.path().join("postgres")).unwrap();
+    refuses(mutant.path(), &["PostgreSQL cannot be controlled", "`pg_sleep`"]);
 }
 
 #[test]
