@@ -34,7 +34,14 @@ fn redis_loses_what_it_is_told_to() {
         assert!(connection.incr::<_, _, i64>("count", 1).unwrap_err().is_connection_dropped());
         assert_eq!(connect().get::<_, i64>("count"), Ok(count), "its {lost} was lost");
     }
-    let mut connection = connect();
+}
+
+/// It has a server of its own, because one may not have seen the end of an earlier connection yet.
+#[test]
+fn redis_drops_its_connections() {
+    let (address, mut ask) = start("redis");
+    let mut connection = redis::Client::open(format!("redis://{address}")).unwrap().get_connection().unwrap();
+    assert_eq!(connection.incr::<_, _, i64>("count", 1), Ok(1));
     assert_eq!(ask("drop connections"), "ok: 1 dropped");
     assert!(connection.get::<_, i64>("count").is_err());
     assert!(ask("drop everything").starts_with("error: \"drop everything\" is none of: drop connections, "));
