@@ -17,6 +17,10 @@ impl Addresses {
         self.0.iter().find(|(other, _)| *other == kind).map_or(&[], |(_, addresses)| addresses)
     }
 
+    pub(super) fn named(&self, name: &str) -> Option<&'static Kind> {
+        self.0.iter().map(|(kind, _)| *kind).find(|kind| kind.name == name)
+    }
+
     /// Creates a context on the caller's runtime. Marks have no effect, and work completes immediately.
     pub fn host(self) -> Context {
         Context::new(Rc::new(RefCell::new(Inner { real: Some(self), ..Inner::default() })))

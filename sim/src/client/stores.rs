@@ -127,7 +127,10 @@ impl Context {
 
     /// The PostgreSQL URL to pass to a driver.
     pub fn postgres_url(&self) -> String {
-        let kind = self.inner.borrow().deployment.named("postgres");
+        const NAME: &str = "postgres";
+        // A closure in a process of its own has only the addresses.
+        let given = self.inner.borrow().real.as_ref().and_then(|real| real.named(NAME));
+        let kind = given.or_else(|| self.inner.borrow().deployment.named(NAME));
         self.address(kind.unwrap_or_else(|| ServerKind::lacking("PostgreSQL", "`.postgres()`").raise()), 0)
     }
 
