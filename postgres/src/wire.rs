@@ -146,7 +146,10 @@ pub(crate) fn scrub(reply: &[u8], own_process: u32) -> Vec<u8> {
                 message(kind, &[&sender.to_be_bytes(), rest].concat())
             }
             (b'E', _) if fields().any(|field| CONFLICTS.contains(&field)) => {
+                let is_deadlock = fields().any(|field| field == CONFLICTS[0]);
                 let clean = |field: &[u8]| match field.first() {
+                    // The server names the first cycle that it finds, and a deadlock can have several.
+                    Some(b'D') if is_deadlock => b"DThe check leaves out the cycle.".into(),
                     Some(b'D' | b'W') => without_numbers(field),
                     _ => field.into(),
                 };
@@ -173,9 +176,10 @@ mod tests {
     }
 
     #[test]
-    fn a_deadlock_report_loses_its_ids_and_another_error_does_not() {
+    fn a_conflict_loses_its_ids_and_another_error_does_not() {
         let report = |code: &str, detail: &str| message(b'E', format!("C{code}\0Mat 12\0D{detail}\0\0").as_bytes());
-        assert_eq!(scrub(&report("40P01", "Process 4711 waits"), 1), report("40P01", "Process 0 waits"));
+        assert_eq!(scrub(&report("40001", "pivot 4711"), 1), report("40001", "pivot 0"));
+        assert_eq!(scrub(&report("40P01", "one cycle"), 1), scrub(&report("40P01", "another"), 1));
         assert_eq!(scrub(&report("23505", "Key (id)=(17)"), 1), report("23505", "Key (id)=(17)"));
     }
 }

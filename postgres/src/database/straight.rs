@@ -43,9 +43,6 @@ pub fn compare(entry: &Entry, output: &[u8]) -> Result<()> {
         let mut messages: Vec<_> = wire::split(output).collect();
         // A description has the id of its table, which differs for a temporary one.
         messages.retain(|(kind, _)| *kind != b'T');
-        // The detail of a deadlock names one of its cycles, and which one can differ.
-        let is_deadlock = |body: &[u8]| body.split(|byte| *byte == 0).any(|field| field == b"C40P01");
-        messages.iter_mut().filter(|(kind, body)| *kind == b'E' && is_deadlock(body)).for_each(|it| it.1 = &[]);
         messages.chunk_by_mut(|a, b| a.0 == b.0 && b"Dd".contains(&a.0)).for_each(<[_]>::sort_unstable);
         messages
     }
