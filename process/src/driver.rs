@@ -2,8 +2,6 @@
 
 use std::collections::BTreeMap;
 use std::io::{ErrorKind, Read, Write};
-use std::os::fd::OwnedFd;
-use std::os::unix::net::UnixStream;
 use std::pin::Pin;
 use std::sync::Arc;
 use std::task::{Context as TaskContext, Poll};
@@ -20,6 +18,7 @@ use overtake_sim::program::machine::{inside, log, outside, print, report_hidden_
 use overtake_sim::runner::Shortcut;
 
 use crate::cache::{Cache, Cursor};
+use crate::end::End;
 use crate::instance::{Launch, refusals};
 use crate::output;
 use crate::real::tape::Tape;
@@ -37,9 +36,9 @@ pub struct Driver {
     directory: String,
     network: Network,
     /// The client's ends of its connections to the protocols.
-    ends: BTreeMap<ConnectionId, UnixStream>,
+    ends: BTreeMap<ConnectionId, End>,
     /// Ends that the client has closed. A server still executes the requests that it has received before.
-    closing: Vec<UnixStream>,
+    closing: Vec<End>,
     steps: Steps,
     /// The error that a forked closure has returned.
     error: Option<String>,
@@ -141,7 +140,6 @@ impl Driver {
 
     /// Takes what the servers have sent.
     fn receive(&mut self) -> Vec<Event> {
-        // A fork elsewhere in this process would keep a closed connection open.
         let _section = fork::client_section();
         let mut events = self.steps.replies();
         self.serve();
@@ -149,7 +147,7 @@ impl Driver {
             let mut bytes = Vec::new();
             let is_open = loop {
                 let before = bytes.len();
-                let is_open = end.read_to_end(&mut bytes).is_err_and(|error| error.kind() == ErrorKind::WouldBlock);
+                let is_open = end.0.read_to_end(&mut bytes).is_err_and(|error| error.kind() == ErrorKind::WouldBlock);
                 if !is_open || bytes.len() == before {
                     break is_open;
                 }
@@ -202,13 +200,8 @@ impl Driver {
     }
 
     fn open(&mut self, id: ConnectionId, port: u16) {
-        let pair = UnixStream::pair().and_then(|(near, far)| {
-            near.set_nonblocking(true)?;
-            far.set_nonblocking(true)?;
-            Ok((near, far))
-        });
-        let (near, far) = pair.unwrap_or_else(|error| refusals::system("open a connection", &error).raise());
-        self.network.accept(port, OwnedFd::from(far).into());
+        let (near, far) = End::pair().unwrap_or_else(|error| refusals::system("open a connection", &error).raise());
+        self.network.accept(port, far);
         self.ends.insert(id, near);
     }
 
@@ -216,7 +209,7 @@ impl Driver {
         inside(&mut bytes);
         let mut rest = &bytes[..];
         while let Some(end) = self.ends.get_mut(&id).filter(|_| !rest.is_empty()) {
-            match end.write(rest) {
+            match end.0.write(rest) {
                 Ok(written) => rest = &rest[written..],
                 Err(error) if error.kind() == ErrorKind::WouldBlock && self.network.work() => {}
                 // The server has closed the connection, which `receive` reports.

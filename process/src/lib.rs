@@ -11,6 +11,8 @@ mod contention;
 #[cfg(supported)]
 mod driver;
 #[cfg(supported)]
+mod end;
+#[cfg(supported)]
 mod instance;
 #[cfg(supported)]
 mod output;

@@ -81,7 +81,7 @@ impl Network {
     pub fn accept(&mut self, port: u16, stream: TcpStream) {
         let Route { acceptor, server, title } = self.routes[&port];
         let replica_set = self.replica_set.clone();
-        let incoming = Incoming { socket: Socket::refusing_tls(stream, title), server, port, replica_set };
+        let incoming = Incoming { socket: Socket::in_check(stream, title), server, port, replica_set };
         self.peers.push(panics::in_checker(|| self.acceptors[acceptor](incoming)));
     }
 

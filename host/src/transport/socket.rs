@@ -1,7 +1,7 @@
 //! The server's end of a connection.
 
 use std::io::{ErrorKind, Read, Write};
-use std::net::TcpStream;
+use std::net::{Shutdown, TcpStream};
 
 use overtake_platform::Refusal;
 
@@ -20,16 +20,33 @@ pub struct Socket<S = TcpStream> {
     pub is_closed: bool,
     /// In a check, the name of the server, until its first bytes have shown that the client does not use TLS.
     plaintext_server: Option<&'static str>,
+    /// Ends the stream for the client.
+    shut_down: fn(&S),
+}
+
+impl Socket {
+    /// A connection to this server in a check, which ends if the client starts a TLS handshake.
+    ///
+    /// Dropping it shuts the stream down. A program that another thread is starting has a copy of the descriptor
+    /// until its `exec`, so a mere close would reach the client at a random moment.
+    pub(crate) fn in_check(stream: TcpStream, server: &'static str) -> Self {
+        let mut socket = Self::new(stream);
+        socket.plaintext_server = Some(server);
+        socket.shut_down = |stream| _ = stream.shutdown(Shutdown::Both);
+        socket
+    }
+}
+
+impl<S> Drop for Socket<S> {
+    fn drop(&mut self) {
+        (self.shut_down)(&self.stream);
+    }
 }
 
 impl<S: Write> Socket<S> {
     pub fn new(stream: S) -> Self {
-        Self { stream, input: Vec::new(), output: Vec::new(), is_closed: false, plaintext_server: None }
-    }
-
-    /// A connection to this server in a check, which ends if the client starts a TLS handshake.
-    pub(crate) fn refusing_tls(stream: S, server: &'static str) -> Self {
-        Self { plaintext_server: Some(server), ..Self::new(stream) }
+        let (input, output) = Default::default();
+        Self { stream, input, output, is_closed: false, plaintext_server: None, shut_down: |_| {} }
     }
 
     /// Sends the bytes, as fast as the client takes them.
@@ -85,5 +102,22 @@ impl<S: Read + Write> Socket<S> {
             Refusal::unsupported(evidence, help).raise();
         }
         self.flush() | (before != (self.input.len(), self.is_closed))
+    }
+}
+
+#[cfg(all(test, unix))]
+mod tests {
+    use std::os::fd::OwnedFd;
+    use std::os::unix::net::UnixStream;
+
+    use super::*;
+
+    #[test]
+    fn a_copy_of_the_descriptor_does_not_delay_the_end_of_the_stream() {
+        let (mut client, server) = UnixStream::pair().unwrap();
+        client.set_nonblocking(true).unwrap();
+        let _inherited = server.try_clone().unwrap();
+        drop(Socket::in_check(OwnedFd::from(server).into(), "Redis"));
+        assert_eq!(client.read(&mut [0]).unwrap(), 0);
     }
 }

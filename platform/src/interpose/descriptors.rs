@@ -18,6 +18,9 @@ unsafe extern "C" fn close(descriptor: c_int) -> c_int {
     let result = unsafe { libc::syscall(libc::SYS_close, descriptor) } as c_int;
     if result == 0 && arena::is_client() {
         NET_CLOSES.set(NET_CLOSES.get().wrapping_add(1));
+        if arena::is_hosted() {
+            super::hang_up::note_close(descriptor);
+        }
     }
     result
 }

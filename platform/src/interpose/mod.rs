@@ -11,6 +11,7 @@ mod clock;
 pub mod descriptors;
 #[cfg(host_hooks)]
 mod files;
+mod hang_up;
 mod network;
 pub mod random;
 #[cfg(host_hooks)]

@@ -6,7 +6,7 @@ use std::os::unix::net::UnixStream;
 
 use libc::{c_int, sockaddr, socklen_t};
 
-use super::refuse;
+use super::{hang_up, refuse};
 use crate::allocator::arena;
 use crate::environment::is_hosted_thread;
 use crate::io::{BACKLOG, PORTS};
@@ -115,6 +115,7 @@ unsafe extern "C" fn connect(socket: c_int, address: *const sockaddr, len: sockl
     };
     match replace_with_pair(socket) {
         Ok(server) => {
+            hang_up::note_connection(socket, server.as_raw_fd());
             BACKLOG.with_borrow_mut(|backlog| backlog.push((port, server)));
             0
         }
