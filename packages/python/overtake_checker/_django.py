@@ -1,0 +1,84 @@
+"""Gives each process the test's Django settings, with the check's PostgreSQL as the database."""
+
+import importlib.util
+import os
+import pickle
+import sys
+from typing import Any
+
+from ._job import DjangoSettings
+from ._refusal import refuse
+
+_VARIABLE = "DJANGO_SETTINGS_MODULE"
+# The options of libpq that choose a server or need TLS.
+_ADDRESS_OPTIONS = ("host", "port", "service", "passfile", "ssl", "gss", "channel_binding", "require_auth", "user")
+
+
+def capture() -> DjangoSettings | None:
+    """The settings of the test's process, if it uses Django."""
+    is_configured = "django.conf" in sys.modules and sys.modules["django.conf"].settings.configured
+    if not is_configured and not (os.environ.get(_VARIABLE) and importlib.util.find_spec("django")):
+        return None
+    from django.conf import UserSettingsHolder, settings
+
+    from ._packing import pack
+
+    if not is_configured:
+        return DjangoSettings(module=os.environ[_VARIABLE], overrides=pack({}))
+    # `settings.configure()` and `override_settings` each add a layer.
+    layer, overrides = settings._wrapped, dict[str, object]()
+    while isinstance(layer, UserSettingsHolder):
+        overrides = {name: value for name, value in vars(layer).items() if name.isupper()} | overrides
+        layer = layer.default_settings
+    return DjangoSettings(module=getattr(layer, "SETTINGS_MODULE", None), overrides=pack(overrides))
+
+
+def configure(captured: DjangoSettings) -> None:
+    """Sets Django up as its test runner would."""
+    import django
+    from django.conf import settings
+    from django.db.backends.signals import connection_created
+
+    overrides = pickle.loads(captured["overrides"])
+    if captured["module"]:
+        os.environ[_VARIABLE] = captured["module"]
+        for name, value in overrides.items():
+            setattr(settings, name, value)
+    else:
+        settings.configure(**overrides)
+    for database in settings.DATABASES.values():
+        _redirect(database)
+    connection_created.connect(_refuse_sqlite)
+    settings.DEBUG = False
+    settings.ALLOWED_HOSTS = [*settings.ALLOWED_HOSTS, "testserver"]
+    settings.EMAIL_BACKEND = "django.core.mail.backends.locmem.EmailBackend"
+    django.setup()
+
+
+def migrate() -> None:
+    """Creates the tables of the default database."""
+    from django.core.management import call_command
+    from django.db import connection
+
+    # A project may use PostgreSQL without Django's ORM.
+    if connection.vendor != "unknown":
+        call_command("migrate", run_syncdb=True, interactive=False, verbosity=0, skip_checks=True)
+
+
+def _redirect(database: dict[str, Any]) -> None:
+    engine = database.get("ENGINE", "")
+    if "sqlite" in engine or "spatialite" in engine:
+        # Files are real, so the project's own must stay closed.
+        database["NAME"] = ":memory:"
+    elif "postg" in engine:
+        database.update(HOST="127.0.0.1", PORT="5432", NAME="postgres", USER="postgres")
+        options = database.get("OPTIONS", {})
+        database["OPTIONS"] = {name: value for name, value in options.items() if not name.startswith(_ADDRESS_OPTIONS)}
+
+
+def _refuse_sqlite(connection: Any, **_: object) -> None:
+    if connection.vendor == "sqlite":
+        refuse(
+            f"Django's database {connection.alias!r} is SQLite, which cannot be checked; "
+            'use settings with the ENGINE "django.db.backends.postgresql", and `postgres=True`'
+        )

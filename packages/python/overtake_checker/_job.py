@@ -1,0 +1,36 @@
+"""The files through which a test and the processes of its check communicate."""
+
+from typing import TypedDict
+
+JOB = "job.pickle"
+REFUSAL = "refusal.txt"
+"""A process writes here why it cannot be checked."""
+A_CALL_SKIPS = "a call skips, and the serial orders leave none out; run the test again instead of this command"
+
+
+class Module(TypedDict):
+    """Where a module comes from. A namespace package has no file, and only a package has a path."""
+
+    file: str | None
+    path: list[str] | None
+
+
+class DjangoSettings(TypedDict):
+    """The settings module, and what the test has set besides, packed."""
+
+    module: str | None
+    overrides: bytes
+
+
+class Job(TypedDict):
+    """What the processes of a check run. It has only built-in types, so that it loads before `sys.path` is set."""
+
+    path: list[str]
+    modules: dict[str, Module]
+    django: DjangoSettings | None
+    parts: dict[str, bytes]
+    """Packed lists of calls: "setup", "invariant", and either "calls" for one process or a number for each kind."""
+    kinds: list[int]
+    migrates: bool
+    may_fail: bool
+    may_leave_out: bool

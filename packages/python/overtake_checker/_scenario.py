@@ -1,0 +1,93 @@
+"""Describes a check in two files: `overtake.toml` for the command, and a job for the processes that it starts."""
+
+import os
+import pickle
+import sys
+from collections import Counter
+from collections.abc import Mapping
+from pathlib import Path
+from typing import Any
+
+from . import _django, _flags, _toml
+from ._calls import Call, as_call, kinds
+from ._job import JOB, Job
+from ._orders import serial_orders
+from ._packing import pack, user_modules
+from ._shared_memory import refuse_shared_variables
+
+CONFIG = "overtake.toml"
+_MOST_CLIENTS = 12
+# The command sets these, and the scenario's `env` would replace its values.
+_ADDRESSES = ("REDIS_URL", "REDIS_URLS", "MONGODB_URI", "MEMCACHED", "ZOOKEEPER", "DATABASE_URL")
+_POSTGRES_SETTINGS = ("PGHOST", "PGPORT", "PGUSER", "PGPASSWORD", "PGDATABASE", "PGSSLMODE")
+
+
+class Scenario:
+    """The functions and options of one check, validated and packed."""
+
+    def __init__(self, client: object, options: Mapping[str, Any], test_variables: Mapping[str, str]) -> None:
+        self.options = options
+        self.calls = _client_calls(client, options)
+        self.kinds = kinds(self.calls)
+        own = _ADDRESSES + _POSTGRES_SETTINGS
+        self.env = {name: value for name, value in test_variables.items() if name not in own} | options.get("env", {})
+        parts = {role: [as_call(options[role], f"the {role}")] for role in ("setup", "invariant") if role in options}
+        if "invariant" in parts:
+            refuse_shared_variables(self.calls, parts["invariant"][0])
+        if options.get("one_process"):
+            parts["calls"] = self.calls
+        else:
+            parts |= {str(kind): [self.calls[kind]] for kind in self.kinds}
+        self.job = Job(
+            path=[os.path.abspath(entry) for entry in sys.path if isinstance(entry, str)],
+            modules=user_modules(),
+            django=_django.capture(),
+            parts={part: pack(calls) for part, calls in parts.items()},
+            kinds=self.kinds,
+            migrates=bool(options.get("postgres")),
+            may_fail=bool(options.get("may_fail")),
+            may_leave_out=bool(options.get("may_fail")),
+        )
+
+    def write(self, folder: Path, name: str) -> str:
+        """Writes both files, and returns the text of `overtake.toml`."""
+        job = self.job
+        start = [sys.executable, str(Path(__file__).absolute().with_name("_main.py")), str(folder / JOB)]
+        keys = {"name": name, "directory": os.getcwd()} | _flags.scenario_keys(self.options)
+        if "setup" in job["parts"] or job["django"] and job["migrates"]:
+            keys["setup"] = [*start, "setup"]
+        if "invariant" in job["parts"]:
+            keys["check"] = [*start, "invariant"]
+        if self.env:
+            keys["env"] = self.env
+        clients: list[dict[str, object]] = []
+        if "calls" in job["parts"]:
+            orders = serial_orders(self.kinds, job["may_leave_out"], job["may_fail"])
+            # The failure of a call is part of the results, and the process succeeds.
+            keys.pop("may-fail", None)
+            clients.append({"command": [*start, "together"], "serial": [[*start, "serial", *it] for it in orders]})
+        else:
+            counts = Counter(self.kinds)
+            is_named = len({self.calls[kind].name for kind in counts}) == len(counts) > 1
+            for kind, count in counts.items():
+                label = self.calls[kind].name if is_named else "client"
+                clients.append({"name": label, "command": [*start, "client", str(kind)], "count": count})
+        text = _toml.document(keys, clients)
+        (folder / JOB).write_bytes(pickle.dumps(job))
+        (folder / CONFIG).write_text(text, encoding="utf-8")
+        return text
+
+
+def _client_calls(client: object, options: Mapping[str, Any]) -> list[Call]:
+    args, count = options.get("args", ()), options.get("clients", 2)
+    if not isinstance(args, list | tuple):
+        raise TypeError(f"`args` must be a list or a tuple; write `args=[{args!r}]`")
+    if isinstance(client, list | tuple):
+        if options.get("clients", len(client)) != len(client):
+            raise TypeError(f"`clients={count!r}` contradicts the list of {len(client)}; each entry is one client")
+        count = len(client)
+    if type(count) is not int or not 1 <= count <= _MOST_CLIENTS:
+        raise ValueError(f"a check has 1 to {_MOST_CLIENTS} clients, not {count!r}")
+    if isinstance(client, list | tuple):
+        return [as_call(one, f"client {number}", args) for number, one in enumerate(client, 1)]
+    return [as_call(client, "the client", args)] * count
