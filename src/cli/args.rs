@@ -84,6 +84,9 @@ pub(super) enum Command {
         search: Search,
         #[command(flatten)]
         output: Output,
+        /// Also write the JSON to this file
+        #[arg(long, value_name = "FILE", conflicts_with = "show", help_heading = "Output")]
+        json_to: Option<PathBuf>,
     },
     /// Step through a scenario or a trace in the browser
     Explore {

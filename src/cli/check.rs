@@ -1,5 +1,6 @@
 //! `check`: checks scenarios and explains each result.
 
+use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
@@ -16,7 +17,7 @@ use super::progress::Watcher;
 use super::result::ScenarioResult;
 use super::scenario_source::has_commands;
 use super::screen::{self, counted, field, grouped, odds, paragraph, quoted, say};
-use super::{CommandLine, interrupts, junit, verdict, warnings};
+use super::{CommandLine, files, interrupts, junit, verdict, warnings};
 use overtake_checker::check::guarded;
 
 /// What a pass must meet besides its scenario.
@@ -67,7 +68,10 @@ pub(super) fn check(
     bounds: &Bounds,
     search: &Search,
     output: &Output,
+    json_to: Option<&Path>,
 ) -> Outcome<Report> {
+    // A check that is killed must not leave the result of an earlier one.
+    json_to.into_iter().try_for_each(|path| files::write(path, ""))?;
     let mut wanted = Vec::new();
     for name in names {
         let own = line.scenario(name)?;
@@ -104,11 +108,10 @@ pub(super) fn check(
         warnings::annotate(&result);
         exit = exit.worse(result.verdict_exit);
         cases.push(result.case(&line.program, scenario.subject_name(), result.verdict_exit));
-        if output.json {
-            let mut value = result.json();
-            value["reproduce"] = reproduce.into();
-            told.push(value);
-        } else {
+        let mut value = result.json();
+        value["reproduce"] = reproduce.clone().into();
+        told.push(value);
+        if !output.json {
             verdict::lead(&result, scenario.description())?;
             if matches!(checked.verdict, Verdict::Proved) {
                 held(scenario, &checked)?;
@@ -150,15 +153,16 @@ pub(super) fn check(
     }
     let exit = failure.as_ref().map_or(exit, |failure| failure.exit);
     let report = Report { exit, has_saved_warnings };
+    let mut all = json!({
+        "scenarios": told,
+        "not_run": wanted.len() - told.len(),
+        "exit": exit as u8,
+    });
+    if let Some(DefinitionFile { path, is_saved }) = &line.definition {
+        all["config"] = json!((*is_saved || failure.is_none() && report.needs_definition()).then_some(path));
+    }
+    json_to.into_iter().try_for_each(|path| files::write(path, &format!("{all}\n")))?;
     if output.json {
-        let mut all = json!({
-            "scenarios": told,
-            "not_run": wanted.len() - told.len(),
-            "exit": exit as u8,
-        });
-        if let Some(DefinitionFile { path, is_saved }) = &line.definition {
-            all["config"] = json!((*is_saved || failure.is_none() && report.needs_definition()).then_some(path));
-        }
         say(all)?;
     }
     let not_run =

@@ -67,6 +67,10 @@ pub struct Program {
     pub(crate) shortcuts: Shortcuts,
     /// The facts that earlier runs have revealed.
     pub(crate) learnt: Arc<Learnt>,
+    /// The programs that replace it in serial orders.
+    stand_ins: Vec<Program>,
+    /// Whether its runs report the source line of each request.
+    pub(crate) reports_origins: bool,
 }
 
 impl Program {
@@ -148,7 +152,26 @@ impl Program {
             deployment: Deployment::default(),
             shortcuts: Shortcuts::NONE,
             learnt: Arc::default(),
+            stand_ins: Vec::new(),
+            reports_origins: false,
         }
+    }
+
+    /// In serial orders, each of these programs is tried in place of this one. They make its calls one after another.
+    #[doc(hidden)]
+    pub fn with_stand_ins(self, stand_ins: Vec<Self>) -> Self {
+        Self { stand_ins, ..self }
+    }
+
+    /// The [stand-ins](Self::with_stand_ins), each with this program's servers and random numbers.
+    #[doc(hidden)]
+    pub fn stand_ins(&self) -> impl Iterator<Item = Self> {
+        self.stand_ins.iter().map(|other| Self {
+            name: other.name.clone(),
+            runner: other.runner.clone(),
+            stand_ins: Vec::new(),
+            ..self.detached()
+        })
     }
 
     /// Declares whether the scenario has several clients, or several lives of one.

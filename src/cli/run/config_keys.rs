@@ -58,6 +58,9 @@ pub struct Definition {
     #[serde(default, skip_serializing_if = "is_default")]
     pub zxids: bool,
     pub command: Option<Words>,
+    /// Commands that replace `command` in serial orders.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub serial: Vec<Words>,
     pub clients: Option<usize>,
     #[serde(default, skip_serializing_if = "is_default")]
     pub may_fail: bool,
@@ -85,6 +88,8 @@ pub struct Definition {
 pub struct Client {
     name: Option<String>,
     command: Words,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    serial: Vec<Words>,
     count: Option<usize>,
     may_fail: Option<bool>,
     #[serde(default)]
@@ -135,12 +140,16 @@ impl Definition {
             (Some(command), []) => Ok(vec![Client {
                 name: None,
                 command: command.clone(),
+                serial: self.serial.clone(),
                 count: Some(self.clients.unwrap_or(DEFAULT_CLIENTS)),
                 may_fail: None,
                 spared: false,
                 hit_while: None,
                 env: BTreeMap::new(),
             }]),
+            (None, [_, ..]) if !self.serial.is_empty() => Err(Failure::bad_input(
+                "give `serial` in the `[[scenario.client]]` table of the client that it replaces",
+            )),
             (None, [_, ..]) if self.clients.is_none() => Ok(self.client.clone()),
             _ => Err(Failure::bad_input("give either `command` and `clients`, or `[[scenario.client]]` tables")),
         }
@@ -196,7 +205,9 @@ impl Definition {
         let scenario = self.servers.apply(scenario)?;
         let mut scenario = if self.zxids { scenario.zxids() } else { scenario };
         for group in &groups {
-            let (program, count) = (program(&group.command, &group.env, Role::Client)?, group.count.unwrap_or(1));
+            let client = |words| program(words, &group.env, Role::Client);
+            let stand_ins = group.serial.iter().map(client).collect::<Outcome<_>>()?;
+            let (program, count) = (client(&group.command)?.with_stand_ins(stand_ins), group.count.unwrap_or(1));
             scenario = scenario.clients_running(count, program).named(group.name.as_deref().unwrap_or("client"));
             if group.may_fail.unwrap_or(self.may_fail) {
                 scenario = scenario.may_fail();

@@ -33,6 +33,10 @@ pub struct Running {
     /// clients declare results
     #[arg(long, value_name = "CMD", help_heading = "Properties")]
     check: Option<String>,
+    /// A command that makes the client's concurrent calls one after another, and replaces it in serial orders. Give
+    /// one for each order of the calls
+    #[arg(long, value_name = "CMD", help_heading = "Properties")]
+    serial: Vec<String>,
     /// Leave matching keys, paths, collections or fields out of the comparison with serial orders
     #[arg(long, value_name = "PATTERN", help_heading = "Properties")]
     ignore: Vec<String>,
@@ -60,6 +64,9 @@ pub struct Running {
     search: Search,
     #[command(flatten)]
     output: Output,
+    /// Also write the JSON to this file
+    #[arg(long, value_name = "FILE", help_heading = "Output")]
+    json_to: Option<PathBuf>,
 }
 
 impl Running {
@@ -73,6 +80,7 @@ impl Running {
             servers: self.servers.clone(),
             zxids: self.zxids,
             command: Some(Words::List(self.command.clone())),
+            serial: self.serial.iter().cloned().map(Words::Line).collect(),
             clients: self.bounds.clients(),
             may_fail: self.may_fail,
             hit_while: self.hit_while.clone(),
@@ -122,7 +130,8 @@ pub fn run(line: &CommandLine, how: &Running, typed: &[OsString]) -> Outcome {
         ..CommandLine::new(vec![scenario])
     };
     let (names, bounds) = ([definition.name], Bounds::default());
-    let report = check::check(&own, &names, Demands::default(), &bounds, &how.search, &how.output)?;
+    let report =
+        check::check(&own, &names, Demands::default(), &bounds, &how.search, &how.output, how.json_to.as_deref())?;
     match report.exit {
         Exit::Falsified | Exit::Inconclusive => files::write(&path, &text)?,
         // A pass does not depend on a writable folder.

@@ -52,6 +52,8 @@ pub(super) struct Serial {
 
 pub(super) struct Orders {
     solo: Solo,
+    /// By slot, what runs in place of the client, if anything does.
+    stand_ins: FxHashMap<usize, Vec<Solo>>,
     ignored: Ignored,
     /// The first is the initial data.
     data: Vec<(ServerData, Contents)>,
@@ -70,9 +72,10 @@ pub(super) struct Orders {
 
 impl Orders {
     pub fn new(solo: Solo, initial: ServerData, ignored: Ignored, is_trimmed: bool) -> Self {
-        let (data, indices, edges, measures, first_hang, has_tails) = Default::default();
+        let (stand_ins, data, indices, edges, measures, first_hang, has_tails) = Default::default();
         let solo = solo.with_patience(PATIENCE);
-        let mut orders = Self { solo, ignored, data, indices, edges, measures, first_hang, is_trimmed, has_tails };
+        let mut orders =
+            Self { solo, stand_ins, ignored, data, indices, edges, measures, first_hang, is_trimmed, has_tails };
         orders.intern(initial);
         orders
     }
@@ -111,13 +114,21 @@ impl Orders {
 
     fn take(&mut self, from: usize, turn: Turn, breadth: Breadth) -> Result<Vec<Serial>, ProgramError> {
         let data = &self.data[from].0;
-        let (slot, runs) = match (turn, breadth) {
-            (Turn::WaitUntil(time), _) => {
+        let slot = match turn {
+            Turn::WaitUntil(time) => {
                 return Ok(vec![Serial { data: self.intern(data.clone().at(time)), runs: Vec::new() }]);
             }
-            (Turn::Run(slot), None) => (slot, vec![self.solo.run(slot, data)?]),
-            (Turn::Run(slot), Some(orders)) => (slot, self.solo.run_all(slot, data, orders)?),
+            Turn::Run(slot) => slot,
         };
+        let stand_ins = self.stand_ins.entry(slot).or_insert_with(|| self.solo.stand_ins(slot));
+        let solos = if stand_ins.is_empty() { std::slice::from_mut(&mut self.solo) } else { stand_ins };
+        let mut runs = Vec::new();
+        for solo in solos {
+            match breadth {
+                None => runs.push(solo.run(slot, data)?),
+                Some(orders) => runs.extend(solo.run_all(slot, data, orders)?),
+            }
+        }
         Ok(runs.into_iter().filter_map(|run| self.edge(from, slot, run)).collect())
     }
 

@@ -122,6 +122,18 @@ impl Solo {
         Self { patience: Some(instants), ..self }
     }
 
+    /// The same runs with each [stand-in](crate::program::Program::with_stand_ins) of the client at this slot.
+    #[doc(hidden)]
+    pub fn stand_ins(&self, slot: usize) -> Vec<Self> {
+        let at = usize::from(self.setup.clients[slot].program);
+        let solo = |stand_in| {
+            let mut setup = self.setup.clone();
+            setup.programs[at] = stand_in;
+            Self { patience: self.patience, ..Self::new(setup).until(self.end.clone()).verifying() }
+        };
+        self.setup.programs[at].stand_ins().map(solo).collect()
+    }
+
     /// Runs the client at this slot of the setup, from the time of the data on.
     ///
     /// # Errors
