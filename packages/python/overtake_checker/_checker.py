@@ -35,7 +35,6 @@ class Checker:
         directory: Path | None = None,
         out: Path | None = None,
         environment: Mapping[str, str] | None = None,
-        on_pass: Callable[[Passed], None] | None = None,
     ) -> None:
         """Creates a checker for a test framework.
 
@@ -44,10 +43,8 @@ class Checker:
             directory: The folder in which printed commands must work.
             out: The default of the keyword `out`.
             environment: The variables before the test. Those that it changes are saved for replays.
-            on_pass: Receives each pass.
         """
-        self._test, self._directory, self._out = test, directory, out
-        self._environment, self._on_pass = environment, on_pass
+        self._test, self._directory, self._out, self._environment = test, directory, out, environment
 
     def __reduce__(self) -> tuple[type[Checker], tuple[()]]:
         # A closure that calls `overtake.skip()` takes the fixture with it.
@@ -102,6 +99,4 @@ class Checker:
             raise error.with_traceback(None) from error.__cause__
         if not isinstance(verdict, Passed):
             raise verdict
-        if self._on_pass:
-            self._on_pass(verdict)
         return verdict

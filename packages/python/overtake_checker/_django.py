@@ -33,6 +33,13 @@ def capture() -> DjangoSettings | None:
     return DjangoSettings(module=getattr(layer, "SETTINGS_MODULE", None), overrides=pack(overrides))
 
 
+def has_database() -> bool:
+    """Whether the settings name a database. A project may use PostgreSQL without Django's ORM."""
+    from django.conf import settings
+
+    return not settings.DATABASES.get("default", {}).get("ENGINE", "dummy").endswith("dummy")
+
+
 def configure(captured: DjangoSettings) -> None:
     """Sets Django up as its test runner would."""
     import django
@@ -58,11 +65,8 @@ def configure(captured: DjangoSettings) -> None:
 def migrate() -> None:
     """Creates the tables of the default database."""
     from django.core.management import call_command
-    from django.db import connection
 
-    # A project may use PostgreSQL without Django's ORM.
-    if connection.vendor != "unknown":
-        call_command("migrate", run_syncdb=True, interactive=False, verbosity=0, skip_checks=True)
+    call_command("migrate", run_syncdb=True, interactive=False, verbosity=0, skip_checks=True)
 
 
 def _redirect(database: dict[str, Any]) -> None:

@@ -27,7 +27,7 @@ def run_calls(job: Job, calls: Sequence[Call], order: Sequence[str] | None) -> i
         places = [at for at, other in enumerate(job["kinds"]) if other == kind]
         for at, text in zip(places, sorted(texts[at] for at in places), strict=True):
             texts[at] = text
-    if job["may_leave_out"] or "invariant" not in job["parts"] or set(texts) != {"None"}:
+    if set(texts) != {"None"}:
         tell(f"result {', '.join(texts)}")
     return 0
 
@@ -58,7 +58,7 @@ async def _results(job: Job, calls: Sequence[Call], order: Sequence[str] | None)
         if isinstance(error, Skipped):
             if not job["may_leave_out"]:
                 refuse(A_CALL_SKIPS)
-        elif error:
+        elif error is not None:
             print(describe(error), file=sys.stderr)
             if not job["may_fail"]:
                 return None
@@ -72,4 +72,4 @@ def _in_thread(call: Call) -> tuple[Outcome, str | None]:
 
 
 def _text(outcome: Outcome) -> str:
-    return _LEFT_OUT if outcome.error else result_text(outcome.value)
+    return result_text(outcome.value) if outcome.error is None else _LEFT_OUT

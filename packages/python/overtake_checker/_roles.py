@@ -19,7 +19,7 @@ def run(job: Job, folder: str, role: str, arguments: Sequence[str]) -> int:
     """Plays the role, and returns the exit code."""
     _marks.is_client = True
     _refusal.install(folder)
-    # The arguments name the order of the calls, on which the user's code must not depend.
+    # A module may parse the command line when it is imported.
     del sys.argv[1:]
     part = {"client": "".join(arguments), "together": "calls", "serial": "calls"}.get(role, role)
     calls = _load(job, part)
@@ -27,21 +27,16 @@ def run(job: Job, folder: str, role: str, arguments: Sequence[str]) -> int:
         from ._one_process import run_calls
 
         return run_calls(job, calls, arguments if role == "serial" else None)
-    if role == "setup" and job["django"] and job["migrates"]:
-        calls.insert(0, Call(_django.migrate, (), {}))
-    for call in calls:
-        outcome = outcome_of(call)
-        if isinstance(outcome.error, Skipped) and role != "client":
-            _refusal.refuse(f"the {role} has called `skip()`, which is only for clients")
-        if outcome.error and not isinstance(outcome.error, Skipped):
-            print(describe(outcome.error), file=sys.stderr)
-            return 1
-    if role == "client":
-        _declare(outcome)
-    elif role == "invariant" and outcome.value is not None and not outcome.value:
-        print(f"the invariant returned {outcome.value!r}", file=sys.stderr)
-        return 1
-    return 0
+    if role == "setup":
+        if job["migrates"]:
+            _prepare("Django's `migrate`", Call(_django.migrate, (), {}))
+        for call in calls:
+            _prepare("the setup", call)
+        return 0
+    failure = (_client if role == "client" else _invariant)(outcome_of(calls[0]))
+    if failure:
+        print(failure, file=sys.stderr)
+    return 1 if failure else 0
 
 
 def _load(job: Job, part: str) -> list[Call]:
@@ -57,8 +52,26 @@ def _load(job: Job, part: str) -> list[Call]:
     return calls
 
 
-def _declare(outcome: Outcome) -> None:
-    if outcome.error:
+def _prepare(what: str, call: Call) -> None:
+    if (error := outcome_of(call).error) is not None:
+        _refusal.refuse(f"{what} has failed:\n{describe(error)}")
+
+
+def _client(outcome: Outcome) -> str | None:
+    """Declares how a client has ended, or returns its failure."""
+    if isinstance(outcome.error, Skipped):
         tell("mark skipped")
+    elif outcome.error is not None:
+        return describe(outcome.error)
     elif outcome.value is not None:
         tell(f"result {result_text(outcome.value)}")
+    return None
+
+
+def _invariant(outcome: Outcome) -> str | None:
+    """Returns the invariant's failure."""
+    if isinstance(outcome.error, Skipped):
+        _refusal.refuse("the invariant has called `skip()`, which is only for clients")
+    if outcome.error is not None:
+        return describe(outcome.error)
+    return None if outcome.value is None or outcome.value else f"the invariant returned {outcome.value!r}"

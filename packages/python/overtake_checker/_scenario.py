@@ -38,13 +38,14 @@ class Scenario:
             parts["calls"] = self.calls
         else:
             parts |= {str(kind): [self.calls[kind]] for kind in self.kinds}
+        django = _django.capture()
         self.job = Job(
             path=[os.path.abspath(entry) for entry in sys.path if isinstance(entry, str)],
             modules=user_modules(),
-            django=_django.capture(),
+            django=django,
             parts={part: pack(calls) for part, calls in parts.items()},
             kinds=self.kinds,
-            migrates=bool(options.get("postgres")),
+            migrates=bool(django and options.get("postgres")) and _django.has_database(),
             may_fail=bool(options.get("may_fail")),
             may_leave_out=bool(options.get("may_fail")),
         )
@@ -54,7 +55,7 @@ class Scenario:
         job = self.job
         start = [sys.executable, str(Path(__file__).absolute().with_name("_main.py")), str(folder / JOB)]
         keys = {"name": name, "directory": os.getcwd()} | _flags.scenario_keys(self.options)
-        if "setup" in job["parts"] or job["django"] and job["migrates"]:
+        if "setup" in job["parts"] or job["migrates"]:
             keys["setup"] = [*start, "setup"]
         if "invariant" in job["parts"]:
             keys["check"] = [*start, "invariant"]

@@ -1,6 +1,7 @@
 """Describes an exception of the user's code."""
 
 import os
+import re
 import traceback
 
 _HIDDEN = (os.path.join(os.path.dirname(__file__), ""), "<frozen importlib")
@@ -11,7 +12,8 @@ def describe(error: BaseException) -> str:
     report = traceback.TracebackException.from_exception(error)
     report.stack[:] = [frame for frame in report.stack if not frame.filename.startswith(_HIDDEN)]
     parts, ending = list(report.format()), list(report.format_exception_only())
-    summary = " ".join("".join(ending).split())
+    # pytest explains each part of a failed assertion, down to the connection pool.
+    summary = " ".join(re.split(r"\n \+ +(?:where|and) ", "".join(ending))[0].split())
     if isinstance(error, AssertionError) and not error.args and report.stack:
         summary += f": {report.stack[-1].line}"
     if parts[-len(ending) :] == ending:

@@ -1,11 +1,14 @@
 """The fixture `overtake`. pytest loads this module through the package's entry point."""
 
 import os
+import warnings
 from collections.abc import Mapping
+from pathlib import Path
 
 import pytest
 
-from ._checker import Checker
+from ._checker import Checker, Clients
+from ._options import Options
 from ._verdicts import Passed
 
 _SECTION = "overtake"
@@ -20,21 +23,36 @@ def pytest_collection_finish(session: pytest.Session) -> None:
     session.config.stash[_ENVIRONMENT] = dict(os.environ)
 
 
+class _Fixture(Checker):
+    def __init__(self, request: pytest.FixtureRequest) -> None:
+        config = request.config
+        super().__init__(
+            test=request.node.nodeid,
+            directory=config.invocation_params.dir,
+            out=config.rootpath / config.getini("overtake_out"),
+            environment=config.stash.get(_ENVIRONMENT, None),
+        )
+        self._request = request
+
+    def __repr__(self) -> str:
+        return "<the fixture overtake>"
+
+    def _run(self, client: Clients, options: Options, trace: Path | None) -> Passed:
+        __tracebackhide__ = True
+        if "monkeypatch" in self._request.fixturenames:
+            # pytest has no public list of its patches.
+            for _, name, _ in getattr(self._request.getfixturevalue("monkeypatch"), "_setattr", []):
+                message = f"Overtake's clients do not see the patch of `{name}`; apply it inside the client's function"
+                warnings.warn(message, stacklevel=3)
+        verdict = super()._run(client, options, trace)
+        self._request.node.add_report_section("call", _SECTION, verdict.text + "\n")
+        return verdict
+
+
 @pytest.fixture
 def overtake(request: pytest.FixtureRequest) -> Checker:
     """Checks functions for race conditions: `overtake.check(withdraw, clients=2, redis=True)`."""
-    config = request.config
-
-    def report(verdict: Passed) -> None:
-        request.node.add_report_section("call", _SECTION, verdict.text + "\n")
-
-    return Checker(
-        test=request.node.nodeid,
-        directory=config.invocation_params.dir,
-        out=config.rootpath / config.getini("overtake_out"),
-        environment=config.stash.get(_ENVIRONMENT, None),
-        on_pass=report,
-    )
+    return _Fixture(request)
 
 
 def pytest_terminal_summary(terminalreporter: "pytest.TerminalReporter", config: pytest.Config) -> None:

@@ -1,0 +1,68 @@
+"""Clients for the tests. This module does not import pytest, so they start sooner."""
+
+import os
+
+import redis
+import redis.asyncio
+
+import overtake_checker
+
+db = redis.Redis.from_url(os.environ.get("REDIS_URL", "redis://localhost"))
+async_db = redis.asyncio.Redis()
+
+
+def open_account():
+    db.set("balance", 100)
+
+
+def withdraw(amount):
+    balance = int(db.get("balance"))
+    if balance < amount:
+        return "refused"
+    db.set("balance", balance - amount)
+    return "paid"
+
+
+def count():
+    db.set("n", int(db.get("n") or 0) + 1)
+
+
+def count_atomically():
+    return db.incr("n")
+
+
+async def count_async():
+    await async_db.set("n", int(await async_db.get("n") or 0) + 1)
+
+
+async def count_async_atomically():
+    return await async_db.incr("n")
+
+
+def count_unless_locked():
+    if not db.set("lock", 1, nx=True):
+        overtake_checker.skip()
+    with overtake_checker.critical_section():
+        count()
+    db.delete("lock")
+
+
+async def enter_without_a_lock():
+    async with overtake_checker.critical_section():
+        await async_db.get("n")
+
+
+def fail_second():
+    if db.incr("n") == 2:
+        raise LookupError("came\nsecond")
+
+
+def print_once():
+    if not db.get("sent"):
+        db.set("sent", 1)
+        print("sent the mail")
+
+
+async def forget_await():
+    await async_db.get("n")
+    async_db.incr("n")

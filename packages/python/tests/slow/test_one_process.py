@@ -1,0 +1,54 @@
+"""Calls that share a process."""
+
+import asyncio
+
+import pytest
+import shop
+
+from overtake_checker import NotCheckable, Violation, skip
+
+
+def test_threads_race(overtake):
+    with pytest.raises(Violation, match="paid, paid"):
+        overtake.check(shop.withdraw, args=[80], setup=shop.open_account, one_process=True, redis=True)
+
+
+def test_a_lock_in_memory_is_shared(overtake):
+    lock = asyncio.Lock()
+
+    async def count():
+        async with lock:
+            await shop.count_async()
+
+    assert overtake.check(lambda: count(), one_process=True, redis=True).report["verdict"] == "proved"
+
+
+def test_a_call_may_skip(overtake):
+    assert overtake.check(shop.count_unless_locked, one_process=True, redis=True).report["verdict"] == "proved"
+
+
+def test_a_call_that_skips_hides_no_lost_update(overtake):
+    def look():
+        shop.db.get("n")
+        skip()
+
+    with pytest.raises(Violation, match="serial order"):
+        overtake.check([shop.count, shop.count, look], one_process=True, redis=True)
+
+
+def test_a_call_fails_unless_it_may(overtake):
+    def optimistic():
+        with shop.db.pipeline() as pipe:
+            pipe.watch("n")
+            n = int(pipe.get("n") or 0)
+            pipe.multi()
+            pipe.set("n", n + 1).execute()
+
+    with pytest.raises(Violation, match="WatchError"):
+        overtake.check(optimistic, one_process=True, redis=True)
+    assert overtake.check(optimistic, one_process=True, redis=True, may_fail=True).report["verdict"] == "proved"
+
+
+def test_a_generator_is_no_pass(overtake):
+    with pytest.raises(NotCheckable, match="has returned a generator"):
+        overtake.check(lambda: (shop.count() for _ in range(2)), one_process=True, redis=True, may_fail=True)
