@@ -1,0 +1,80 @@
+// Finds and starts the `overtake` binary.
+"use strict";
+
+const { spawn } = require("node:child_process");
+const fs = require("node:fs");
+const path = require("node:path");
+const { NotCheckable } = require("./errors.js");
+
+const PACKAGED = path.join(__dirname, "../bin/overtake-linux-x64");
+const WRAPPER = path.join(__dirname, "../bin/overtake.js");
+const NEEDED = "Linux on x86-64 with glibc";
+
+function platform() {
+  const { platform, arch } = process;
+  if (platform !== "linux" || arch !== "x64") return `${platform} on ${arch}`;
+  return /\/ld-musl-/.test(fs.readFileSync("/proc/self/maps", "latin1")) ? "Linux with musl" : NEEDED;
+}
+
+function locate() {
+  const here = platform();
+  if (here !== NEEDED) {
+    const help = "run the tests in a container such as `docker run --platform linux/amd64 node:22`, or in WSL 2";
+    throw new NotCheckable(`Overtake needs ${NEEDED}, but this is ${here}; ${help}`);
+  }
+  const given = process.env.OVERTAKE_BINARY;
+  const file = given ? path.resolve(given) : PACKAGED;
+  if (fs.statSync(file, { throwIfNoEntry: false })?.isFile()) return file;
+  throw new NotCheckable(
+    given
+      ? `OVERTAKE_BINARY names ${file}, which is not a file`
+      : `this copy of overtake-checker has no binary at ${file}; install the archive that \`packages/build\` writes ` +
+          "to target/packages/, or set OVERTAKE_BINARY to the path of an `overtake` binary",
+  );
+}
+
+/**
+ * The binary prints commands with the path by which it was called, if that is relative. It is not on PATH.
+ * @param {string} binary
+ */
+function typedAs(binary) {
+  const link = "node_modules/.bin/overtake";
+  const isLinked = binary === PACKAGED && fs.existsSync(link) && fs.realpathSync(link) === WRAPPER;
+  const relative = path.relative(".", binary);
+  return isLinked ? link : relative.includes("/") ? relative : `./${relative}`;
+}
+
+/**
+ * @param {string[]} args
+ * @param {import("node:child_process").SpawnOptions} options
+ */
+function start(args, options) {
+  const binary = locate();
+  return spawn(binary, args, { ...options, argv0: typedAs(binary) });
+}
+
+/**
+ * Runs the binary to its end, and collects what it prints.
+ * @param {string[]} args
+ * @param {NodeJS.ProcessEnv} env
+ * @param {AbortSignal} signal
+ * @returns {Promise<{ exit: number | string | null, text: string }>}
+ */
+function execute(args, env, signal) {
+  return new Promise((resolve, reject) => {
+    const child = start(args, { env, signal, stdio: ["ignore", "pipe", "pipe"] });
+    const kill = () => child.kill();
+    process.once("exit", kill);
+    let text = "";
+    for (const stream of [child.stdout, child.stderr]) stream?.setEncoding("utf8").on("data", (more) => (text += more));
+    child.on("error", (error) => {
+      reject(signal.aborted ? error : new NotCheckable(`the binary did not start: ${error.message}`));
+    });
+    child.on("close", (code, killer) => {
+      process.off("exit", kill);
+      resolve({ exit: code ?? killer, text: text.trimEnd() });
+    });
+  });
+}
+
+module.exports = { execute, locate, start };

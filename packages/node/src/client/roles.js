@@ -1,0 +1,95 @@
+// What a process does once it has arrived at its check.
+"use strict";
+
+const { inspect } = require("node:util");
+const { resultText, sorted } = require("../value-text.js");
+const { errorLine, fail, refuse } = require("./failure.js");
+const { NO_RESULT, Skipped, client, tell } = require("./marks.js");
+
+/** @typedef {import("../types.js").Plan} Plan */
+/** @typedef {{ group: number, text: string, failure?: string }} Ending */
+
+const NOTHING = resultText(undefined);
+
+/** @param {unknown} result */
+function textOf(result) {
+  try {
+    return resultText(result);
+  } catch (error) {
+    const why = /** @type {Error} */ (error).message;
+    return refuse(`the result of a client cannot be compared: ${why}; return plain data, such as a status`);
+  }
+}
+
+/**
+ * Makes one of several calls in this process. Its failure does not stop the others, as in a web server.
+ * @param {Plan} plan
+ * @param {number} group
+ * @returns {Promise<Ending>}
+ */
+async function oneOfSeveral({ groups, options }, group) {
+  try {
+    return { group, text: textOf(await groups[group].call.run()) };
+  } catch (error) {
+    if (error instanceof Skipped) return { group, text: NO_RESULT };
+    if (options.mayFail) console.error(errorLine(error));
+    else fail(error);
+    return { group, text: NO_RESULT, failure: errorLine(error) };
+  }
+}
+
+/**
+ * Declares the results in the order of the calls. Identical calls are interchangeable, so theirs are sorted.
+ * @param {Plan} plan
+ * @param {Ending[]} endings
+ */
+function declare({ groups, options }, endings) {
+  if (!options.mayFail && endings.some(({ failure }) => failure)) return;
+  const texts = groups.flatMap(({ count }, group) => {
+    const own = endings.filter((ending) => ending.group === group).map(({ text }) => text);
+    return sorted([...own, ...Array(count - own.length).fill(NO_RESULT)]);
+  });
+  if (texts.some((text) => text !== NOTHING)) tell(`result ${texts.join("; ")}`);
+}
+
+/** @type {Record<string, (plan: Plan, groups: number[]) => Promise<void>>} */
+const roles = {
+  async setup({ setup }) {
+    await setup?.run();
+  },
+
+  async invariant({ invariant }) {
+    const verdict = await invariant?.run();
+    if (verdict !== undefined && !verdict) throw new Error(`the invariant returned ${inspect(verdict)}`);
+  },
+
+  async client({ groups }, [group]) {
+    client.isRunning = true;
+    try {
+      const result = await groups[group].call.run();
+      if (result !== undefined) tell(`result ${textOf(result)}`);
+    } catch (error) {
+      if (!(error instanceof Skipped)) throw error;
+      tell("mark skipped");
+    }
+  },
+
+  async together(plan) {
+    client.isRunning = true;
+    const all = plan.groups.flatMap(({ count }, group) => Array(count).fill(group));
+    declare(plan, await Promise.all(all.map((group) => oneOfSeveral(plan, group))));
+  },
+
+  async serial(plan, order) {
+    client.isRunning = true;
+    const endings = [];
+    for (const group of order) endings.push(await oneOfSeveral(plan, group));
+    const isComplete = order.length === plan.groups.reduce((sum, { count }) => sum + count, 0);
+    if (plan.options.mayFail && isComplete && endings.every(({ failure }) => failure)) {
+      refuse(`every call fails, even one after another: ${endings[0].failure}`);
+    }
+    declare(plan, endings);
+  },
+};
+
+module.exports = { roles };

@@ -1,0 +1,128 @@
+// Runs a check from the test process: writes its files, runs the binary and maps the exit code.
+"use strict";
+
+const fs = require("node:fs");
+const os = require("node:os");
+const path = require("node:path");
+const { fileURLToPath } = require("node:url");
+const binary = require("./binary.js");
+const { NO_RESULT } = require("./client/marks.js");
+const { Inconclusive, NotCheckable, OvertakeError, Violation } = require("./errors.js");
+const files = require("./files.js");
+const { fingerprintOf, hashesOf } = require("./fingerprint.js");
+const { flags } = require("./options.js");
+const { scenarioText } = require("./scenario.js");
+
+/** @type {import("./types.js").Runner} */
+const runner = "__vitest_worker__" in globalThis ? require("./runners/vitest.js") : require("./runners/node-test.js");
+
+/** @type {Record<string, typeof OvertakeError>} */
+const ERRORS = { 1: Violation, 3: Inconclusive, 6: NotCheckable, 130: Inconclusive };
+
+/**
+ * How the checks of each test have ended, in the order of their calls. `null` stands for one that is still running.
+ * @type {WeakMap<object, (import("./types.js").Outcome | null)[]>}
+ */
+const outcomes = new WeakMap();
+
+/**
+ * @param {string[]} args
+ * @param {AbortSignal} signal
+ */
+async function execute(args, signal) {
+  const scratch = fs.mkdtempSync(path.join(os.tmpdir(), "overtake-node-"));
+  try {
+    const [reportFile, problemFile] = [path.join(scratch, "report.json"), path.join(scratch, "problem")];
+    fs.writeFileSync(problemFile, "");
+    // The variables of the test runner would make each client report to it, or write a file of coverage.
+    const env = { ...process.env, OVERTAKE_PROBLEM_FILE: problemFile, NODE_TEST_CONTEXT: undefined };
+    const json = args[2] === "check" ? [`--json-to=${reportFile}`] : [];
+    const ended = await binary.execute(args.toSpliced(3, 0, ...json), { ...env, NODE_V8_COVERAGE: "" }, signal);
+    const problem = fs.readFileSync(problemFile, "utf8").split("\0")[0];
+    if (problem) throw new NotCheckable(problem);
+    const report = fs.existsSync(reportFile) ? fs.readFileSync(reportFile, "utf8") : "";
+    return { ...ended, report: report ? JSON.parse(report).scenarios[0] : undefined };
+  } finally {
+    fs.rmSync(scratch, { recursive: true, force: true });
+  }
+}
+
+/**
+ * @param {import("./types.js").Plan} plan
+ * @param {import("./types.js").Test} test
+ * @param {(import("./types.js").Outcome | null)[]} earlier
+ * @param {AbortSignal} signal
+ * @returns {Promise<import("./index.js").Pass>}
+ */
+async function search(plan, { place, modules }, earlier, signal) {
+  binary.locate();
+  const { options } = plan;
+  const fingerprint = hashesOf(fingerprintOf(plan));
+  const trace = plan.trace instanceof URL ? fileURLToPath(plan.trace) : plan.trace;
+  const title = place.path.map((step) => step.name).join(" > ") || path.basename(place.file);
+  const own = options.name ?? (earlier.length > 0 ? `${title}, check ${earlier.length + 1}` : title);
+  const name = trace ? files.scenarioOf(trace) : own.replace(/[\s\p{Cc}]+/gu, " ").trim() || "check";
+  const folder = files.folderOf(options.out, own, [path.relative(".", place.file), place.id, earlier.length]);
+  const [config, job] = [path.join(folder, "overtake.toml"), path.join(folder, "job.json")];
+  /** @type {import("./types.js").Job} */
+  const contents = { runner: place.runner, path: place.path, argv: place.argv, earlier, fingerprint };
+  files.write(job, JSON.stringify({ ...contents, modules: await modules?.() }));
+
+  const command = trace
+    ? ["replay", "--guard", ...flags(options, "replay"), "--", trace]
+    : ["check", `--out=${folder}`, ...flags(options, "check"), "--", name];
+  /** @param {boolean} mayOmit */
+  const attempt = (mayOmit) => {
+    files.write(config, scenarioText(plan, { name, config, job, place, mayOmit }));
+    return execute(["--config", config, ...command], signal);
+  };
+  let ended = await attempt(false);
+  // Each serial order costs a process, so those without some of the calls are added only once they are needed.
+  const mayOmit = Boolean(options.oneProcess) && ended.exit === 1 && JSON.stringify(ended).includes(NO_RESULT);
+  if (mayOmit) {
+    for (const file of tracesIn(ended.report)) fs.rmSync(file, { force: true });
+    ended = await attempt(true);
+  }
+  if (options.save) files.save(options.save, scenarioText(plan, { name, config: options.save, job, place, mayOmit }));
+
+  const { exit, text, report } = ended;
+  if (exit === 0) return { text, report, traces: tracesIn(report) };
+  const message = typeof exit === "number" ? text : `the binary was killed by ${exit}\n${text}`;
+  throw new (ERRORS[`${exit}`] ?? OvertakeError)(message, { report, traces: tracesIn(report) });
+}
+
+/** @param {import("./index.js").Report | undefined} report */
+function tracesIn(report) {
+  const found = report ? [...report.findings, ...report.warnings] : [];
+  return [...new Set(found.flatMap(({ file }) => (file ? [path.resolve(file)] : [])))];
+}
+
+/** @type {import("./types.js").Backend["run"]} */
+async function run(plan) {
+  const test = runner.currentTest();
+  const all = outcomes.get(test.key) ?? [];
+  outcomes.set(test.key, all);
+  const earlier = [...all];
+  const at = all.push(null) - 1;
+
+  const abandoned = new AbortController();
+  const forgotten = new OvertakeError("the test ended before its check did; write `await check(…)`");
+  test.atEnd((hasTimedOut) => {
+    if (all[at]) return;
+    abandoned.abort();
+    if (!hasTimedOut) throw forgotten;
+  });
+  try {
+    const pass = await search(plan, test, earlier, abandoned.signal);
+    all[at] = { pass };
+    return pass;
+  } catch (error) {
+    // The test has failed already, and a rejection that nobody awaits would be reported as a second failure.
+    if (abandoned.signal.aborted) return new Promise(() => {});
+    const { name, message, traces, report } = /** @type {import("./index.js").OvertakeError} */ (error);
+    all[at] = { error: { name, message, traces, report } };
+    throw error;
+  }
+}
+
+module.exports = { run };

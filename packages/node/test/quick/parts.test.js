@@ -1,0 +1,76 @@
+const assert = require("node:assert/strict");
+const path = require("node:path");
+const { test } = require("node:test");
+
+const source = path.dirname(require.resolve("overtake-checker"));
+const { Conversation } = require(`${source}/client/conversation.js`);
+const { orders } = require(`${source}/scenario.js`);
+const { resultText, sorted } = require(`${source}/value-text.js`);
+
+class ObjectId {
+  #hex;
+  constructor(hex) {
+    this.#hex = hex;
+  }
+  toHexString() {
+    return this.#hex;
+  }
+}
+
+test("different results have different texts, each in one line", () => {
+  const values = [
+    ...[undefined, null, true, 0, -0, 1, 1n, NaN, Infinity].flatMap((value) => [value, [value], { value }]),
+    ...["undefined", "null", "true", "1", "1n", "NaN", "", " ", "a", "a ", "a b", "a\nb", "a\\nb", '"a"', "[]"],
+    ...[[], {}, ["a", "b"], ["a, b"], { "a: 1, b": 2 }, { a: 1, b: 2 }, new Set(), new Set([1]), new Map()],
+    ...[new Map([[1, 2]]), new Map([["1", 2]]), new Date(0), new Date(1), new Date(0).toISOString(), /a/],
+    ...[new ObjectId("ab"), new ObjectId("ac"), "ab", Buffer.from("a"), new Uint8Array([97]), Symbol("a")],
+    ...[new Error("a"), new Error("b"), new TypeError("a"), new URL("a:b"), new URL("a:c"), "overtake: mark holds"],
+  ];
+  const texts = values.map(resultText);
+  assert.deepEqual(texts.filter((text, at) => texts.indexOf(text) !== at || /\n|overtake:/.test(text)), []);
+});
+
+test("equal results have the same text", () => {
+  const one = { a: new Set([1, 2]), b: new Map([["x", 1], ["y", 2]]) };
+  assert.equal(resultText(one), resultText({ b: new Map([["y", 2], ["x", 1]]), a: new Set([2, 1]) }));
+});
+
+test("a result with invisible contents is refused", () => {
+  const cycle = {};
+  cycle.self = cycle;
+  for (const value of [cycle, [() => {}], { later: Promise.resolve() }, new WeakMap()]) {
+    assert.throws(() => resultText(value), /it contains/);
+  }
+});
+
+test("generated ids do not decide the order of results", () => {
+  const [first, second] = [`${"f".repeat(24)} n=1`, `${"0".repeat(24)} n=2`];
+  assert.deepEqual(sorted([second, first]), [first, second]);
+});
+
+test("identical calls have one serial order", () => {
+  assert.deepEqual([...orders([3], false)], [[0, 0, 0]]);
+  assert.deepEqual([...orders([2, 1], false)], [[0, 0, 1], [0, 1, 0], [1, 0, 0]]);
+  assert.deepEqual([...orders([1, 1], true)], [[], [0], [0, 1], [1], [1, 0]]);
+});
+
+test("a connection to Redis waits for each reply of a pipeline, however it is split", () => {
+  const conversation = new Conversation();
+  assert.deepEqual(conversation.sent("*1\r\n$4\r\nping\r\n*2\r\n$4\r\nincr\r\n$1\r\nn\r\n"), ["INCR"]);
+  for (const byte of "*2\r\n$4\r\n\r\n:1\r\n$-1\r\n>2\r\n$7\r\nmessage\r\n+a\r\n:1\r\n") {
+    assert.ok(conversation.isWaiting());
+    conversation.received(byte);
+  }
+  assert.ok(!conversation.isWaiting());
+});
+
+test("writes to other servers are recognised", () => {
+  const mongodb = (command) => `${"\0".repeat(12)}\xdd\x07\0\0${"\0".repeat(9)}\x02${command}\0`;
+  const sent = (bytes) => new Conversation().sent(bytes);
+  assert.deepEqual([mongodb("insert"), "Q\0\0\0\x10TRUNCATE t\0", "flush_all\r\n"].flatMap(sent), [
+    "insert",
+    "TRUNCATE",
+    "flush_all",
+  ]);
+  assert.deepEqual([mongodb("createIndexes"), "Q\0\0\0\x10select 1 for update \0", "get a\r\n"].flatMap(sent), []);
+});

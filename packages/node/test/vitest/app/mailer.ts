@@ -1,0 +1,3 @@
+export function send(_text: string): string {
+  throw new Error("the mailer is not mocked");
+}
