@@ -19,7 +19,7 @@ use crate::output::{escape, files};
 use crate::property::no_program_fails;
 use crate::scenario::Scenario;
 use crate::search::now_and_then;
-use crate::story::{Timeline, headline, opening, page_with_command, sentences, standing};
+use crate::story::{Timeline, advice, headline, opening, page_with_command, sentences, standing};
 
 /// The environment variable that names the directory in which `prove` saves traces.
 pub const OUT: &str = "OVERTAKE_OUT";
@@ -327,6 +327,9 @@ fn violation(out: &mut String, checked: &Checked, finding: &Finding, folder: &Pa
     }
     for fact in facts {
         let _ = writeln!(out, "  - {fact}");
+    }
+    if let Some(advice) = advice(&finding.because) {
+        let _ = writeln!(out, "\nhelp: {advice}");
     }
     saved(out, checked, finding, folder);
 }

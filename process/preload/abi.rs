@@ -13,6 +13,7 @@ pub mod nr {
     pub const RT_SIGACTION: usize = 13;
     pub const RT_SIGPROCMASK: usize = 14;
     pub const RT_SIGRETURN: usize = 15;
+    pub const IOCTL: usize = 16;
     pub const READV: usize = 19;
     pub const WRITEV: usize = 20;
     pub const ACCESS: usize = 21;

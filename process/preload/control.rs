@@ -2,7 +2,7 @@
 
 use crate::abi;
 use crate::abi::error::EINTR;
-use crate::network::{bindings, names, relay};
+use crate::network::{bindings, names, origin, relay};
 use crate::raw::sys::{self, Fcntl};
 use crate::raw::{Global, UserPtr, context};
 use crate::reserved::{self, CHANNEL, LIFELINE};
@@ -149,6 +149,7 @@ fn wait_for_turn() {
                 names::set_namespace(words[2]);
                 MAY_SKIP_FINALISERS.with(|it| *it = words[3] != 0);
                 bindings::load(&bytes);
+                origin::begin_turn();
                 relay::flush();
                 clock::advance_to(words[0]);
                 children::has_children();

@@ -2,11 +2,11 @@
 
 use crate::abi::error::{EINVAL, ENOSYS};
 use crate::abi::{self, nr};
-use crate::network::{self, hosts};
+use crate::network::{self, hosts, origin};
 use crate::raw::context::Call;
 use crate::raw::sys::{self, Lock};
 use crate::raw::{Global, Plain, UserPtr};
-use crate::wire::{IS_NEWEST_FIRST, Obstacle};
+use crate::wire::{IS_NEWEST_FIRST, ORIGIN_DESCRIPTOR, Obstacle};
 use crate::{
     children, clock, control, files, futex, identity, polling, processes, signals, snapshot, spawn, spin, syscalls,
     threads, timers,
@@ -28,6 +28,11 @@ static RECENT: Global<[usize; 2]> = Global::new([0; 2]);
 pub fn handle(call: &mut Call<'_>) -> isize {
     if call.number() == IS_NEWEST_FIRST {
         return threads::is_newest_first().into();
+    }
+    // A report must not count as progress, which would change the run.
+    if let (nr::WRITE, [ORIGIN_DESCRIPTOR, _, len, ..]) = (call.number(), call.arguments()) {
+        origin::set(if len == 0 { Vec::new() } else { call.pointer(1).read_bytes(len) });
+        return len as isize;
     }
     threads::note_progress();
     let (number, result) = (call.number(), execute(call));

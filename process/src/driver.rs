@@ -20,6 +20,7 @@ use overtake_sim::runner::Shortcut;
 use crate::cache::{Cache, Cursor};
 use crate::end::End;
 use crate::instance::{Launch, refusals};
+use crate::origins::Origins;
 use crate::output;
 use crate::real::tape::Tape;
 use crate::steps::Steps;
@@ -46,6 +47,7 @@ pub struct Driver {
     rest: Option<Rest>,
     timer: Option<Pin<Box<dyn Future<Output = ()>>>>,
     tape: Option<Tape>,
+    origins: Option<Origins>,
 }
 
 /// The variables that tell a client where the servers are.
@@ -69,7 +71,8 @@ impl Driver {
         let network = Network::new(&ctx);
         let ports = network.ports().into_iter().chain(cache.command.closure.as_ref().map(|_| STEP_PORT)).collect();
         let seeds_jvm = ctx.may_take(Shortcut::JvmSeed);
-        let launch = Launch { seed, wall_clock, addresses: addresses(&ctx), ports, has_rivals, seeds_jvm };
+        let (addresses, reports_origins) = (addresses(&ctx), setup.reports_origins);
+        let launch = Launch { seed, wall_clock, addresses, ports, has_rivals, seeds_jvm, reports_origins };
         let tape = sandbox::outside(|| Tape::start(&cache.command, &launch));
         let directory = sandbox::outside(|| cache.command.directory.canonicalize()).unwrap_or_default();
         let directory = directory.parent().map_or("\0".into(), |_| format!("{}/", directory.display()));
@@ -89,6 +92,7 @@ impl Driver {
             rest: None,
             timer: None,
             tape,
+            origins: reports_origins.then(Origins::default),
         }
     }
 
@@ -130,11 +134,19 @@ impl Driver {
         Refusal::limit(evidence, "sleep between them").raise()
     }
 
+    /// Runs the servers' side of each connection once. Returns whether any made progress.
+    fn work(&mut self) -> bool {
+        match &mut self.origins {
+            Some(origins) => self.network.work_and(|index, backlog| origins.note_work(&self.ctx, index, backlog)),
+            None => self.network.work(),
+        }
+    }
+
     fn serve(&mut self) {
-        while self.network.work() {}
+        while self.work() {}
         if !self.closing.is_empty() && !self.network.owes_reply() {
             self.closing.clear();
-            while self.network.work() {}
+            while self.work() {}
         }
     }
 
@@ -167,6 +179,7 @@ impl Driver {
 
     fn apply(&mut self, reaction: &Reaction) {
         let _section = fork::client_section();
+        self.origins.iter_mut().for_each(|origins| origins.note_reaction(reaction));
         for event in &reaction.events {
             match event {
                 _ if self.steps.handle(&self.ctx, event) => {}
@@ -202,6 +215,7 @@ impl Driver {
     fn open(&mut self, id: ConnectionId, port: u16) {
         let (near, far) = End::pair().unwrap_or_else(|error| refusals::system("open a connection", &error).raise());
         self.network.accept(port, far);
+        self.origins.iter_mut().for_each(|origins| origins.note_open(id));
         self.ends.insert(id, near);
     }
 
@@ -210,8 +224,11 @@ impl Driver {
         let mut rest = &bytes[..];
         while let Some(end) = self.ends.get_mut(&id).filter(|_| !rest.is_empty()) {
             match end.0.write(rest) {
-                Ok(written) => rest = &rest[written..],
-                Err(error) if error.kind() == ErrorKind::WouldBlock && self.network.work() => {}
+                Ok(written) => {
+                    rest = &rest[written..];
+                    self.origins.iter_mut().for_each(|origins| origins.note_delivery(id, written));
+                }
+                Err(error) if error.kind() == ErrorKind::WouldBlock && self.work() => {}
                 // The server has closed the connection, which `receive` reports.
                 Err(_) => break,
             }
@@ -223,7 +240,10 @@ impl Future for Driver {
     type Output = Result<(), String>;
 
     fn poll(mut self: Pin<&mut Self>, _: &mut TaskContext<'_>) -> Poll<Self::Output> {
+        let driver = &mut *self;
+        driver.origins.iter_mut().for_each(|origins| origins.begin_poll(&driver.ctx));
         let poll = self.run();
+        self.origins.iter().for_each(|origins| origins.end_poll(&self.ctx));
         self.tape.iter().fold(poll, |poll, tape| tape.mark(poll))
     }
 }

@@ -52,6 +52,8 @@ pub struct Reaction {
     pub uncaught: Option<String>,
     /// The host and the port of each connection that it has opened.
     pub hosts: Vec<(String, u16)>,
+    /// Each is the source line that has written the bytes of a connection up to this offset.
+    pub origins: Vec<(ConnectionId, usize, String)>,
     pub has_skipped_finalisers: bool,
     pub has_started_jvm: bool,
     pub rest: Rest,
@@ -60,9 +62,20 @@ pub struct Reaction {
 impl Reaction {
     /// A turn in which nothing has happened yet.
     pub fn new() -> Self {
-        let (events, directives, log, printed, uncaught, hosts) = Default::default();
+        let (events, directives, log, printed, uncaught, hosts, origins) = Default::default();
         let (has_skipped_finalisers, has_started_jvm, rest) = (false, false, Rest::Started);
-        Self { events, directives, log, printed, uncaught, hosts, has_skipped_finalisers, has_started_jvm, rest }
+        Self {
+            events,
+            directives,
+            log,
+            printed,
+            uncaught,
+            hosts,
+            origins,
+            has_skipped_finalisers,
+            has_started_jvm,
+            rest,
+        }
     }
 
     /// Whether two runs did the same. Logs may contain addresses and durations.

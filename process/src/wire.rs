@@ -10,6 +10,10 @@ pub const NEVER: u64 = u64::MAX;
 /// The number of a system call that only the library has. It returns whether the newest thread runs first.
 pub const IS_NEWEST_FIRST: usize = 0x4F57;
 
+/// A client writes `FILE:LINE` to this descriptor to say which line of its source is running, and nothing if none is.
+#[allow(dead_code, reason = "the checker's side has it in the hooks, which are not Rust")]
+pub const ORIGIN_DESCRIPTOR: usize = 0x4F5A_0000;
+
 /// A flag of `Welcome`: the client has connected before.
 pub const HAS_CONNECTED: u64 = 1;
 /// A flag of `Welcome`: the client must neither change files nor start processes.
@@ -211,6 +215,9 @@ word! {
         File,
         /// From a process: it does not run all of CPython's finalisers.
         SkippedFinalisers,
+        /// From a process: connection, and how many of its bytes it has not sent yet. The frame's bytes are the origin
+        /// of those among them that have none so far.
+        Origin,
     }
 }
 

@@ -40,6 +40,8 @@ pub mod machine {
     #[doc(hidden)]
     pub use crate::client::current::{print, report_hidden_mark, report_uncaught};
     #[doc(hidden)]
+    pub use crate::client::origins::Pending;
+    #[doc(hidden)]
     pub use crate::client::remote::{LocalStep, Remote};
     pub use crate::heap::{STILL, Variables, days_ahead, is_on_machine, other_start, pass};
     pub use crate::released::RealServers;

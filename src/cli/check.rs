@@ -11,13 +11,13 @@ use serde_json::{Value, json};
 
 use super::args::{Output, Search, size_text, time_text};
 use super::bounds::Bounds;
-use super::counterexample::finding;
+use super::counterexample::{Counterexample, by_the_same_steps};
 use super::exit::{Exit, Failure, Outcome};
 use super::progress::Watcher;
 use super::result::ScenarioResult;
 use super::scenario_source::has_commands;
 use super::screen::{self, counted, field, grouped, odds, paragraph, quoted, say};
-use super::{CommandLine, files, interrupts, junit, verdict, warnings};
+use super::{CommandLine, annotations, files, interrupts, junit, verdict, warnings};
 use overtake_checker::check::guarded;
 
 /// What a pass must meet besides its scenario.
@@ -105,13 +105,15 @@ pub(super) fn check(
         let mut result = ScenarioResult::judged(scenario, own, &checked, interrupted);
         failure = failure.or(result.save(&output.out).err());
         has_saved_warnings |= result.warnings.iter().any(|warning| warning.file.is_some());
-        warnings::annotate(&result);
+        annotations::of_warnings(&result);
         exit = exit.worse(result.verdict_exit);
         cases.push(result.case(&line.program, scenario.subject_name(), result.verdict_exit));
         let mut value = result.json();
         value["reproduce"] = reproduce.clone().into();
         told.push(value);
-        if !output.json {
+        if output.json {
+            annotations::of_findings(scenario, &checked);
+        } else {
             verdict::lead(&result, scenario.description())?;
             if matches!(checked.verdict, Verdict::Proved) {
                 held(scenario, &checked)?;
@@ -129,7 +131,13 @@ pub(super) fn check(
                 }
                 for (at, found) in findings.iter().enumerate() {
                     let is_told = at > 0 && findings[at - 1].trace.all_steps() == found.trace.all_steps();
-                    finding(&checked, found, output.verbose, is_told)?;
+                    if is_told {
+                        by_the_same_steps(found)?;
+                    } else {
+                        let counterexample = Counterexample::of(&checked.world, found);
+                        counterexample.annotate(scenario.name());
+                        counterexample.print(Some(found.property), output.verbose)?;
+                    }
                     checked.help(found.property).into_iter().try_for_each(|help| field("help", help))?;
                     // A finding is reported even if it could not be saved.
                     if let Some(file) = result.findings[at].file.as_deref().filter(|_| !is_told) {

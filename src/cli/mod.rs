@@ -1,5 +1,6 @@
 //! The command line.
 
+mod annotations;
 mod args;
 mod bounds;
 mod check;
@@ -259,7 +260,10 @@ impl CommandLine {
     /// The command that runs a subcommand on a scenario, to which the bounds have been applied.
     fn command_for(&self, subcommand: &str, scenario: &Scenario, bounds: &Bounds) -> String {
         let mut words = vec![self.program.clone(), subcommand.into(), quoted(scenario.name())];
-        words.extend(names::typed_bounds(scenario));
+        let bounds_of_scenario = names::typed_bounds(scenario).into_iter();
+        // The interrupts of production code are its pauses.
+        let is_paused = scenario.has_clock();
+        words.extend(bounds_of_scenario.map(|it| if is_paused { it.replace("--interrupts", "--pauses") } else { it }));
         words.extend(bounds.zeros());
         words.join(" ")
     }

@@ -18,7 +18,7 @@ use super::result::ScenarioResult;
 use super::scenario_source::{SOURCE, Source};
 use super::screen::{BAD, BUG, FAINT, GOOD, STRONG, Table, counted, grouped, paragraph, quoted, say, seconds, styled};
 use super::snapshots::PICTURES;
-use super::{CommandLine, interrupts, junit, threads, warnings};
+use super::{CommandLine, annotations, interrupts, junit, threads, warnings};
 use overtake_checker::check::check_all;
 
 /// The subject of a table or a summary, and the unit that its searches count.
@@ -60,6 +60,9 @@ pub(super) fn everything(line: &CommandLine, args: &Cli) -> Outcome {
         results[place] = Some(match outcome {
             Ok(checked) => {
                 let mut result = ScenarioResult::judged(scenario, scenario, &checked, interrupted());
+                if result.unexpected.is_some() {
+                    annotations::of_findings(scenario, &checked);
+                }
                 if let Err(error) = result.save(&args.output.out) {
                     failure.get_or_insert(error);
                     options.limits.stop.store(true, Ordering::Relaxed);
@@ -78,7 +81,7 @@ pub(super) fn everything(line: &CommandLine, args: &Cli) -> Outcome {
     }
     let threads_time = begin.elapsed() - scenarios_time;
     let done: Vec<&ScenarioResult> = results.iter().flatten().collect();
-    done.iter().for_each(|result| warnings::annotate(result));
+    done.iter().for_each(|result| annotations::of_warnings(result));
     let mut exit =
         done.iter().copied().chain(&of_threads).map(ScenarioResult::expected_exit).fold(Exit::AsExpected, Exit::worse);
     if let Some(failure) = &failure {

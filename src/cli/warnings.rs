@@ -1,9 +1,6 @@
-//! The warnings of a pass in the terminal, in JSON and in GitHub's annotations.
-
-use std::io::Write;
+//! The warnings of a pass in the terminal and in JSON.
 
 use overtake_checker::Warning;
-use overtake_checker::output::escape;
 use serde_json::{Value, json};
 
 use super::CommandLine;
@@ -45,13 +42,4 @@ pub(super) fn print(line: &CommandLine, result: &ScenarioResult) -> Outcome<()> 
         file.iter().try_for_each(|file| field("replay", format!("{} replay {}", line.program, quoted(file))))?;
     }
     if result.warnings.is_empty() { Ok(()) } else { say("") }
-}
-
-/// In a GitHub workflow, writes an annotation for each warning. Standard output may be JSON, so this uses the other
-/// stream.
-pub(super) fn annotate(result: &ScenarioResult) {
-    for warning in result.warnings.iter().filter(|_| std::env::var_os("GITHUB_ACTIONS").is_some()) {
-        let (title, message) = (escape::annotation_property(&result.name), escape::annotation_message(&warning.text()));
-        let _ = writeln!(std::io::stderr(), "::warning title={title}::{message}");
-    }
 }

@@ -10,6 +10,7 @@ use super::Options;
 use super::rounds::Round;
 use crate::finding::replay::{LASSO, Taken, follow, judge, replay, take};
 use crate::finding::trace::Trace;
+use crate::property::final_data::split_advice;
 use crate::property::{Kind, Property};
 use crate::scenario::Scenario;
 use crate::search::space::WorldSpace;
@@ -179,7 +180,7 @@ pub(crate) fn finding(
     let (steps, repeated) = texts.split_at(taken.len() - cycle);
     let (fixed_by, holds_within) = repair(scenario);
     let trace = Trace {
-        title: format!("{}: {because}", scenario.name()),
+        title: format!("{}: {}", scenario.name(), split_advice(&because).0),
         source: scenario.link().into(),
         scenario: scenario.name().into(),
         clients: scenario.size(),

@@ -6,7 +6,7 @@ use super::replay::{Stale, Taken, judge};
 use super::shape::is_same_message;
 use super::trace::{Trace, excerpt};
 use crate::property::Property;
-use crate::property::final_data::without_advice;
+use crate::property::final_data::comparable;
 use crate::scenario::Scenario;
 use overtake_platform::Diagnostic;
 use overtake_sim::program::{Program, ProgramError};
@@ -272,8 +272,8 @@ fn reproduced(translated: &Translated, run: Run, inserted: usize, because: Strin
     }
     // A reason that was recorded in other names and words cannot be compared with today's.
     let is_comparable = !is_reworded && translated.tolerance == Tolerance::Wording;
-    let [now, recorded] = [&because, &trace.because].map(|text| without_advice(&trace.violates, text));
-    let outcome = if is_comparable && !is_same_message(now, recorded) {
+    let [now, recorded] = comparable(&trace.violates, [&because, &trace.because]);
+    let outcome = if is_comparable && !is_same_message(&now, &recorded) {
         Replayed::ForAnotherReason(run, because)
     } else {
         trace.because = because;

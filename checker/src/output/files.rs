@@ -5,6 +5,7 @@ use std::io::{self, Read as _};
 use std::path::{Path, PathBuf};
 
 use crate::finding::trace::Trace;
+use crate::property::final_data::split_advice;
 
 /// How many bytes of a file are searched for the first line of a trace.
 const MAX_INSPECTED: u64 = 1 << 20;
@@ -60,7 +61,8 @@ pub fn is_comment(line: &str) -> bool {
 
 /// Whether the title is the one that a search gives to the trace.
 pub fn has_generated_title(trace: &Trace) -> bool {
-    trace.title == format!("{}: {}", trace.scenario, trace.because)
+    // Up to release 0.1.2, it had the advice too.
+    [split_advice(&trace.because).0, &trace.because].iter().any(|it| trace.title == format!("{}: {it}", trace.scenario))
 }
 
 /// Reads a trace to which nobody has added comments or a title. Whatever generated such a file may generate it again.

@@ -3,5 +3,6 @@
 mod abridge;
 pub mod escape;
 pub mod files;
+pub(crate) mod values;
 
 pub use self::abridge::abridged;

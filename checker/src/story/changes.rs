@@ -8,6 +8,7 @@ use overtake_sim::world::{ClientView, Frame, StepKind, View};
 
 use super::moment::{Moment, named, named_with_session};
 use super::sentence::{answer, event, learns};
+use super::wording::as_sent;
 
 /// Describes each client's initial marks and requests.
 pub(super) fn start(view: &View<'_>) -> String {
@@ -16,7 +17,7 @@ pub(super) fn start(view: &View<'_>) -> String {
         for on in c.connections().map(|at| c.on(at)) {
             does.extend(on.outgoing().iter().map(|request| format!("sends {request}{}", on.session_label())));
         }
-        does.extend(c.calls().iter().map(|call| format!("calls {call}")));
+        does.extend(c.calls().iter().map(|call| format!("calls {}", as_sent(view, call))));
         if does.is_empty() {
             does.push("waits".into());
         }
@@ -40,7 +41,9 @@ pub(super) fn changes(moment: &Moment<'_>) -> Vec<String> {
         let name = named(is.name());
         let sends = |(at, request)| format!("{} sends {request}", named_with_session(&is.on(at)));
         changes.extend(moment.new_requests(is.slot()).into_iter().map(sends));
-        changes.extend(moment.new_calls(is.slot()).iter().map(|call| format!("{name} calls {call}")));
+        changes.extend(
+            moment.new_calls(is.slot()).iter().map(|call| format!("{name} calls {}", as_sent(&moment.after, call))),
+        );
         changes.extend(activity_changes(&was, &is, &moment.after));
     }
     changes
@@ -70,7 +73,7 @@ pub(super) fn owner_name(view: &View<'_>, owner: OwnerId) -> String {
 }
 
 /// The owner and data of each node, by path.
-fn nodes(view: &View<'_>) -> BTreeMap<String, (Option<OwnerId>, Option<Text>)> {
+pub(super) fn nodes(view: &View<'_>) -> BTreeMap<String, (Option<OwnerId>, Option<Text>)> {
     let zookeeper = view.zookeeper();
     let node = |path: Text| (zookeeper.owner(path), zookeeper.data(path).flatten());
     zookeeper.nodes().map(|(path, _)| (path.short(), node(path))).collect()
@@ -207,7 +210,7 @@ fn now(verb: &str) -> String {
     }
 }
 
-fn marks(was: &ClientView<'_>, is: &ClientView<'_>) -> Vec<String> {
+pub(super) fn marks(was: &ClientView<'_>, is: &ClientView<'_>) -> Vec<String> {
     if is.is_crashed() {
         return Vec::new();
     }

@@ -107,9 +107,13 @@ fn waits(client: &ClientView<'_>, end: &View<'_>, history: &History<'_>, told: &
         return vec![format!("{} waits for something that never happens", named(client.name()))];
     }
     let when = since(history.changed(|view| blocked_on(&view.client(client.slot()))));
+    let is_own = |path: &str| {
+        end.zookeeper().nodes().any(|(it, stat)| it.short() == path && stat.owner.map(slot_of) == Some(client.slot()))
+    };
     let fact = |path: String| {
         let watched = end.zookeeper().watches().any(|(who, _, p)| slot_of(who) == client.slot() && p.short() == path);
         let so = match (node_exists(end, &path), history.of_node(&path), watched) {
+            (true, _, true) if is_own(&path) => "that node is its own, so it waits for itself".into(),
             (true, _, true) => format!("{path} is still there"),
             (true, _, false) => format!("however, {path} is still there and ZooKeeper keeps no watch on it"),
             (false, Some(step), _) => format!("however, {path} has been gone since step {step}"),

@@ -1,13 +1,19 @@
 //! Explains a run in sentences, timelines and pages.
 
 mod changes;
+mod digest;
 mod final_state;
 mod moment;
+mod origins;
 mod page;
 mod sentence;
 mod timeline;
 mod wording;
 
+#[doc(hidden)]
+pub use digest::Digest;
+#[doc(hidden)]
+pub use origins::{Origin, Origins};
 pub(crate) use page::linked_page;
 pub use page::{page, page_with_command, text_page};
 pub use timeline::Timeline;
@@ -15,6 +21,7 @@ pub use timeline::Timeline;
 use overtake_sim::world::World;
 
 use crate::finding::replay::Taken;
+use crate::property::final_data::split_advice;
 
 use moment::moments;
 use sentence::sentence;
@@ -22,14 +29,27 @@ use sentence::sentence;
 /// The text before the first step of a cycle.
 const REPEATS: &str = "From here on the steps repeat forever.";
 
-/// The reason for a violation as a headline: without the `_c_<1.0>-` prefixes by which clients recognise their nodes.
+/// The reason for a violation as a headline: without its advice, and without the `_c_<1.0>-` prefixes by which clients
+/// recognise their nodes.
 pub fn headline(because: &str) -> String {
-    let mut parts = because.split("_c_<");
+    let mut parts = split_advice(because).0.split("_c_<");
     let first = parts.next().unwrap_or_default().to_owned();
     parts.fold(first, |headline, part| match part.split_once(">-") {
         Some((id, rest)) if id.chars().all(|c| c.is_ascii_digit() || c == '.') => headline + rest,
         _ => headline + "_c_<" + part,
     })
+}
+
+/// The advice in the reason for a violation, as one line. It belongs after the steps.
+#[doc(hidden)]
+pub fn advice(because: &str) -> Option<String> {
+    split_advice(because).1.map(|advice| advice.replace('\n', " "))
+}
+
+/// Whether all clients are commands. Their counterexamples are told as a [`Digest`].
+#[doc(hidden)]
+pub fn has_only_commands(world: &World) -> bool {
+    world.setup().programs.iter().all(|program| program.profile().is_process && !program.is_production_closure())
 }
 
 /// Describes the clients' initial state in a sentence.

@@ -4,7 +4,7 @@ use std::fmt::Write;
 
 use overtake_sim::world::{Action, Engine, Fault, Reductions, World};
 
-use super::{REPEATS, Timeline, changes, moment::moments, opening, sentence, standing};
+use super::{Digest, Origins, REPEATS, Timeline, changes, moment::moments, opening, sentence, standing};
 use crate::finding::replay::{Taken, enabled};
 use crate::finding::trace::Trace;
 use crate::output::escape::{markup as escaped, shell};
@@ -89,6 +89,8 @@ fn write(
         }
         items
     };
+    // The explorer shows a page for every click, so it does without the extra replay.
+    let origins = if notes.is_none() { Origins::of(world, taken) } else { Origins::default() };
     let start = escaped(&opening(world));
     let mut list = "<li data-at=\"0\">Start</li>".to_owned();
     let mut parts = vec![format!("<p><b>Start.</b> {start}</p>{}", state(world, &[]))];
@@ -97,7 +99,9 @@ fn write(
     for moment in moments(world, taken) {
         let said = escaped(&sentence::sentence(&sentence::step(&moment)));
         let repeats = if moment.repeats(taken, trace.cycle.len()) { REPEATS } else { "" };
-        let _ = write!(list, "<li data-at=\"{}\">{repeats} {said}</li>", moment.number);
+        let origin = |it| format!(" <code class=\"faint\">{}</code>", escaped(&ToString::to_string(it)));
+        let sent_by: String = origins.at(moment.number).iter().map(origin).collect();
+        let _ = write!(list, "<li data-at=\"{}\">{repeats} {said}{sent_by}</li>", moment.number);
         let changed = changes::changes(&moment);
         let changed = changed.iter().map(|change| sentence::sentence(change)).chain(moment.logged());
         let changed = changed.map(|change| format!("<li>{}</li>", escaped(&change)));
@@ -125,14 +129,29 @@ fn write(
     format!(
         "<!doctype html><html lang=\"en\"><meta charset=\"utf-8\"><title>{title}</title><link rel=\"icon\" href=\"data:,\"><style>{STYLE}</style>\
          <header>{svg}</header><nav><span><b>Bounds</b> {bounds}</span>{command}</nav>\
-         <main><ol start=\"0\">{list}</ol><div>{parts}\
+         <main><ol start=\"0\">{list}</ol><div>{digest}{parts}\
          <p class=\"faint\">Arrow keys go from step to step.</p></div></main>\
          <script>{SCRIPT}</script></html>\n",
         title = escaped(&trace.title),
+        digest = if notes.is_none() { digest(world, taken, trace, &origins) } else { String::new() },
         bounds = escaped(&bounds(trace)),
         command =
             command.map(|command| format!("<b>Reproduce</b> <code>{}</code>", escaped(command))).unwrap_or_default(),
         svg = timeline.svg()
+    )
+}
+
+/// The cause and the main steps of a violation by commands.
+fn digest(world: &World, taken: &[Taken], trace: &Trace, origins: &Origins) -> String {
+    const COLUMNS: usize = 80;
+    if trace.violates.is_empty() || !super::has_only_commands(world) {
+        return String::new();
+    }
+    let digest = Digest::new(world, taken, trace.cycle.len(), &trace.because, origins);
+    let [headline, cause, table] = [&digest.headline, &digest.cause, &digest.table(COLUMNS)].map(|it| escaped(it));
+    format!(
+        "<aside><h2>In short</h2><pre class=\"bad\">{headline}</pre><p>{cause}</p>\
+         <pre style=\"white-space:pre\">{table}</pre></aside>"
     )
 }
 

@@ -4,13 +4,17 @@ use overtake_recipes::{EventKind, SessionState};
 use overtake_sim::world::{Action, Frame, Unanswered, server_name};
 
 use super::moment::Moment;
-use super::wording::of_client;
+use super::wording::{as_sent, of_client};
 
 /// Describes the step, without a full stop.
 pub(super) fn step(moment: &Moment<'_>) -> String {
     let (name, session) = (moment.name(), moment.ended_session());
     let detail = &moment.taken.detail;
-    let said = match &detail.action {
+    let mut action = detail.action.clone();
+    if let Action::Call { call, .. } | Action::Answer { call, .. } | Action::NoAnswer { call, .. } = &mut action {
+        *call = as_sent(&moment.before, call);
+    }
+    let said = match &action {
         Action::Request { server, request } => served(moment, *server, request),
         Action::Reply { asked, answer } if asked.starts_with("create ") && answer.starts_with("created ") => {
             format!("{name} learns that it has {answer}")
@@ -105,7 +109,9 @@ pub(super) fn step(moment: &Moment<'_>) -> String {
         }
         Action::Store(what) => {
             let contents = moment.before.servers().contents();
-            match contents.iter().find_map(|(name, _)| what.strip_prefix(name.as_str()).map(|rest| (name, rest))) {
+            match contents.iter().find_map(|(name, _)| {
+                what.strip_prefix(name.as_str()).filter(|rest| rest.starts_with(' ')).map(|rest| (name, rest))
+            }) {
                 Some((name, rest)) => format!("`{name}`{rest}"),
                 None => what.clone(),
             }
@@ -117,7 +123,11 @@ pub(super) fn step(moment: &Moment<'_>) -> String {
 }
 
 fn outcome_text(outcome: Option<&str>) -> String {
-    outcome.map_or(", one step of several".into(), |outcome| format!(": {outcome}"))
+    match outcome {
+        None => ", one step of several".into(),
+        Some("") => String::new(),
+        Some(outcome) => format!(": {outcome}"),
+    }
 }
 
 fn unanswered(why: Unanswered) -> &'static str {

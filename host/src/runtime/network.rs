@@ -25,8 +25,9 @@ struct Route {
 /// The servers' ends of one client's connections.
 #[derive(Default)]
 pub struct Network {
-    /// The open connections, oldest first.
-    peers: Vec<Box<dyn Peer>>,
+    /// The open connections, oldest first, each with the number of those that were accepted before it.
+    peers: Vec<(usize, Box<dyn Peer>)>,
+    accepted: usize,
     acceptors: Vec<Acceptor>,
     routes: BTreeMap<u16, Route>,
     replica_set: Option<String>,
@@ -67,7 +68,7 @@ impl Network {
     /// Ends the check if the client, which has just failed, could never have used one of its servers.
     #[doc(hidden)]
     pub fn refuse_misconfiguration(&self) {
-        if let Some(refusal) = self.peers.iter().find_map(|peer| peer.misconfiguration()) {
+        if let Some(refusal) = self.peers.iter().find_map(|(_, peer)| peer.misconfiguration()) {
             refusal.raise();
         }
     }
@@ -82,27 +83,36 @@ impl Network {
         let Route { acceptor, server, title } = self.routes[&port];
         let replica_set = self.replica_set.clone();
         let incoming = Incoming { socket: Socket::in_check(stream, title), server, port, replica_set };
-        self.peers.push(panics::in_checker(|| self.acceptors[acceptor](incoming)));
+        self.peers.push((self.accepted, panics::in_checker(|| self.acceptors[acceptor](incoming))));
+        self.accepted += 1;
     }
 
     /// Runs each connection once. Returns whether any made progress.
     pub fn work(&mut self) -> bool {
+        self.work_and(|_, _| {})
+    }
+
+    /// Like [`work`](Self::work). After each connection has run, `then` gets its index in the order of acceptance, and
+    /// the number of its bytes that are in no request yet.
+    #[doc(hidden)]
+    pub fn work_and(&mut self, mut then: impl FnMut(usize, usize)) -> bool {
         let mut progressed = false;
-        for peer in &mut self.peers {
+        for (index, peer) in &mut self.peers {
             progressed |= panics::in_checker(|| peer.work());
+            then(*index, peer.backlog());
         }
-        self.peers.retain(|peer| !peer.is_over());
+        self.peers.retain(|(_, peer)| !peer.is_over());
         progressed
     }
 
     /// Whether a server has not finished the requests of a closed connection.
     #[doc(hidden)]
     pub fn is_draining(&self) -> bool {
-        self.peers.iter().any(|peer| peer.is_draining())
+        self.peers.iter().any(|(_, peer)| peer.is_draining())
     }
 
     /// Whether the client is waiting for a reply that a real server would send promptly.
     pub fn owes_reply(&self) -> bool {
-        self.peers.iter().any(|peer| peer.owes_reply())
+        self.peers.iter().any(|(_, peer)| peer.owes_reply())
     }
 }

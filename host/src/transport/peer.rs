@@ -14,6 +14,10 @@ pub trait Peer {
     fn is_draining(&self) -> bool {
         false
     }
+    /// How many of the bytes that have arrived are in no request to the world yet.
+    fn backlog(&self) -> usize {
+        0
+    }
     /// Whether the connection is closed and can be dropped.
     fn is_over(&self) -> bool;
     /// Why the client, which has just failed, could never have used the server.

@@ -113,6 +113,10 @@ impl<F: FnMut(&mut Vec<u8>) -> Option<Exchange>> Peer for Sequential<F> {
         self.pending.is_some()
     }
 
+    fn backlog(&self) -> usize {
+        self.socket.input.len()
+    }
+
     fn is_over(&self) -> bool {
         self.socket.is_closed
     }

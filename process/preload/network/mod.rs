@@ -7,6 +7,7 @@ pub mod bindings;
 pub mod hosts;
 pub mod names;
 pub mod options;
+pub mod origin;
 pub mod relay;
 mod tcp;
 pub mod unix;

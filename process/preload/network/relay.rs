@@ -1,5 +1,6 @@
 //! The connections to the simulated servers. The library holds the far end of each, and relays it to the checker.
 
+use super::origin;
 use crate::abi::error::EAGAIN;
 use crate::raw::{Global, sys};
 use crate::wire::{Frame, Tag};
@@ -58,9 +59,22 @@ pub fn flush() -> bool {
     CONNECTIONS.with(|all| all.iter_mut().map(flush).fold(false, |any, one| any | one))
 }
 
+/// Tells the checker which line has written the bytes that are not drained yet, if the process reports that.
+pub fn report_origins() {
+    let Some(origin) = origin::get() else { return };
+    let report = |connection: &Connection| {
+        let mut unread = 0;
+        if sys::unread_bytes(connection.far_end, &mut unread) == 0 && unread > 0 {
+            control::send(&Frame::new(Tag::Origin, [connection.number, unread.into()]).with_bytes(&origin[..]));
+        }
+    };
+    CONNECTIONS.with(|all| all.iter().for_each(report));
+}
+
 /// Sends what the client has written to the checker, and forgets closed connections. Returns whether there was any.
 pub fn drain() -> bool {
     const CHUNK: usize = 16 << 10;
+    report_origins();
     let (mut buffer, mut has_drained) = (vec![0u8; CHUNK], false);
     let is_open = |connection: &Connection| loop {
         let received = sys::recv(connection.far_end, &mut buffer, abi::MSG_DONTWAIT);

@@ -46,6 +46,7 @@ pub type Action = [u64; 4];
 pub type SignalInfo = [u32; 32];
 
 const NO_TIME: &[i64; 2] = &[0; 2];
+const FIONREAD: usize = 0x541B;
 const SIG_SETMASK: usize = 2;
 const EPOLL_CTL_ADD: usize = 1;
 
@@ -71,6 +72,7 @@ calls! {
     fn flock(descriptor: usize, operation: usize) = FLOCK(descriptor, operation);
     fn pipe(ends: &mut [u32; 2]) = PIPE2(output(ends), 0);
     fn tee(from: usize, to: usize, len: usize, flags: usize) = TEE(from, to, len, flags);
+    fn unread_bytes(socket: usize, count: &mut u32) = IOCTL(socket, FIONREAD, output(count));
     fn eventfd(flags: usize) = EVENTFD2(0, flags);
 
     fn socketpair(kind: usize, ends: &mut [u32; 2]) = SOCKETPAIR(abi::AF_UNIX, kind, 0, output(ends));

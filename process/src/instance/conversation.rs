@@ -78,11 +78,18 @@ impl Instance {
                         let evidence = format!("the client has sent {} MiB without waiting", MAX_TURN_BYTES >> 20);
                         return Err(refusals::never_yields(evidence));
                     }
+                    if let Some(id) = state.connections.get(&words[0]) {
+                        *self.progress.sent.entry(*id).or_default() += bytes.len();
+                    }
                     match (state.connections.get(&words[0]), reaction.events.last_mut()) {
                         (Some(id), Some(Event::Data(last, earlier))) if id == last => earlier.extend(bytes),
                         (id, _) => reaction.events.extend(id.map(|id| Event::Data(*id, bytes))),
                     }
                 }
+                Tag::Origin => reaction.origins.extend(state.connections.get(&words[0]).map(|id| {
+                    let end = self.progress.sent.get(id).unwrap_or(&0) + words[1] as usize;
+                    (*id, end, String::from_utf8_lossy(&bytes).replace(char::is_control, " "))
+                })),
                 Tag::Close => reaction.events.extend(state.connections.remove(&words[0]).map(Event::Close)),
                 Tag::Output => {
                     // The checker keeps the directives among it, so it counts as the client's memory.

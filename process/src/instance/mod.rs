@@ -6,6 +6,7 @@ mod conversation;
 mod executable;
 mod fork;
 mod gauge;
+mod hooks;
 pub mod paths;
 mod patience;
 mod probe;
@@ -71,6 +72,8 @@ struct Progress {
     bindings: Vec<u8>,
     /// The first host name under which it has reached each port.
     hosts: BTreeMap<u16, String>,
+    /// How many bytes it has sent on each connection.
+    sent: BTreeMap<ConnectionId, usize>,
     greetings: u64,
     connections: ConnectionId,
     has_connected: bool,

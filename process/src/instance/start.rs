@@ -18,6 +18,7 @@ use overtake_host::registry;
 use super::channel::Channel;
 use super::child::Child;
 use super::gauge::Gauge;
+use super::hooks::Hooks;
 use super::{executable, fork, probe, refusals};
 use crate::Command;
 use crate::wire::MIN_DESCRIPTORS;
@@ -43,6 +44,8 @@ pub struct Launch {
     pub has_rivals: bool,
     /// Whether a JVM seeds its generators from random bytes.
     pub seeds_jvm: bool,
+    /// Whether Python and Node report the source line of each request.
+    pub reports_origins: bool,
 }
 
 impl Launch {
@@ -63,6 +66,7 @@ pub struct Lineage {
     pub(super) new_copies: Mutex<Gauge>,
     /// The write end of a pipe. When it closes, even because the checker is killed, the kernel kills all processes.
     _lifeline: OwnedFd,
+    hooks: Option<Hooks>,
 }
 
 /// A process that has not yet been welcomed.
@@ -126,6 +130,7 @@ pub fn start(command: &Command, launch: &Launch) -> Result<Started, Refusal> {
             streams: inodes,
             new_copies: Mutex::default(),
             _lifeline: held,
+            hooks: launch.reports_origins.then(|| Hooks::write(inodes[1])).transpose()?,
         };
         Ok((
             embedded(&LIBRARY_FILE, LIBRARY)?,
@@ -139,12 +144,13 @@ pub fn start(command: &Command, launch: &Launch) -> Result<Started, Refusal> {
     let (library, streams, channel, lineage, unwelcomed) = prepare().map_err(failed)?;
     let child = match &command.closure {
         Some(closure) => fork::spawn(closure, launch, &library, streams).map_err(failed)?,
-        None => execute(command, launch, &library, streams)?,
+        None => execute(command, &lineage, &library, streams)?,
     };
     Ok(Started { child, channel, lineage, unwelcomed })
 }
 
-fn execute(command: &Command, launch: &Launch, library: &str, streams: [OwnedFd; 3]) -> Result<Child, Refusal> {
+fn execute(command: &Command, lineage: &Lineage, library: &str, streams: [OwnedFd; 3]) -> Result<Child, Refusal> {
+    let Lineage { launch, hooks, .. } = lineage;
     let variable = |name: &str| {
         let given = command.environment.iter().rfind(|(given, _)| given == name);
         given.map(|(_, value)| value.into()).or_else(|| std::env::var_os(name)).unwrap_or_default()
@@ -177,6 +183,9 @@ fn execute(command: &Command, launch: &Launch, library: &str, streams: [OwnedFd;
     process.envs(command.environment.iter().cloned());
     let java_options = if launch.seeds_jvm { format!("{JAVA_OPTIONS} {JAVA_SEED}") } else { JAVA_OPTIONS.into() };
     process.env("JAVA_TOOL_OPTIONS", prefixed(&java_options, " ", "JAVA_TOOL_OPTIONS"));
+    for (name, first, separator) in hooks.iter().flat_map(Hooks::variables) {
+        process.env(name, prefixed(&first, separator, name));
+    }
     process.env("LD_PRELOAD", prefixed(library, ":", "LD_PRELOAD"));
     Child::spawn(process).map_err(|error| {
         let help =

@@ -10,6 +10,7 @@ pub(crate) mod holders;
 pub mod learnt;
 pub mod observation;
 pub mod operations;
+pub(crate) mod origins;
 pub(crate) mod output;
 pub(crate) mod remote;
 pub mod stores;

@@ -18,15 +18,15 @@ use overtake_checker::finding::former;
 use overtake_checker::finding::guard::judge_scenario;
 use overtake_checker::finding::stored::{Replayed, Run, replay_stored};
 use overtake_checker::finding::trace::excerpt;
-use overtake_checker::story::{Timeline, headline, page_with_command, text_page};
+use overtake_checker::story::{Timeline, has_only_commands, page_with_command, text_page};
 use overtake_checker::{Options, Trace};
 use overtake_threads::checker::{Limits, Program, judge_program};
 use serde_json::json;
 
-use super::counterexample::explain;
+use super::counterexample::{Counterexample, explain};
 use super::exit::{Exit, Failure, Outcome};
 use super::files::{self, read_trace};
-use super::screen::{BAD, BUG, FAINT, STRONG, quoted, say, styled};
+use super::screen::{BAD, FAINT, STRONG, quoted, say, styled};
 use super::{CommandLine, junit, screen, stored, units};
 use report::Report;
 pub(super) use report::stale_sentence;
@@ -150,7 +150,7 @@ fn replay_scenario(line: &CommandLine, file: &Path, trace: &Trace, how: &Replayi
     let replay = guarded(|| replay_stored(&line.scenarios, trace)).map_err(Failure::bad_input)?;
     if how.explains() {
         match &replay.outcome {
-            Replayed::Violates(run) | Replayed::ForAnotherReason(run, _) => print_run(run, replay.reason())?,
+            Replayed::Violates(run) | Replayed::ForAnotherReason(run, _) => print_run(run, replay.reason(), how)?,
             Replayed::ViolatesNothing(run) => explain(&run.world, &run.taken, run.cycle)?,
             Replayed::Stale(_) | Replayed::NotCheckable(_) => {}
         }
@@ -221,16 +221,13 @@ fn write_page(file: &Path, page: &str, how: &Replaying) -> Outcome<()> {
     if how.json { Ok(()) } else { say(format!("wrote {}", to.display())) }
 }
 
-fn print_run(run: &Run, because: &str) -> Outcome<()> {
+fn print_run(run: &Run, because: &str, how: &Replaying) -> Outcome<()> {
     say(format!("{} {}", styled(STRONG, run.scenario.name()), styled(FAINT, format!("({})", run.scenario.bounds()))))?;
-    say("")?;
-    screen::paragraph(2, &styled(BUG, headline(because)))?;
-    say("")?;
-    let timeline = Timeline::new(&run.world, &run.taken, run.cycle, because);
-    screen::drawing(&timeline.text(screen::width() - 2))?;
-    say("")?;
-    explain(&run.world, &run.taken, run.cycle)?;
-    say("")
+    let counterexample = Counterexample::new(&run.world, &run.taken, run.cycle, because);
+    if how.guard {
+        counterexample.annotate(run.scenario.name());
+    }
+    counterexample.print(None, how.verbose || !has_only_commands(&run.world))
 }
 
 /// Prints a trace that cannot be run.

@@ -34,6 +34,8 @@ mod transient;
 mod turn;
 mod unsupported;
 mod value;
+#[doc(hidden)]
+pub mod wording;
 mod writes;
 
 use std::collections::{BTreeMap, BTreeSet};

@@ -53,6 +53,12 @@ fn hexadecimal(hash: &Hash) -> String {
     hash.iter().map(|byte| format!("{byte:02x}")).collect()
 }
 
+/// A known script whose hash starts with these digits.
+pub(super) fn text_with_hash(start: &str) -> Option<Data> {
+    let texts = TEXTS.lock().expect("the texts of scripts");
+    texts.iter().find(|(hash, _)| hexadecimal(hash).starts_with(start)).map(|(_, text)| text.clone())
+}
+
 fn read_hash(word: &Data) -> Option<Hash> {
     let text = std::str::from_utf8(word).ok().filter(|text| text.len() == 40 && text.is_ascii())?;
     let bytes = (0..20).map(|at| u8::from_str_radix(&text[2 * at..2 * at + 2], 16).ok());

@@ -13,8 +13,6 @@ use super::results::{self, Returned};
 const MIN_SLACK: u64 = 10;
 /// A timestamp may have been rounded to seconds.
 pub(super) const ROUNDING: u64 = 1_000;
-/// How many characters of a value a message has.
-const MAX_SHOWN: usize = 160;
 
 /// The kind of data that matches within a slack.
 const TIMESTAMPS: &str = "timestamps";
@@ -293,9 +291,5 @@ fn pattern(record: &Record) -> Pattern {
 }
 
 fn shown(record: &Record) -> String {
-    let mut text = record.value.to_string();
-    if let Some((end, _)) = text.char_indices().nth(MAX_SHOWN) {
-        text.replace_range(end.., "…");
-    }
-    text + if matches!(record.life, Life::Expiring(_)) { " with a TTL" } else { "" }
+    record.value.to_string() + if matches!(record.life, Life::Expiring(_)) { " with a TTL" } else { "" }
 }

@@ -8,12 +8,17 @@ use overtake_sim::world::Setup;
 use super::compare::Comparison;
 use super::reference::Candidate;
 use super::results;
+use crate::output::values::{clipped, contrast};
 
 /// How many differences a message has.
 const MAX_DIFFERENCES: usize = 8;
+/// Longer values are cut to their difference.
+const MAX_SHOWN: usize = 160;
 
 /// Starts the part of a violation that names settings.
 pub(super) const ADVICE: &str = "\nif that is intended, ";
+/// The same for a violation by results.
+pub(super) const ADVICE_ON_RESULTS: &str = "\nmake the read that decides a result ";
 
 /// `declared` has the results of the run by slot, and `order` the clients of the nearest serial order.
 pub(super) fn violation(
@@ -60,18 +65,45 @@ pub(super) fn violation(
     };
     format!(
         "{returned}; no serial order does\n\
-         the nearest is {nearest}, which returns {serial}{data}\n\
-         make the read that decides a result and its write one step: a conditional write, a transaction or a lock;\n\
+         the nearest is {nearest}, which returns {serial}{data}\
+         {ADVICE_ON_RESULTS}and its write one step: a conditional write, a transaction or a lock;\n\
          only a client that rightly gives up without doing anything should set the mark \"skipped\""
     )
+}
+
+fn is_long(value: &String) -> bool {
+    value.chars().count() > MAX_SHOWN
+}
+
+/// The values of the records with one name.
+fn shown(values: &[String]) -> String {
+    let values: Vec<_> = values.iter().map(|value| clipped(value, MAX_SHOWN)).collect();
+    if values.is_empty() { "absent".into() } else { values.join(" and ") }
+}
+
+/// Two reasons without the values of each record that either has cut. Releases cut long values in different places.
+pub(super) fn without_cut_values(left: &str, right: &str) -> [String; 2] {
+    let is_cut = |at| [left, right].iter().any(|it| it.lines().nth(at).is_some_and(|line| line.contains(['…'])));
+    [left, right].map(|text| {
+        let name = |line| str::split_once(line, " is ").filter(|_| str::starts_with(line, "  ")).map(|it| it.0);
+        text.lines()
+            .enumerate()
+            .map(|(at, line)| name(line).filter(|_| is_cut(at)).unwrap_or(line))
+            .collect::<Vec<_>>()
+            .join("\n")
+    })
 }
 
 /// A line for each record, with a line break before it.
 fn differences(comparison: &Comparison) -> String {
     let mut text = String::new();
     for (name, values) in comparison.differences.iter().take(MAX_DIFFERENCES) {
-        let [actual, serial] =
-            values.each_ref().map(|it| if it.is_empty() { "absent".into() } else { it.join(" and ") });
+        let [actual, serial] = match values {
+            [actual, serial] if actual.len() == 1 && serial.len() == 1 && values.iter().flatten().any(is_long) => {
+                contrast(&actual[0], &serial[0])
+            }
+            _ => values.each_ref().map(|side| shown(side)),
+        };
         text += &format!("\n  {name} is {actual}, and would be {serial}");
     }
     if let Some(more @ 1..) = comparison.differences.len().checked_sub(MAX_DIFFERENCES) {

@@ -75,10 +75,19 @@ pub(crate) fn serializable() -> Property {
     of_final_states(SERIALIZABLE, |judges| judges.serial.as_ref(), SerialOrders::judge)
 }
 
-/// The reason for a violation of this property, without the advice that depends on where the scenario is defined.
-pub(crate) fn without_advice<'a>(property: &str, because: &'a str) -> &'a str {
-    let advice = if property == SERIALIZABLE { explain::ADVICE } else { super::LOCK_ADVICE };
-    because.rsplit_once(advice).map_or(because, |(reason, _)| reason)
+/// Splits the text of a violation into its reason and its advice, which depends on where the scenario is defined.
+pub(crate) fn split_advice(because: &str) -> (&str, Option<&str>) {
+    let starts = [explain::ADVICE, explain::ADVICE_ON_RESULTS, super::LOCK_ADVICE].map(|it| because.rfind(it));
+    match starts.into_iter().flatten().max() {
+        Some(at) => (&because[..at], Some(because[at..].trim_start_matches(['\n', ';', ' ']))),
+        None => (because, None),
+    }
+}
+
+/// The parts of two texts of a violation of this property that must agree if the reason is the same.
+pub(crate) fn comparable(property: &str, texts: [&str; 2]) -> [String; 2] {
+    let [left, right] = texts.map(|text| split_advice(text).0);
+    if property == SERIALIZABLE { explain::without_cut_values(left, right) } else { [left.into(), right.into()] }
 }
 
 /// The comparison with serial orders, without this leniency.

@@ -9,7 +9,7 @@ use overtake_sim::world::{Action, Frame, Link, StepKind, View};
 
 use super::super::changes::{blocked_on, owner_name};
 use super::super::moment::Moment;
-use super::{Bar, Lane, Note, Tone, ZOOKEEPER, clock};
+use super::{Bar, Lane, Note, Tone, ZOOKEEPER, clock, goes_on};
 
 /// The maximal runs of equal values, each as its start, its exclusive end and the value. `None` belongs to no run.
 pub(super) fn spans<T: PartialEq>(values: impl Iterator<Item = Option<T>>) -> Vec<(usize, usize, T)> {
@@ -245,7 +245,8 @@ pub(super) fn content_lanes(contents: &[BTreeMap<String, String>], because: &str
             })
         })
         .collect();
-    lanes.sort_by_key(|lane| (!because.contains(&lane.name), Reverse(lane.bars.len())));
+    let is_named = |name: &str| because.match_indices(name).any(|(at, _)| !goes_on(&because[at + name.len()..]));
+    lanes.sort_by_key(|lane| (!is_named(&lane.name), Reverse(lane.bars.len())));
     lanes.truncate(most);
     lanes.sort_by(|a, b| a.name.cmp(&b.name));
     lanes
@@ -282,10 +283,11 @@ pub(super) fn stores_lanes(views: &[View<'_>], moments: &[Moment<'_>], because: 
         let step = moment.taken.step;
         let is_at_store = step.client().is_none() && !step.passes_time() || !step.is_of_clock();
         if let (true, Action::Store(what)) = (is_at_store, &moment.taken.detail.action) {
-            let lane = lanes.iter().position(|lane| what.starts_with(&lane.name)).unwrap_or_default();
+            let rest = |lane: &Lane| what.strip_prefix(&lane.name).filter(|rest| !goes_on(rest));
+            let lane = lanes.iter().position(|lane| rest(lane).is_some()).unwrap_or_default();
             // An expiry by the clock is not a fault.
             let sign = if step.is_of_clock() { "" } else { "✕ " };
-            let text = format!("{sign}{}", what.strip_prefix(&lanes[lane].name).unwrap_or(what).trim_start());
+            let text = format!("{sign}{}", rest(&lanes[lane]).unwrap_or(what).trim_start());
             lanes[lane].notes.push(Note { at: moment.number, text, tone: Tone::Bad });
         }
     }

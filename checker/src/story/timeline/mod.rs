@@ -13,7 +13,7 @@ use overtake_sim::world::{Action, View, World};
 use super::changes::changes;
 use super::moment::{Moment, moments, named};
 use super::sentence::{answer, step};
-use super::wording::without_info;
+use super::wording::{as_sent, without_info};
 use crate::finding::replay::Taken;
 use lanes::{client_lane, content_lanes, lock_owner, lock_parents, spans, stores_lanes, trees, zookeeper_lane};
 
@@ -213,7 +213,6 @@ impl Timeline {
     fn data_lane(&self, at: usize, words: &str) -> Option<usize> {
         let changes = |lane: &usize| self.lanes[*lane].bars.iter().any(|bar| bar.from == at || bar.to == at);
         let holds = |name: &str| {
-            let goes_on = |rest: &str| rest.starts_with(|c: char| c.is_alphanumeric() || "/-_".contains(c));
             words.match_indices(name).any(|(at, _)| words[..at].ends_with(' ') && !goes_on(&words[at + name.len()..]))
         };
         let is_named = |lane: &usize| {
@@ -292,7 +291,9 @@ impl Timeline {
                     }
                     Action::Call { call, outcome, .. } if !moment.before.servers().is_empty() => {
                         let from = take(call).unwrap_or(at);
-                        let text = outcome.as_ref().map_or(call.clone(), |outcome| format!("{call}: {outcome}"));
+                        let call = &as_sent(&moment.before, call);
+                        let outcome = outcome.as_ref().filter(|outcome| !outcome.is_empty());
+                        let text = outcome.map_or(call.clone(), |outcome| format!("{call}: {outcome}"));
                         let text = self.without_documents(at, without_info(&text));
                         self.arrows.push(Arrow {
                             from: (from, slot),
@@ -421,8 +422,14 @@ fn false_holder(views: &[View<'_>]) -> Option<(usize, usize, String)> {
     spans(views.iter().map(is_wrong)).pop()
 }
 
+/// Whether the name before this text is only the start of a longer one, as `counter` is of `counter:lock`.
+fn goes_on(rest: &str) -> bool {
+    rest.trim_start_matches([':', '.']).starts_with(|c: char| c.is_alphanumeric() || "/-_".contains(c))
+}
+
+/// The first command of a transaction stands for all of it.
 fn first_word(text: &str) -> String {
-    text.split(' ').next().unwrap_or_default().into()
+    text.strip_prefix("MULTI; ").unwrap_or(text).split(' ').next().unwrap_or_default().into()
 }
 
 /// The heading of a lane.
@@ -450,6 +457,7 @@ mod tests {
             ("GET record: nothing", Some(2)),
             ("delete /tx at version 2", Some(3)),
             ("delete /tx/a", None),
+            ("GET record:lock", None),
         ] {
             assert_eq!(timeline.data_lane(5, call), lane, "{call}");
         }

@@ -86,6 +86,10 @@ impl Peer for Connection {
         self.open.as_ref().is_some_and(|peer| peer.owes_reply())
     }
 
+    fn backlog(&self) -> usize {
+        self.open.as_ref().map_or(0, |peer| peer.backlog())
+    }
+
     fn is_over(&self) -> bool {
         self.open.is_none() && self.client.borrow().has_commanded
     }

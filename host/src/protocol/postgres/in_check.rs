@@ -232,6 +232,10 @@ impl Peer for Connection {
         self.socket.is_closed && !self.is_over()
     }
 
+    fn backlog(&self) -> usize {
+        self.socket.input.len()
+    }
+
     fn is_over(&self) -> bool {
         self.has_ended && self.call.is_none()
     }

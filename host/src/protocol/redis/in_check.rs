@@ -61,6 +61,8 @@ struct Connection {
     parser: Parser,
     /// Commands that wait until those before them are answered.
     asked: VecDeque<Command>,
+    /// The bytes that each of the latest commands had, which include those.
+    lengths: VecDeque<usize>,
     /// Has no data, and knows what the connection has said of itself.
     aside: Redis,
     /// Its id there.
@@ -110,6 +112,7 @@ fn connect(
         socket,
         parser: Parser::default(),
         asked: VecDeque::new(),
+        lengths: VecDeque::new(),
         aside: Redis::default(),
         me: member.id(),
         member: Some(member),
@@ -312,8 +315,10 @@ impl Peer for Connection {
     fn work(&mut self) -> bool {
         let was_closed = self.socket.is_closed;
         let mut moved = self.socket.receive();
-        let mut rest = &self.socket.input[..];
+        let (mut rest, mut left) = (&self.socket.input[..], self.socket.input.len());
+        self.lengths.drain(..self.lengths.len().saturating_sub(self.asked.len()));
         while let Some(parsed) = self.parser.parse(&mut rest, Data::from_program).transpose() {
+            self.lengths.push_back(std::mem::replace(&mut left, rest.len()) - rest.len());
             match parsed {
                 Ok(command) => self.asked.push_back(command),
                 Err(error) => Unsupported::new("Redis", format!("how to read a request: {error}")).end_check(),
@@ -345,6 +350,10 @@ impl Peer for Connection {
 
     fn owes_reply(&self) -> bool {
         self.open.as_ref().is_some_and(|open| !open.may_wait)
+    }
+
+    fn backlog(&self) -> usize {
+        self.socket.input.len() + self.lengths.iter().rev().take(self.asked.len()).sum::<usize>()
     }
 
     fn is_over(&self) -> bool {

@@ -315,6 +315,10 @@ impl Peer for Connection {
         !self.calls.is_empty() || matches!(self.stage, Stage::Greeting(..))
     }
 
+    fn backlog(&self) -> usize {
+        self.socket.input.len()
+    }
+
     fn is_over(&self) -> bool {
         self.socket.is_closed
     }

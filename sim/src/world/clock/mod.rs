@@ -64,6 +64,17 @@ impl World {
         *self.cuts_mut() = Cuts::default();
     }
 
+    /// A world with the same steps, whose processes log the [origins](crate::program::machine::Pending) of their
+    /// requests. Returns `None` without a clock.
+    #[doc(hidden)]
+    pub fn reporting_origins(&self) -> Option<Self> {
+        let (selection, mut setup) = (self.selection()?, self.setup.clone());
+        setup.programs.iter_mut().for_each(|program| program.reports_origins = true);
+        let world = Self::with_clock_until(setup, selection.bounds, None);
+        world.select(Selection::clone(&selection));
+        Some(world)
+    }
+
     /// What the selection has left out so far.
     pub fn cuts(&self) -> Cuts {
         self.cuts_mut().clone()
