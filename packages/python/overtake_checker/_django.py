@@ -45,6 +45,7 @@ def configure(captured: DjangoSettings) -> None:
     import django
     from django.conf import settings
     from django.db.backends.signals import connection_created
+    from django.test.utils import setup_test_environment
 
     overrides = pickle.loads(captured["overrides"])
     if captured["module"]:
@@ -56,10 +57,8 @@ def configure(captured: DjangoSettings) -> None:
     for database in settings.DATABASES.values():
         _redirect(database)
     connection_created.connect(_refuse_sqlite)
-    settings.DEBUG = False
-    settings.ALLOWED_HOSTS = [*settings.ALLOWED_HOSTS, "testserver"]
-    settings.EMAIL_BACKEND = "django.core.mail.backends.locmem.EmailBackend"
     django.setup()
+    setup_test_environment(debug=False)
 
 
 def migrate() -> None:

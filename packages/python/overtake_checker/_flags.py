@@ -2,7 +2,6 @@
 
 import difflib
 import os
-import re
 from collections.abc import Mapping
 from datetime import timedelta
 from typing import Any
@@ -11,7 +10,7 @@ from ._options import Options, ScenarioOptions, SearchFlags, SharedFlags
 
 SERVERS = ("redis", "postgres", "mongodb", "zookeeper", "memcached")
 RENAMED = {"check": "invariant", "serial": "one_process", "stats": "verbose"}
-_SWITCHES = {name for name, kind in Options.__annotations__.items() if kind is bool}
+SWITCHES = {name for name, kind in Options.__annotations__.items() if kind is bool}
 
 
 def validated(options: Mapping[str, Any]) -> dict[str, Any]:
@@ -20,7 +19,7 @@ def validated(options: Mapping[str, Any]) -> dict[str, Any]:
         if name not in Options.__annotations__:
             near = [RENAMED[name]] if name in RENAMED else difflib.get_close_matches(name, Options.__annotations__)
             raise TypeError(f"unknown keyword `{name}`" + (f"; did you mean `{near[0]}`?" if near else ""))
-        if name in _SWITCHES and not isinstance(value, bool | None):
+        if name in SWITCHES and not isinstance(value, bool | None):
             raise TypeError(f"`{name}` must be True or False, not {value!r}")
     for server in SERVERS:
         if not isinstance(options.get(server), int | None):
@@ -49,23 +48,6 @@ def command_flags(options: Mapping[str, Any]) -> list[str]:
             value = os.path.abspath(value) if name in ("junit", "postgres_bin") else value
             flags.append(f"--{_dashed(name)}" + ("" if value is True else f"={_text(value)}"))
     return flags
-
-
-def with_keywords(text: str) -> str:
-    """Rewrites advice such as "add `--crashes 1`" to "add `crashes=1`"."""
-
-    def keyword(match: re.Match[str]) -> str:
-        name, value = match[1].replace("-", "_"), match[2]
-        name = RENAMED.get(name, name)
-        if name not in Options.__annotations__:
-            return match[0]
-        if value is None:
-            value = "True" if name in _SWITCHES or name in SERVERS else "…"
-        elif not value.isdigit():
-            value = "…" if value.isupper() else f'"{value}"'
-        return f"`{name}={value}`"
-
-    return re.sub(r"`--([a-z-]+)(?:\s+([\w.]+))?`", keyword, text)
 
 
 def _dashed(name: str) -> str:

@@ -5,6 +5,7 @@ import inspect
 import sys
 from collections.abc import Sequence
 from concurrent.futures import ThreadPoolExecutor
+from typing import NamedTuple
 
 from ._calls import Call
 from ._job import A_CALL_SKIPS, Job
@@ -12,57 +13,66 @@ from ._marks import Skipped, tell
 from ._outcome import Outcome, finished, started
 from ._refusal import refuse
 from ._results import result_text
+from ._tasks import UserTasks
 from ._tracebacks import describe
 
 _LEFT_OUT = "<left out>"
 
 
+class _End(NamedTuple):
+    text: str
+    error: BaseException | None = None
+
+
 def run_calls(job: Job, calls: Sequence[Call], order: Sequence[str] | None) -> int:
     """Returns the exit code. `order` is one of `serial_orders`, or None to run the calls concurrently."""
-    texts = asyncio.run(_results(job, calls, order))
-    if texts is None:
+    ends = asyncio.run(_ends(job, calls, order))
+    errors = [end.error for end in ends if end.error is not None]
+    failures = [error for error in errors if not isinstance(error, Skipped)]
+    for failure in failures:
+        print(describe(failure), file=sys.stderr)
+    if failures and (len(errors) == len(calls) or not job["may_fail"]):
         return 1
-    # Calls of one kind are interchangeable, so it does not matter which of them has which result.
-    for kind in set(job["kinds"]):
-        places = [at for at, other in enumerate(job["kinds"]) if other == kind]
-        for at, text in zip(places, sorted(texts[at] for at in places), strict=True):
-            texts[at] = text
-    if set(texts) != {"None"}:
-        tell(f"result {', '.join(texts)}")
+    if len(errors) == len(calls):
+        tell("mark skipped")
+    elif errors and not job["may_leave_out"]:
+        refuse(A_CALL_SKIPS)
+    elif any(end.text != "None" for end in ends):
+        tell(f"result {', '.join(_sorted_by_kind([end.text for end in ends], job['kinds']))}")
     return 0
 
 
-async def _results(job: Job, calls: Sequence[Call], order: Sequence[str] | None) -> list[str] | None:
-    """The result of each call, or None if one has failed that must not."""
+def _sorted_by_kind(texts: Sequence[str], kinds: Sequence[int]) -> list[str]:
+    """Calls of one kind are interchangeable, so it must not matter which of them has which result."""
+    rest = {kind: sorted(text for text, its in zip(texts, kinds, strict=True) if its == kind) for kind in kinds}
+    return [rest[kind].pop(0) for kind in kinds]
+
+
+async def _ends(job: Job, calls: Sequence[Call], order: Sequence[str] | None) -> list[_End]:
+    tasks = UserTasks(job["modules"])
     with ThreadPoolExecutor(len(calls)) as threads:
-
-        async def run(call: Call) -> tuple[str, BaseException | None]:
-            loop = asyncio.get_running_loop()
-            if inspect.iscoroutinefunction(call.function):
-                outcome = await finished(call, started(call))
-                return _text(outcome), outcome.error
-            outcome, text = await loop.run_in_executor(threads, _in_thread, call)
-            outcome = await finished(call, outcome)
-            return text or _text(outcome), outcome.error
-
         if order is None:
-            ends = dict(enumerate(await asyncio.gather(*map(run, calls))))
-        else:
-            ends = {}
-            for step in order:
-                index = int(step.rstrip("?"))
-                # A task of its own gives each call its own context variables, as `gather` does.
-                text, error = await asyncio.create_task(run(calls[index]))
-                ends[index] = _LEFT_OUT if step.endswith("?") else text, error
-    for _, error in ends.values():
-        if isinstance(error, Skipped):
-            if not job["may_leave_out"]:
-                refuse(A_CALL_SKIPS)
-        elif error is not None:
-            print(describe(error), file=sys.stderr)
-            if not job["may_fail"]:
-                return None
-    return [ends[index][0] if index in ends else _LEFT_OUT for index in range(len(calls))]
+            ends = await asyncio.gather(*(_end(call, threads) for call in calls))
+            await tasks.wait()
+            return ends
+        ends = [_End(_LEFT_OUT)] * len(calls)
+        for step in order:
+            index = int(step.rstrip("?"))
+            # A task of its own gives each call its own context variables, as `gather` does.
+            end = await asyncio.create_task(_end(calls[index], threads))
+            ends[index] = end._replace(text=_LEFT_OUT) if step.endswith("?") else end
+            await tasks.wait()
+        return ends
+
+
+async def _end(call: Call, threads: ThreadPoolExecutor) -> _End:
+    if inspect.iscoroutinefunction(call.function):
+        outcome, text = started(call), None
+    else:
+        outcome, text = await asyncio.get_running_loop().run_in_executor(threads, _in_thread, call)
+    # A lambda may return a coroutine.
+    outcome = await finished(call, outcome)
+    return _End(text or _text(outcome), outcome.error)
 
 
 def _in_thread(call: Call) -> tuple[Outcome, str | None]:

@@ -24,7 +24,8 @@ def serial_orders(kinds: Sequence[int], may_leave_out: bool, may_fail: bool) -> 
                     for tail in orders([index for index in rest if index != first]):
                         yield [f"{first}{ending}", *tail]
 
-    found = list(itertools.islice(orders(list(range(len(kinds)))), MOST + 1))
+    # Overtake itself leaves out a process in which every call has skipped or failed.
+    found = list(itertools.islice(filter(None, orders(list(range(len(kinds))))), MOST + 1))
     if len(found) > MOST:
         raise ValueError(f"these {len(kinds)} calls have more than {MOST} serial orders; check fewer at a time")
     return found

@@ -1,7 +1,7 @@
 """Makes one call, synchronous or async, and catches how it ends."""
 
 import types
-from collections.abc import Awaitable
+from collections.abc import Awaitable, Container
 from typing import NamedTuple
 
 from ._calls import Call
@@ -15,14 +15,22 @@ class Outcome(NamedTuple):
     error: BaseException | None = None
 
 
-def outcome_of(call: Call) -> Outcome:
+def outcome_of(call: Call, user_modules: Container[str]) -> Outcome:
     """Runs the call to its end, on an event loop of its own if it needs one."""
     outcome = started(call)
     if not isinstance(outcome.value, Awaitable):
         return outcome
     import asyncio
 
-    return asyncio.run(finished(call, outcome))
+    from ._tasks import UserTasks
+
+    async def main() -> Outcome:
+        tasks = UserTasks(user_modules)
+        end = await finished(call, outcome)
+        await tasks.wait()
+        return end
+
+    return asyncio.run(main())
 
 
 def started(call: Call) -> Outcome:

@@ -8,7 +8,7 @@ import enum
 import re
 import sys
 import types
-from collections.abc import Iterable, Iterator, Mapping, MappingView, Set
+from collections.abc import Iterable, Iterator, Mapping, MappingView, Sequence, Set
 from typing import Any
 
 from ._refusal import refuse
@@ -62,6 +62,8 @@ def _text(value: Any, outer: tuple[int, ...]) -> str:
         return "(" + ", ".join(texts(value)) + (",)" if len(value) == 1 else ")")
     if isinstance(value, list | collections.deque | MappingView) or _is_a(value, "django.db.models", "QuerySet"):
         return "[" + ", ".join(texts(value)) + "]"
+    if isinstance(value, Sequence):
+        return f"{type(value).__name__}({', '.join(texts(value))})"
     if _is_a(value, "django.db.models", "Model"):
         names = [field.attname for field in value._meta.concrete_fields]
         return record((name, vars(value)[name]) for name in names if name in vars(value))
@@ -129,7 +131,8 @@ def _fields(value: Any) -> list[tuple[str, object]]:
             return [("state", [list(it) if isinstance(it, Iterator) else it for it in reduced[1:]])]
     elif type(value) is object:
         raise _Opaque(value)
-    return [(name, fields[name]) for name in sorted(fields.keys() - _BOOKKEEPING)]
+    names = [name for name in fields.keys() - _BOOKKEEPING if not name.startswith("__pydantic") or fields[name]]
+    return [(name, fields[name]) for name in sorted(names)]
 
 
 def _is_native(kind: type) -> bool:

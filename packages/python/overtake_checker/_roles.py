@@ -29,11 +29,11 @@ def run(job: Job, folder: str, role: str, arguments: Sequence[str]) -> int:
         return run_calls(job, calls, arguments if role == "serial" else None)
     if role == "setup":
         if job["migrates"]:
-            _prepare("Django's `migrate`", Call(_django.migrate, (), {}))
+            _require("Django's `migrate`", outcome_of(Call(_django.migrate, (), {}), ()))
         for call in calls:
-            _prepare("the setup", call)
+            _require("the setup", outcome_of(call, job["modules"]))
         return 0
-    failure = (_client if role == "client" else _invariant)(outcome_of(calls[0]))
+    failure = (_client if role == "client" else _invariant)(outcome_of(calls[0], job["modules"]))
     if failure:
         print(failure, file=sys.stderr)
     return 1 if failure else 0
@@ -52,9 +52,9 @@ def _load(job: Job, part: str) -> list[Call]:
     return calls
 
 
-def _prepare(what: str, call: Call) -> None:
-    if (error := outcome_of(call).error) is not None:
-        _refusal.refuse(f"{what} has failed:\n{describe(error)}")
+def _require(what: str, outcome: Outcome) -> None:
+    if outcome.error is not None:
+        _refusal.refuse(f"{what} has failed:\n{describe(outcome.error)}")
 
 
 def _client(outcome: Outcome) -> str | None:

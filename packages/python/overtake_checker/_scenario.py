@@ -64,8 +64,6 @@ class Scenario:
         clients: list[dict[str, object]] = []
         if "calls" in job["parts"]:
             orders = serial_orders(self.kinds, job["may_leave_out"], job["may_fail"])
-            # The failure of a call is part of the results, and the process succeeds.
-            keys.pop("may-fail", None)
             clients.append({"command": [*start, "together"], "serial": [[*start, "serial", *it] for it in orders]})
         else:
             counts = Counter(self.kinds)

@@ -9,6 +9,7 @@ from pathlib import Path
 from typing import Any
 
 from . import _binary, _flags, _folder
+from ._advice import reworded
 from ._job import A_CALL_SKIPS, JOB, REFUSAL
 from ._options import SearchFlags
 from ._scenario import CONFIG, Scenario
@@ -73,7 +74,7 @@ class Session:
             raise KeyboardInterrupt
         if (folder / REFUSAL).exists():
             return NotCheckable((folder / REFUSAL).read_text(encoding="utf-8"))
-        text = text if self.options.get("json") else _flags.with_keywords(text)
+        text = text if self.options.get("json") else reworded(text)
         if code in _BAD_INPUT:
             raise ValueError(text.removeprefix("error: "))
         if code not in _VERDICTS:

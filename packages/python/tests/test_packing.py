@@ -71,8 +71,8 @@ def test_only_calls_with_the_same_arguments_are_interchangeable():
 
 def test_serial_orders():
     assert serial_orders([0, 0, 2], False, False) == [["0", "1", "2"], ["0", "2", "1"], ["2", "0", "1"]]
-    assert serial_orders([0, 0], True, False) == [[], ["0"], ["0", "1"]]
-    assert serial_orders([0], True, True) == [[], ["0"], ["0?"]]
+    assert serial_orders([0, 0], True, False) == [["0"], ["0", "1"]]
+    assert serial_orders([0], True, True) == [["0"], ["0?"]]
 
 
 def test_folders_do_not_collide(tmp_path):

@@ -52,3 +52,12 @@ def test_a_call_fails_unless_it_may(overtake):
 def test_a_generator_is_no_pass(overtake):
     with pytest.raises(NotCheckable, match="has returned a generator"):
         overtake.check(lambda: (shop.count() for _ in range(2)), one_process=True, redis=True, may_fail=True)
+
+
+@pytest.mark.parametrize("one_process", [False, True])
+def test_a_task_that_nobody_awaits_is_checked(overtake, one_process):
+    async def handler():
+        asyncio.create_task(shop.count_async())
+
+    with pytest.raises(Violation, match="serial order"):
+        overtake.check(handler, one_process=one_process, redis=True)

@@ -56,9 +56,7 @@ class TestCounter:
 
 @pytest.mark.parametrize("start", ["", "if __name__ == '__main__': "])
 def test_a_plain_script(pytester, start):
-    script = pytester.makepyfile(
-        f"{COUNTER}\nimport overtake_checker\n{start}overtake_checker.check(count, redis=True)"
-    )
+    script = pytester.makepyfile(f"{COUNTER}\nfrom overtake_checker import check\n{start}check(count, redis=True)")
     result = pytester.run(sys.executable, script)
     result.stderr.fnmatch_lines(["overtake_checker.Violation: *"])
     assert list((pytester.path / "findings/count").glob("*.trace"))
