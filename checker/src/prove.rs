@@ -19,7 +19,7 @@ use crate::output::{escape, files};
 use crate::property::no_program_fails;
 use crate::scenario::Scenario;
 use crate::search::now_and_then;
-use crate::story::{Timeline, advice, headline, opening, page_with_command, sentences, standing};
+use crate::story::{Origins, Timeline, advice, headline, opening, page_with_command, sentences, standing};
 
 /// The environment variable that names the directory in which `prove` saves traces.
 pub const OUT: &str = "OVERTAKE_OUT";
@@ -318,8 +318,9 @@ fn violation(out: &mut String, checked: &Checked, finding: &Finding, folder: &Pa
     let _ = writeln!(out, "\n{which} counterexample ({steps}):\n");
     out.push_str(&Timeline::new(world, taken, finding.cycle, &finding.because).text(80));
     let _ = writeln!(out, "\nStep by step: {}", opening(world));
-    for (at, sentence) in sentences(world, taken, finding.cycle).iter().enumerate() {
-        let _ = writeln!(out, "  {:>2}. {sentence}", at + 1);
+    let origins = Origins::of(world, taken);
+    for (number, sentence) in (1..).zip(sentences(world, taken, finding.cycle)) {
+        let _ = writeln!(out, "  {number:>2}. {}", origins.after(number, &sentence));
     }
     let facts = standing(world, taken);
     if !facts.is_empty() {

@@ -23,7 +23,7 @@ pub use protocol::mongodb;
 pub use protocol::resp;
 pub use runtime::machine;
 #[doc(hidden)]
-pub use runtime::{forked, network::Network};
+pub use runtime::{forked, network::Network, origins::Origins};
 pub use serve::Ports;
 #[doc(hidden)]
 pub use transport::{peer, sequential};

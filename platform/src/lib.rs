@@ -28,6 +28,7 @@ mod interpose;
 pub mod io;
 pub mod layout;
 pub mod memory;
+pub mod origins;
 pub mod panics;
 pub mod refusal;
 pub mod sandbox;

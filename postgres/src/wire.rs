@@ -19,6 +19,24 @@ pub fn split(mut bytes: &[u8]) -> impl Iterator<Item = (u8, &[u8])> {
     std::iter::from_fn(move || bytes.split_off(..message_len(bytes)?).map(|message| (message[0], &message[HEADER..])))
 }
 
+/// In place of the protocol's version, this starts a request to cancel a statement.
+pub const CANCEL: u32 = 80_877_102;
+/// The same for a request for TLS.
+pub const TLS: u32 = 80_877_103;
+/// The same for a request for GSSAPI.
+pub const GSSAPI: u32 = 80_877_104;
+
+/// The length of the first request, and the type of its last message, once all of it is there. A request has the
+/// messages up to one after which the client may wait.
+pub fn first_request(bytes: &[u8]) -> Option<(usize, u8)> {
+    let mut len = 0;
+    let (last, _) = split(bytes).find(|(kind, body)| {
+        len += HEADER + body.len();
+        b"QSHFcfX".contains(kind)
+    })?;
+    Some((len, last))
+}
+
 /// The message with this type and this body.
 pub fn message(kind: u8, body: &[u8]) -> Vec<u8> {
     [&[kind][..], &(body.len() as u32 + 4).to_be_bytes(), body].concat()

@@ -8,9 +8,9 @@ use std::task::{Context as TaskContext, Poll};
 use std::time::Duration;
 
 use futures_util::FutureExt;
-use overtake_host::Network;
 use overtake_host::forked::STEP_PORT;
 use overtake_host::registry;
+use overtake_host::{Network, Origins};
 use overtake_platform::{Refusal, environment, fork, sandbox};
 use overtake_recipes::Environment;
 use overtake_sim::program::Context;
@@ -20,7 +20,6 @@ use overtake_sim::runner::Shortcut;
 use crate::cache::{Cache, Cursor};
 use crate::end::End;
 use crate::instance::{Launch, refusals};
-use crate::origins::Origins;
 use crate::output;
 use crate::real::tape::Tape;
 use crate::steps::Steps;
@@ -71,7 +70,7 @@ impl Driver {
         let network = Network::new(&ctx);
         let ports = network.ports().into_iter().chain(cache.command.closure.as_ref().map(|_| STEP_PORT)).collect();
         let seeds_jvm = ctx.may_take(Shortcut::JvmSeed);
-        let (addresses, reports_origins) = (addresses(&ctx), setup.reports_origins);
+        let (addresses, reports_origins) = (addresses(&ctx), ctx.reports_origins());
         let launch = Launch { seed, wall_clock, addresses, ports, has_rivals, seeds_jvm, reports_origins };
         let tape = sandbox::outside(|| Tape::start(&cache.command, &launch));
         let directory = sandbox::outside(|| cache.command.directory.canonicalize()).unwrap_or_default();
@@ -81,6 +80,7 @@ impl Driver {
         let network = Network::new(&ctx).with_replica_set(replica_set);
         let cursor = sandbox::outside(|| Cursor::new(cache, launch, setup));
         Self {
+            origins: Origins::of(&ctx),
             network,
             ctx,
             cursor,
@@ -92,7 +92,6 @@ impl Driver {
             rest: None,
             timer: None,
             tape,
-            origins: reports_origins.then(Origins::default),
         }
     }
 
@@ -179,7 +178,9 @@ impl Driver {
 
     fn apply(&mut self, reaction: &Reaction) {
         let _section = fork::client_section();
-        self.origins.iter_mut().for_each(|origins| origins.note_reaction(reaction));
+        for (id, end, origin) in &reaction.origins {
+            self.origins.iter_mut().for_each(|origins| origins.note_writer(*id, *end, origin.clone()));
+        }
         for event in &reaction.events {
             match event {
                 _ if self.steps.handle(&self.ctx, event) => {}

@@ -15,8 +15,6 @@ mod end;
 #[cfg(supported)]
 mod instance;
 #[cfg(supported)]
-mod origins;
-#[cfg(supported)]
 mod output;
 #[cfg(supported)]
 mod parking;

@@ -11,7 +11,6 @@ pub const NEVER: u64 = u64::MAX;
 pub const IS_NEWEST_FIRST: usize = 0x4F57;
 
 /// A client writes `FILE:LINE` to this descriptor to say which line of its source is running, and nothing if none is.
-#[allow(dead_code, reason = "the checker's side has it in the hooks, which are not Rust")]
 pub const ORIGIN_DESCRIPTOR: usize = 0x4F5A_0000;
 
 /// A flag of `Welcome`: the client has connected before.

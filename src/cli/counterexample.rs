@@ -26,7 +26,7 @@ pub(super) struct Counterexample<'a> {
 }
 
 impl<'a> Counterexample<'a> {
-    /// Replays a run of commands once more, to find the source lines of its requests.
+    /// Replays a run of production code once more, to find the source lines of its requests.
     pub fn new(world: &'a World, taken: &'a [Taken], cycle: usize, because: &'a str) -> Self {
         let origins = Origins::of(world, taken);
         let digest = has_only_commands(world).then(|| Digest::new(world, taken, cycle, because, &origins));
@@ -117,8 +117,7 @@ pub(super) fn explain(world: &World, taken: &[Taken], cycle: usize) -> Outcome<(
 fn explain_with(world: &World, taken: &[Taken], cycle: usize, origins: &Origins) -> Outcome<()> {
     paragraph(6, &opening(world))?;
     for (number, sentence) in (1..).zip(sentences(world, taken, cycle)) {
-        let sent_by: Vec<_> = origins.at(number).iter().map(ToString::to_string).collect();
-        numbered(number, &if sent_by.is_empty() { sentence } else { format!("{sentence} [{}]", sent_by.join(", ")) })?;
+        numbered(number, &origins.after(number, &sentence))?;
     }
     let facts = standing(world, taken);
     if !facts.is_empty() {

@@ -56,10 +56,15 @@ impl fmt::Display for Origin {
 pub struct Origins(Vec<Vec<Origin>>);
 
 impl Origins {
-    /// Replays the run with the hooks. The result is empty unless its clients are commands.
+    /// Replays the run with the hooks. The result is empty for models.
     pub fn of(world: &World, taken: &[Taken]) -> Self {
-        let twin = super::has_only_commands(world).then(|| world.reporting_origins()).flatten();
-        Self(twin.and_then(|twin| replay(&twin, taken)).unwrap_or_default())
+        Self(world.reporting_origins().and_then(|twin| replay(&twin, taken)).unwrap_or_default())
+    }
+
+    /// The sentence of the step with this number, followed by its origins.
+    pub fn after(&self, number: usize, sentence: &str) -> String {
+        let origins: Vec<_> = self.at(number).iter().map(ToString::to_string).collect();
+        if origins.is_empty() { sentence.into() } else { format!("{sentence} [{}]", origins.join(", ")) }
     }
 
     /// The origins of the request that the step with this number, counted from 1, executes or loses.

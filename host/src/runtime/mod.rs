@@ -7,6 +7,7 @@ mod clockless;
 pub mod forked;
 mod logs;
 pub mod network;
+pub mod origins;
 mod random;
 mod tasks;
 
@@ -92,7 +93,10 @@ impl Future for Driver {
     type Output = Result<(), String>;
 
     fn poll(mut self: Pin<&mut Self>, _: &mut TaskContext<'_>) -> Poll<Self::Output> {
+        let Self { ctx, tasks, .. } = &mut *self;
+        tasks.origins.iter_mut().for_each(|origins| origins.begin_poll(ctx));
         let result = self.run();
+        self.tasks.origins.iter().for_each(|origins| origins.end_poll(&self.ctx));
         self.fastrand.note_use();
         result
     }

@@ -7,7 +7,7 @@ use std::task::Poll;
 use overtake_platform::io::{self, Idle};
 use overtake_platform::seeds::tokio_select::{self, Branch};
 use overtake_platform::seeds::tokio_tasks::{self, Pick, Reordering};
-use overtake_platform::{Refusal, environment};
+use overtake_platform::{Refusal, environment, origins};
 use overtake_sim::program::Context;
 use overtake_sim::program::machine::{Code, Ends, log, take_panic};
 use tokio::runtime::{Builder, Runtime};
@@ -15,6 +15,7 @@ use tracing_core::Dispatch;
 
 use super::logs::{self, Events};
 use super::network::Network;
+use super::origins::Origins;
 
 /// How many ready tasks may go before the main future. A task that yields in a loop must not starve it.
 pub(super) const MAX_OVERTAKES: usize = 64;
@@ -46,12 +47,17 @@ pub struct Tasks {
     main: Ends,
     logs: Dispatch,
     pub network: Network,
+    pub origins: Option<Origins>,
+    ctx: Context,
+    /// How many connections there have been.
+    accepted: u32,
 }
 
 impl Tasks {
     pub fn new(ctx: &Context, code: Code) -> Self {
         let network = Network::new(ctx);
         io::listen(network.ports());
+        origins::record(ctx.reports_origins());
         if environment::captures_logs() {
             logs::take_logger(log);
         }
@@ -66,7 +72,8 @@ impl Tasks {
             let _inside = runtime.enter();
             code(ctx.clone())
         };
-        Self { runtime: Some(runtime), main, logs: Dispatch::new(Events(log)), network }
+        let (logs, origins) = (Dispatch::new(Events(log)), Origins::of(ctx));
+        Self { runtime: Some(runtime), main, logs, network, origins, ctx: ctx.clone(), accepted: 0 }
     }
 
     /// Alternates between the tasks and the connections until neither makes progress, or the client returns.
@@ -139,8 +146,12 @@ impl Tasks {
         let accepted = !incoming.is_empty();
         for (port, stream) in incoming {
             self.network.accept(port, stream);
+            self.origins.iter_mut().for_each(|origins| origins.note_open(self.accepted));
+            self.accepted += 1;
         }
-        self.network.work() || accepted
+        let Some(tracker) = &mut self.origins else { return self.network.work() || accepted };
+        origins::take_writes().into_iter().for_each(|(id, len, origin)| tracker.note_write(id, len, origin));
+        self.network.work_and(|index, backlog| tracker.note_work(&self.ctx, index, backlog)) || accepted
     }
 
     /// Drops the client inside its runtime, because some libraries spawn tasks in destructors.

@@ -10,6 +10,7 @@ use super::{hang_up, refuse};
 use crate::allocator::arena;
 use crate::environment::is_hosted_thread;
 use crate::io::{BACKLOG, PORTS};
+use crate::origins;
 use crate::refusal::{Cause, Refusal};
 
 pub const HOOKS: &[*const ()] = &[
@@ -116,6 +117,7 @@ unsafe extern "C" fn connect(socket: c_int, address: *const sockaddr, len: sockl
     match replace_with_pair(socket) {
         Ok(server) => {
             hang_up::note_connection(socket, server.as_raw_fd());
+            origins::note_connection(socket);
             BACKLOG.with_borrow_mut(|backlog| backlog.push((port, server)));
             0
         }
@@ -144,7 +146,23 @@ unsafe extern "C" fn sendto(
         return peer.refuse() as libc::ssize_t;
     }
     // SAFETY: the system call gets the caller's arguments.
-    unsafe { libc::syscall(libc::SYS_sendto, socket, bytes, count, flags, address, len) as libc::ssize_t }
+    with_origin(socket, || unsafe { libc::syscall(libc::SYS_sendto, socket, bytes, count, flags, address, len) })
+}
+
+/// Makes a system call that writes to the descriptor, and reports its [origin](origins) if that is wanted.
+#[cfg(host_hooks)]
+fn with_origin(descriptor: c_int, write: impl FnOnce() -> libc::c_long) -> libc::ssize_t {
+    if let Some(reports) = origins::descriptor().filter(|_| descriptor > libc::STDERR_FILENO) {
+        // Even an unknown origin ends the one before.
+        let origin = Some(origins::current()).filter(|it| !it.is_empty()).unwrap_or_else(|| "?".into());
+        // SAFETY: the buffer has that length.
+        unsafe { libc::syscall(libc::SYS_write, reports, origin.as_ptr(), origin.len()) };
+    }
+    let written = write() as libc::ssize_t;
+    if written > 0 && arena::is_hosted() {
+        origins::note_write(descriptor, written as usize);
+    }
+    written
 }
 
 /// The server behind a connection that was opened outside the run, such as one in a global pool. A socket pair has
@@ -182,7 +200,7 @@ unsafe extern "C" fn sendmsg(socket: c_int, message: *const libc::msghdr, flags:
     match addressee.or_else(|| forbidden_peer(socket)) {
         Some(peer) => peer.refuse() as libc::ssize_t,
         // SAFETY: the system call gets the caller's arguments.
-        None => unsafe { libc::syscall(libc::SYS_sendmsg, socket, message, flags) as libc::ssize_t },
+        None => with_origin(socket, || unsafe { libc::syscall(libc::SYS_sendmsg, socket, message, flags) }),
     }
 }
 
@@ -192,7 +210,7 @@ unsafe extern "C" fn write(file: c_int, bytes: *const libc::c_void, count: usize
     match forbidden_peer(file) {
         Some(peer) => peer.refuse() as libc::ssize_t,
         // SAFETY: the system call gets the caller's arguments.
-        None => unsafe { libc::syscall(libc::SYS_write, file, bytes, count) as libc::ssize_t },
+        None => with_origin(file, || unsafe { libc::syscall(libc::SYS_write, file, bytes, count) }),
     }
 }
 
@@ -202,7 +220,7 @@ unsafe extern "C" fn writev(file: c_int, buffers: *const libc::iovec, count: c_i
     match forbidden_peer(file) {
         Some(peer) => peer.refuse() as libc::ssize_t,
         // SAFETY: the system call gets the caller's arguments.
-        None => unsafe { libc::syscall(libc::SYS_writev, file, buffers, count) as libc::ssize_t },
+        None => with_origin(file, || unsafe { libc::syscall(libc::SYS_writev, file, buffers, count) }),
     }
 }
 

@@ -78,6 +78,9 @@ pub fn spawn(closure: &Closure, launch: &Launch, library: &str, streams: [OwnedF
                 let sockets = isolate(&streams);
                 ledger::reset_all();
                 attach(&library, &sockets);
+                if launch.reports_origins {
+                    overtake_platform::origins::report_to(crate::wire::ORIGIN_DESCRIPTOR as i32);
+                }
                 // What `isolate` allocates depends on the parent's descriptors.
                 fixed_heap::start(launch.seed);
                 let code: Code = Box::new({

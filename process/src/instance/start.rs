@@ -44,7 +44,7 @@ pub struct Launch {
     pub has_rivals: bool,
     /// Whether a JVM seeds its generators from random bytes.
     pub seeds_jvm: bool,
-    /// Whether Python and Node report the source line of each request.
+    /// Whether Python, Node and closures report the source line of each request.
     pub reports_origins: bool,
 }
 

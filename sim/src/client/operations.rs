@@ -141,6 +141,8 @@ pub(crate) struct Inner {
     pub clock: Option<SharedClock>,
     /// Set if the client is an operating-system process.
     pub process: Option<ProcessSetup>,
+    /// Whether the run logs the source line of each request.
+    pub reports_origins: bool,
     /// Those that this run may take.
     pub shortcuts: Shortcuts,
     /// Requests made since the last observation.

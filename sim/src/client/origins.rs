@@ -32,6 +32,12 @@ impl Pending {
 }
 
 impl Context {
+    /// Whether this run logs the origins of its requests.
+    #[doc(hidden)]
+    pub fn reports_origins(&self) -> bool {
+        self.inner.borrow().reports_origins
+    }
+
     /// The ids of the requests that were sent since the last observation. An id is reused after its reply.
     #[doc(hidden)]
     pub fn sent_requests(&self) -> Vec<usize> {

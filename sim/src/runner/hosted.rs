@@ -80,6 +80,7 @@ impl HostedRunner {
         execution.inner.borrow_mut().learnt = Some(request.program.learnt.clone());
         execution.inner.borrow_mut().numbers = seed(request);
         execution.inner.borrow_mut().process = request.program.profile().is_process.then(|| ProcessSetup::of(request));
+        execution.inner.borrow_mut().reports_origins = request.program.reports_origins;
         execution.inner.borrow_mut().shortcuts = shortcuts(request);
         let running = Running::new(execution.inner.clone());
         (execution, running)

@@ -26,9 +26,6 @@ pub struct ProcessSetup {
     /// Whether the scenario has another client, or another life of this one.
     #[doc(hidden)]
     pub has_rivals: bool,
-    /// Whether it reports the source line of each request.
-    #[doc(hidden)]
-    pub reports_origins: bool,
 }
 
 /// Why a process is run.
@@ -52,8 +49,7 @@ impl ProcessSetup {
             _ => Purpose::Search,
         };
         let (wall_clock, has_rivals) = ((1000 * EPOCH + 999 + offset) as u64, request.program.has_rivals);
-        let reports_origins = request.program.reports_origins;
-        Self { seed: seed(request), wall_clock, is_shifted: offset != 0, purpose, has_rivals, reports_origins }
+        Self { seed: seed(request), wall_clock, is_shifted: offset != 0, purpose, has_rivals }
     }
 }
 

@@ -102,6 +102,16 @@ fn main() {
             let threads = [(); 2].map(|()| thread::spawn(|| Redis::connect().read_and_write()));
             threads.into_iter().for_each(|thread| thread.join().unwrap());
         }
+        "twice" => (0..2).for_each(|_| Redis::connect().read_and_write()),
+        "atomic-threads" => {
+            let threads = [(); 2].map(|()| thread::spawn(|| Redis::connect().call("INCR count")));
+            threads.into_iter().for_each(|thread| _ = thread.join().unwrap());
+        }
+        "noisy" => {
+            let mut redis = Redis::connect();
+            (0..10).for_each(|at| _ = redis.call(&format!("GET unrelated{at}")));
+            redis.read_and_write();
+        }
         "thread-order" => {
             Redis::connect().call("INCR count");
             let (first, order) = mpsc::channel();

@@ -5,6 +5,7 @@ mod action;
 #[expect(dead_code, reason = "it is a program of its own, and a module only so that it is linted")]
 mod client;
 mod config;
+mod digest;
 mod errors;
 mod fail_closed;
 mod files;
@@ -15,6 +16,7 @@ mod postgres;
 mod real;
 mod real_order;
 mod real_postgres;
+mod serial;
 mod sessions;
 mod static_id;
 mod stores;

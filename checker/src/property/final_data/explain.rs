@@ -153,3 +153,23 @@ pub(super) fn only_client(client: &str) -> String {
 pub(super) fn interleaved() -> String {
     "the outcome depends on the order of one client's own requests, so the serial order may contain its race".into()
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_reason_that_was_cut_elsewhere_is_the_same() {
+        let is_same = |recorded: &str, now: &str| {
+            let [recorded, now] = [recorded, now].map(|line| format!("no serial order leaves this data:\n  {line}"));
+            let [recorded, now] = without_cut_values(&recorded, &now);
+            recorded == now
+        };
+        assert!(is_same(
+            "jobs is [aaa…, and would be [aaa…",
+            "jobs is a list of 2 items, and would be a list of 1 item"
+        ));
+        assert!(!is_same("jobs is [aaa…, and would be [aaa…", "mail is …ab…, and would be …ac…"));
+        assert!(!is_same("count is 1, and would be 2", "count is 1, and would be 3"));
+    }
+}

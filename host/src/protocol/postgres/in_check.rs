@@ -8,7 +8,7 @@ use std::cell::Cell;
 use futures_util::FutureExt;
 use futures_util::future::LocalBoxFuture;
 use overtake_platform::Refusal;
-use overtake_postgres::wire::{self, Fields};
+use overtake_postgres::wire::{self, CANCEL, Fields, GSSAPI, TLS};
 use overtake_postgres::{Ask, Messages, Postgres, Reply, Request};
 use overtake_recipes::StoreError;
 use overtake_sim::names::Data;
@@ -18,11 +18,6 @@ use overtake_sim::program::machine::{inside, outside};
 use super::statements::Statements;
 use crate::transport::peer::{Acceptor, Incoming, Peer};
 use crate::transport::socket::Socket;
-
-/// In place of the protocol's version, these start the other first messages.
-const CANCEL: u32 = 80_877_102;
-const TLS: u32 = 80_877_103;
-const GSSAPI: u32 = 80_877_104;
 
 type Answer = LocalBoxFuture<'static, Result<Reply, StoreError>>;
 
@@ -112,11 +107,7 @@ impl Connection {
 
     /// Sends the next request, if all of it is there.
     fn send(&mut self, startup: Data) -> Option<()> {
-        let mut len = 0;
-        let (last, _) = wire::split(&self.socket.input).find(|(kind, body)| {
-            len += 5 + body.len();
-            b"QSHFcfX".contains(kind)
-        })?;
+        let (len, last) = wire::first_request(&self.socket.input)?;
         let request: Vec<_> = self.socket.input.drain(..len).collect();
         if last == b'X' {
             self.end();

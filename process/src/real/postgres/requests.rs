@@ -2,12 +2,7 @@
 
 use std::collections::VecDeque;
 
-use overtake_postgres::wire::{self, Fields};
-
-/// In place of the protocol's version, these start the other first messages.
-const CANCEL: u32 = 80_877_102;
-const TLS: u32 = 80_877_103;
-const GSSAPI: u32 = 80_877_104;
+use overtake_postgres::wire::{self, CANCEL, Fields, GSSAPI, TLS};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Kind {
@@ -45,12 +40,7 @@ impl Requests {
 
     fn first(&self) -> Option<(Kind, usize)> {
         if self.has_started {
-            let mut len = 0;
-            let (last, _) = wire::split(&self.partial).find(|(kind, body)| {
-                len += 5 + body.len();
-                b"QSHFcfX".contains(kind)
-            })?;
-            return Some((Kind::Messages(last), len));
+            return wire::first_request(&self.partial).map(|(len, last)| (Kind::Messages(last), len));
         }
         let mut fields = Fields(&self.partial);
         let len = Some(fields.integer()?.max(8) as usize).filter(|len| *len <= self.partial.len())?;

@@ -64,7 +64,7 @@ impl World {
         *self.cuts_mut() = Cuts::default();
     }
 
-    /// A world with the same steps, whose processes log the [origins](crate::program::machine::Pending) of their
+    /// A world with the same steps, whose clients log the [origins](crate::program::machine::Pending) of their
     /// requests. Returns `None` without a clock.
     #[doc(hidden)]
     pub fn reporting_origins(&self) -> Option<Self> {

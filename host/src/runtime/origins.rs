@@ -5,7 +5,8 @@ use std::ops::Range;
 
 use overtake_sim::program::Context;
 
-use crate::turn::{ConnectionId, Reaction};
+/// The number by which the caller knows a connection.
+type ConnectionId = u32;
 
 #[derive(Default)]
 struct Stream {
@@ -32,6 +33,7 @@ impl Stream {
     }
 }
 
+/// The origins of one client's requests.
 #[derive(Default)]
 pub struct Origins {
     streams: BTreeMap<ConnectionId, Stream>,
@@ -44,20 +46,33 @@ pub struct Origins {
 }
 
 impl Origins {
+    /// Returns `None` unless the client reports origins.
+    pub fn of(ctx: &Context) -> Option<Self> {
+        ctx.reports_origins().then(Self::default)
+    }
+
+    /// The client has had an observation.
     pub fn begin_poll(&mut self, ctx: &Context) {
         self.attributed = ctx.sent_requests().len();
     }
 
-    pub fn note_reaction(&mut self, reaction: &Reaction) {
-        for (id, end, origin) in &reaction.origins {
-            self.streams.entry(*id).or_default().writers.push((*end, origin.clone()));
-        }
+    /// This line has written the bytes of a connection up to the offset `end`.
+    pub fn note_writer(&mut self, id: ConnectionId, end: usize, origin: String) {
+        self.streams.entry(id).or_default().writers.push((end, origin));
     }
 
+    /// This line has written so many bytes, which the server can read at once.
+    pub(super) fn note_write(&mut self, id: ConnectionId, len: usize, origin: String) {
+        self.note_delivery(id, len);
+        self.note_writer(id, self.streams[&id].delivered, origin);
+    }
+
+    /// A server has accepted the connection.
     pub fn note_open(&mut self, id: ConnectionId) {
         self.accepted.push(id);
     }
 
+    /// The server can read so many more bytes.
     pub fn note_delivery(&mut self, id: ConnectionId, len: usize) {
         self.streams.entry(id).or_default().delivered += len;
     }
@@ -76,6 +91,7 @@ impl Origins {
         self.attributed = sent.len();
     }
 
+    /// Logs the origins of the pending requests.
     pub fn end_poll(&self, ctx: &Context) {
         ctx.log_origins(|id| self.requests.get(&id).cloned().unwrap_or_default());
     }

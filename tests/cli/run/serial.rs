@@ -1,0 +1,29 @@
+//! `--serial`: one client's concurrent calls against the same calls one after another.
+
+use super::{SERIAL, expect, run};
+
+const TWICE: &str = "--clients 1 --deny-warnings --serial './client twice'";
+
+#[test]
+fn a_race_inside_the_only_client_is_a_violation() {
+    let texts = [SERIAL, "its calls one after another", r#"count is "1", and would be "2""#, "steps 1 and 2"];
+    expect(&run(TWICE, "threads"), 1, &texts);
+    expect(&run("--clients 1", "threads"), 0, &["warning"]);
+}
+
+#[test]
+fn concurrent_calls_that_are_atomic_pass_without_a_warning() {
+    expect(&run(TWICE, "atomic-threads"), 0, &["holds"]);
+}
+
+#[test]
+fn any_of_several_orders_may_match() {
+    let flags = "--clients 1 --deny-warnings --serial './client set 7'";
+    expect(&run(flags, "atomic-threads"), 1, &[r#"count is "2", and would be "7""#]);
+    expect(&run(&format!("{flags} --serial './client twice'"), "atomic-threads"), 0, &[]);
+}
+
+#[test]
+fn a_command_that_cannot_run_is_no_pass() {
+    expect(&run("--clients 1 --serial ./missing", "atomic-threads"), 6, &["./missing"]);
+}
