@@ -1,4 +1,4 @@
-// `node --test` fails the first test with a counterexample, and passes the second.
+// `node --test shop.test.js` fails the first test with a counterexample, and passes the second.
 const { test } = require("node:test");
 const Redis = require("ioredis");
 const { check } = require("overtake-checker");

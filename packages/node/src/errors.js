@@ -16,6 +16,11 @@ class OvertakeError extends Error {
     // Only the test's own frames help, and the message is long enough.
     this.stack = this.stack?.split("\n").filter((line) => !isForeignFrame(line)).join("\n");
   }
+
+  /** vitest prints even the hidden properties of an error that lacks this method. */
+  toJSON() {
+    return { name: this.name, message: this.message, stack: this.stack };
+  }
 }
 
 class Violation extends OvertakeError {}

@@ -10,14 +10,14 @@ const path = require("node:path");
  */
 const activeHandles = () => Reflect.get(process, "_getActiveHandles").call(process);
 
-/** Whether the nearest caller outside Node and this package is in a dependency. */
-function isCalledByLibrary() {
+/** The frame of the nearest caller outside Node and this package, if that is in a dependency. */
+function libraryCaller() {
   const frames = (new Error().stack ?? "").split("\n").slice(1);
   const caller = frames.find((frame) => frame.includes(path.sep) && !/[( ]node:/.test(frame) && !isOwn(frame));
-  return caller?.includes("/node_modules/") ?? false;
+  return caller?.includes("/node_modules/") ? caller : undefined;
 }
 
 /** @param {string} frame */
 const isOwn = (frame) => frame.includes(__dirname + path.sep);
 
-module.exports = { activeHandles, isCalledByLibrary };
+module.exports = { activeHandles, libraryCaller };

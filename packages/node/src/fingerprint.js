@@ -5,24 +5,30 @@
 "use strict";
 
 const { createHash } = require("node:crypto");
-const { dataIn } = require("./value-text.js");
+const { dataIn, isPlain } = require("./value-text.js");
 
 const SHOWN = 80;
 /** Addresses of servers are meant to differ. */
 const ADDRESS = /^"(rediss?|mongodb(\+srv)?|postgres(ql)?):\/\/|^"(localhost|127\.\d+\.\d+\.\d+)\b/;
 const ADDRESS_VARIABLE = /^(REDIS_URLS?|MONGODB_URI|MEMCACHED|ZOOKEEPER|DATABASE_URL|PG[A-Z]+)$/;
-/** A variable in source code. Vite turns an imported one into a property of its module. */
-const REFERENCE = /__vi(?:te_ssr)?_import_\d+__\.[\w$]+|(?<![\w$]|[^.]\.)[A-Za-z_$][\w$]*/g;
+/** A variable in source code, with the first property that is read from it. */
+const REFERENCE = /(?<![\w$]|[^.]\.)[A-Za-z_$][\w$]*(\.[\w$]+)?/g;
+/** Vite turns an imported variable into a property of one of these. */
+const VITE_IMPORT = /^__vi(te_ssr)?_import_\d+__$/;
 /** What a test runner or a module loader provides, and its stand-in provides differently. */
-const NOT_DATA = /^(__vi(te_ssr)?_.*|module|exports)$/;
+const NOT_DATA = /^(__vi(te_ssr)?_.*|module|exports|vi)$/;
 
 /**
- * @param {any} module
+ * What a reference reads. Of a record, that is only one property, since a module's other exports may well differ.
+ * @param {any} value
  * @param {string} name
+ * @param {string} [key]
+ * @returns {[string, unknown]}
  */
-function exported(module, name) {
-  // A mocked module throws for a name that it lacks, and `vi` is another object in a client.
-  return name in Object(module) && name !== "vi" ? module[name] : undefined;
+function referent(value, name, key) {
+  if (!key || typeof value !== "object" || value === null || !(key in value)) return [name, value];
+  if (VITE_IMPORT.test(name)) return [key, value[key]];
+  return isPlain(value) && Object.hasOwn(value, key) ? [`${name}.${key}`, value[key]] : [name, value];
 }
 
 /** @param {string} text */
@@ -82,12 +88,12 @@ function captured(functions) {
     const { script, scopes } = inspected(fn);
     if (within && script !== within) return;
     for (const reference of new Set(sourceOf(fn).match(REFERENCE))) {
-      const [name, imported] = reference.split(".");
-      const scope = scopes.find((it) => Object.hasOwn(it, name));
-      if (!scope || (!imported && NOT_DATA.test(name))) continue;
-      const value = imported ? exported(scope[name], imported) : scope[name];
+      const [variable, key] = reference.split(".");
+      const scope = scopes.find((it) => Object.hasOwn(it, variable));
+      if (!scope) continue;
+      const [name, value] = referent(scope[variable], variable, key);
       if (typeof value === "function") visit(value, script);
-      else variables.push([imported ?? name, value]);
+      else if (!NOT_DATA.test(name)) variables.push([name, value]);
     }
   }
 

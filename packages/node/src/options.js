@@ -38,6 +38,9 @@ const FUNCTION = ["a function or a `call(…)`", (value) => typeof value === "fu
  */
 const all = (type, names) => Object.fromEntries(names.split(" ").map((name) => [name, type]));
 
+/** The options that add a server, and the ports at which a client finds them. */
+const SERVER_PORTS = { redis: 6379, mongodb: 27017, postgres: 5432, zookeeper: 2181, memcached: 11211 };
+
 /** The keys of a scenario in overtake.toml. */
 const KEYS = {
   ...all(SERVERS, "redis memcached"),
@@ -124,4 +127,4 @@ function flags(options, command) {
   return given.map(([name, value]) => `--${kebabCase(name)}${value === true ? "" : `=${value}`}`);
 }
 
-module.exports = { OPTIONS, flags, scenarioKeys, validated };
+module.exports = { OPTIONS, SERVER_PORTS, flags, scenarioKeys, validated };

@@ -2,10 +2,10 @@
 "use strict";
 
 const { Call, asFunction } = require("./call.js");
-const { validated } = require("./options.js");
+const { SERVER_PORTS, validated } = require("./options.js");
 
 const DEFAULT_CLIENTS = 2;
-const SERVERS = /** @type {const} */ (["redis", "mongodb", "postgres", "zookeeper", "memcached"]);
+const SERVERS = Object.keys(SERVER_PORTS);
 
 /**
  * @param {unknown} value
@@ -47,7 +47,7 @@ function groupsOf(clients, { args, clients: count }) {
 function planOf(clients, given) {
   const options = validated(given);
   const groups = groupsOf(clients, options);
-  if (!SERVERS.some((server) => options[server])) {
+  if (!SERVERS.some((server) => Reflect.get(options, server))) {
     throw new TypeError(`there is no server; set at least one of the options ${SERVERS.join(", ")} to true`);
   }
   const setup = options.setup && asCall(options.setup, "`setup`");

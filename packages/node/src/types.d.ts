@@ -1,4 +1,5 @@
 // The types that the modules of this package share. They are not part of its API.
+import type { SourceMapPayload } from "node:module";
 import type { Call } from "./call.js";
 import type { Options as PublicOptions, Pass, Report } from "./index.js";
 
@@ -47,7 +48,7 @@ export interface Place {
 export interface Modules {
   /** The setup files, and then the test file. */
   entries: string[];
-  byId: Record<string, { code: string; imports: Record<string, string> }>;
+  byId: Record<string, { code: string; map?: SourceMapPayload; imports: Record<string, string> }>;
   hasGlobals: boolean;
 }
 

@@ -104,4 +104,4 @@ function resultText(result) {
  */
 const dataIn = (value) => textOf(value, () => "…");
 
-module.exports = { dataIn, resultText, sorted };
+module.exports = { dataIn, isPlain, resultText, sorted };

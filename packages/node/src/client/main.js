@@ -64,7 +64,7 @@ function repeat(outcome) {
 client.backend = {
   async run(plan) {
     if (stage !== "loading") return never();
-    if (!standIn.isInTarget()) refuse("a file with tests calls `check` outside them; move that call into a test");
+    if (!standIn.isInTarget()) refuse("`check` is also called on the way to this test; give that call its own test");
     const at = checksSeen++;
     if (at < job.earlier.length) return repeat(job.earlier[at]);
     void arrive(plan).catch(crash);
@@ -87,8 +87,10 @@ process.on("uncaughtException", (error) => {
   // A handler of the application's own decides what happens.
   if (process.listenerCount("uncaughtException") === 1) crash(error);
 });
-process.on("beforeExit", () => {
+process.on("beforeExit", (code) => {
   if (stage === "running") crash(new Error("the function never returned: it waits for something that cannot happen"));
+  // `check` never returns in a client, and Node has an exit code of its own for a top-level `await` that is left over.
+  if (stage === "ended") process.once("exit", () => exit(code));
 });
 process.on("exit", () => {
   if (stage === "loading") refuse(NOT_REACHED);

@@ -123,9 +123,9 @@ function replaceBuiltin(exports) {
     return;
   }
   Reflect.set(globalThis, Symbol.for("overtake.node:test"), exports);
-  const source = `const test = globalThis[Symbol.for("overtake.node:test")];
-    export default test;
-    export const { ${Object.keys(exports)} } = test;`;
+  const source = `const standIn = globalThis[Symbol.for("overtake.node:test")];
+    export default standIn;
+    export const { ${Object.keys(exports)} } = standIn;`;
   const url = `data:text/javascript,${encodeURIComponent(source)}`;
   registerHooks({
     /** @type {(specifier: string, context: { conditions: string[] }, next: Function) => unknown} */

@@ -1,7 +1,9 @@
 // What a process does once it has arrived at its check.
 "use strict";
 
+const net = require("node:net");
 const { inspect } = require("node:util");
+const { SERVER_PORTS } = require("../options.js");
 const { resultText, sorted } = require("../value-text.js");
 const { errorLine, fail, refuse } = require("./failure.js");
 const { NO_RESULT, Skipped, client, tell } = require("./marks.js");
@@ -52,6 +54,15 @@ function declare({ groups, options }, endings) {
   if (texts.some((text) => text !== NOTHING)) tell(`result ${texts.join("; ")}`);
 }
 
+/**
+ * The binary takes a command that never connects for a broken one.
+ * @param {Plan} plan
+ */
+function touchServer({ options }) {
+  const port = Object.entries(SERVER_PORTS).find(([server]) => Reflect.get(options, server))?.[1] ?? 0;
+  const socket = net.connect(port, "127.0.0.1", () => socket.destroy());
+}
+
 /** @type {Record<string, (plan: Plan, groups: number[]) => Promise<void>>} */
 const roles = {
   async setup({ setup }) {
@@ -82,6 +93,7 @@ const roles = {
 
   async serial(plan, order) {
     client.isRunning = true;
+    if (order.length === 0) touchServer(plan);
     const endings = [];
     for (const group of order) endings.push(await oneOfSeveral(plan, group));
     const isComplete = order.length === plan.groups.reduce((sum, { count }) => sum + count, 0);

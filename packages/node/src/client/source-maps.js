@@ -4,8 +4,6 @@
 
 const { SourceMap } = require("node:module");
 
-const INLINE_MAP = /^\/\/# sourceMappingURL=data:application\/json;(?:charset=[\w-]+;)?base64,(\S+)$/gm;
-
 /** @typedef {(error: Error, sites: NodeJS.CallSite[]) => unknown} Formatter */
 
 /** @type {Formatter} */
@@ -13,15 +11,13 @@ const plainStack = (error, sites) => [Error.prototype.toString.call(error), ...s
 
 /** @param {import("../types.js").Modules["byId"]} byId */
 function mapStackTraces(byId) {
-  /** @type {Map<string, SourceMap | undefined>} */
+  /** @type {Map<string, SourceMap>} */
   const maps = new Map();
 
   /** @param {string} id */
   function mapOf(id) {
-    if (!maps.has(id)) {
-      const encoded = [...byId[id].code.matchAll(INLINE_MAP)].at(-1)?.[1];
-      maps.set(id, encoded ? new SourceMap(JSON.parse(Buffer.from(encoded, "base64").toString())) : undefined);
-    }
+    const { map } = byId[id];
+    if (map && !maps.has(id)) maps.set(id, new SourceMap(map));
     return maps.get(id);
   }
 

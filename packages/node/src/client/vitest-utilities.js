@@ -10,6 +10,9 @@ let vitest;
 /** The real module. Its assertions and spies work without a test runner. */
 function real() {
   if (!vitest) {
+    // vitest 3 reads the state of its worker when it is loaded.
+    const worker = { config: {}, environment: { name: "node" }, filepath: process.argv[1] };
+    Reflect.set(globalThis, "__vitest_worker__", worker);
     const require = createRequire(process.argv[1]);
     vitest = require(require.resolve("vitest/package.json").replace(/package\.json$/, "dist/index.js"));
   }

@@ -7,7 +7,7 @@
 const { createHook } = require("node:async_hooks");
 const net = require("node:net");
 const { setInterval, clearInterval } = require("node:timers");
-const { activeHandles, isCalledByLibrary } = require("../event-loop.js");
+const { activeHandles, libraryCaller } = require("../event-loop.js");
 
 const POLL_MS = 250;
 
@@ -15,7 +15,7 @@ const POLL_MS = 250;
 function exitWhen(haveTestsEnded) {
   const retries = createHook({
     init(_id, type, _trigger, resource) {
-      if (type !== "Timeout" || !haveTestsEnded() || !isCalledByLibrary()) return;
+      if (type !== "Timeout" || !haveTestsEnded() || !libraryCaller()) return;
       process.nextTick(() => /** @type {NodeJS.Timeout} */ (resource).unref());
     },
   });

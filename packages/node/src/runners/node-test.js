@@ -20,7 +20,7 @@ const { exitWhen } = require("./leftovers.js");
  * @property {bigint | null} endTime
  * @property {{ failureType?: string } | null} error
  * @property {{ after: NodeTest[] }} hooks
- * @property {(kind: string, fn: () => void) => void} createHook
+ * @property {(kind: string, fn: () => void, options: object) => void} createHook
  */
 
 /** @type {WeakMap<object, NodeTest>} */
@@ -79,7 +79,8 @@ function currentTest() {
       nodeFlags: process.execArgv,
     },
     atEnd(callback) {
-      test?.createHook("after", () => callback(test.error?.failureType === "testTimeoutFailure"));
+      const options = { parent: test, hookType: "after" };
+      test?.createHook("after", () => callback(test.error?.failureType === "testTimeoutFailure"), options);
     },
   };
 }

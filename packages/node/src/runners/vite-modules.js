@@ -9,6 +9,7 @@ const { NotCheckable } = require("../errors.js");
 
 const IMPORT = /__vite_ssr_(?:dynamic_)?import__\(\s*(["'`])([^"'`$]+|[^"'`]+(?=["']))\1/g;
 const MOCK = /\bvi\.(?:mock|doMock|importActual)\(\s*(["'`])([^"'`]+)\1/g;
+const SOURCE_MAP = /^\/\/# (?:sourceMappingURL=data:application\/json;[^,]*base64,(\S+)|vitestSourceMap=(.+))$/gm;
 const VITEST = /^vitest$|\/vitest\/dist\/index\.js$/;
 const OWN_ENTRY = path.join(__dirname, "../index.js");
 
@@ -18,7 +19,7 @@ const OWN_ENTRY = path.join(__dirname, "../index.js");
  * @param {string} specifier
  * @param {string | undefined} importer
  * @param {boolean} isResolved Whether Vite has rewritten the specifier, as it does in imports.
- * @returns {Promise<{ externalize: string } | { id: string, code: string }>}
+ * @returns {Promise<{ externalize: string } | { id: string, code: string, sourceMap?: string }>}
  */
 async function fetchModule({ rpc, environment, moduleCache }, specifier, importer, isResolved) {
   if (moduleCache) {
@@ -31,6 +32,17 @@ async function fetchModule({ rpc, environment, moduleCache }, specifier, importe
   const url = isResolved ? specifier : ((await rpc.resolve(specifier, importer, name))?.url ?? specifier);
   const fetched = await rpc.fetch(url, importer, name, {});
   return "tmp" in fetched ? { code: fs.readFileSync(fetched.tmp, "utf8"), ...fetched } : fetched;
+}
+
+/**
+ * Separates code from its source map, which each version of vitest delivers in another way.
+ * @param {{ code: string, sourceMap?: string }} fetched
+ */
+function withSourceMap({ code, sourceMap }) {
+  const [, encoded, plain] = [...code.matchAll(SOURCE_MAP)].at(-1) ?? [];
+  const text = sourceMap ?? plain ?? (encoded && Buffer.from(encoded, "base64").toString());
+  const map = text ? { ...JSON.parse(text), sourcesContent: undefined } : undefined;
+  return { code: code.replace(SOURCE_MAP, "").replace(/^\/\/# vitestCache=.*/m, ""), map };
 }
 
 /**
@@ -56,11 +68,13 @@ async function transformedModules(worker, testFile) {
       const { externalize } = fetched;
       return VITEST.test(externalize) ? "vitest" : externalize.replace(/^\/.*/, (file) => pathToFileURL(file).href);
     }
-    const { id, code } = fetched;
+    const { id } = fetched;
     // Vite transforms a linked package, but a client must share this one with its own entry point.
     if (id === OWN_ENTRY) return pathToFileURL(id).href;
     if (id in byId) return id;
-    const { imports } = (byId[id] = { code, imports: /** @type {Record<string, string>} */ ({}) });
+    /** @type {Record<string, string>} */
+    const imports = {};
+    const { code } = (byId[id] = { ...withSourceMap(fetched), imports });
     for (const pattern of [IMPORT, MOCK]) {
       for (const [, , found] of code.matchAll(pattern)) {
         // An optional import may be missing. The client reports that if it gets there.

@@ -31,10 +31,10 @@ describe("a suite", () => {
 });
 
 test("a random id that the processes would not share is refused", async () => {
-  const id = randomUUID();
-  const key = () => `user:${id}`;
-  await assert.rejects(check(() => add(key()), lenient), refusal(/the variable `id` is "/));
-  await assert.rejects(check(add, { ...lenient, args: [id] }), refusal(/argument 1 of add/));
+  const user = { name: "a", id: randomUUID() };
+  const key = () => `${user.name}:${user.id}`;
+  await assert.rejects(check(() => add(key()), lenient), refusal(/the variable `user.id` is "/));
+  await assert.rejects(check(add, { ...lenient, args: [user.id] }), refusal(/argument 1 of add/));
 });
 
 test("another function is refused", async () => {
