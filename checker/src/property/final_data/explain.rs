@@ -71,7 +71,7 @@ pub(super) fn violation(
     )
 }
 
-fn is_long(value: &String) -> bool {
+fn is_long(value: &str) -> bool {
     value.chars().count() > MAX_SHOWN
 }
 
@@ -99,7 +99,9 @@ fn differences(comparison: &Comparison) -> String {
     let mut text = String::new();
     for (name, values) in comparison.differences.iter().take(MAX_DIFFERENCES) {
         let [actual, serial] = match values {
-            [actual, serial] if actual.len() == 1 && serial.len() == 1 && values.iter().flatten().any(is_long) => {
+            [actual, serial]
+                if actual.len() == 1 && serial.len() == 1 && values.iter().flatten().any(|it| is_long(it)) =>
+            {
                 contrast(&actual[0], &serial[0])
             }
             _ => values.each_ref().map(|side| shown(side)),

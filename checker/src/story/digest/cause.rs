@@ -128,7 +128,7 @@ fn overwrite(accesses: &[Access]) -> Option<(u32, [&Access; 3])> {
         let same = || accesses.iter().filter(|it| it.record == last.record);
         let first = same().rfind(|it| it.slot == last.slot && it.row < last.row && is_telling(it))?;
         let is_between = |it: &&Access| first.effect < it.effect && it.effect < last.effect;
-        let rival = same().filter(is_between).rfind(|it| it.slot != last.slot && it.mode == Mode::Write)?;
+        let rival = same().filter(is_between).find(|it| it.slot != last.slot && it.mode == Mode::Write)?;
         // A stale read of the record that is then written is the likeliest cause.
         let bonus = if first.mode == Mode::Read { 10 } else { 1 };
         Some((2 * weight(first, rival) + bonus, [first, rival, last]))

@@ -10,7 +10,7 @@ const MAX_REPLY: usize = 44;
 const MAX_CHANGES: usize = 2;
 
 /// The records of this row that another client uses too, or that the violation names.
-fn central<'a>(at: usize, accesses: &'a [Access]) -> impl Iterator<Item = &'a str> + Clone {
+fn central(at: usize, accesses: &[Access]) -> impl Iterator<Item = &str> + Clone {
     let is_central = move |it: &&Access| (it.row == at || it.effect == at) && (it.is_contested || it.is_named);
     accesses.iter().filter(is_central).map(|it| it.record.as_str())
 }

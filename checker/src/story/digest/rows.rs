@@ -106,7 +106,7 @@ fn of_step(moment: &Moment<'_>, changes: Vec<Change>) -> Option<Row> {
         Action::Call { call, late, outcome } => {
             let pending = moment.before.client(slot?).pending_call(usize::from(taken.step.arg & 0xFF));
             let new_wait = blocked(&moment.after).into_iter().find(|wait| !blocked(&moment.before).contains(wait));
-            let wait = new_wait.and_then(|wait| Some(wait.split_once(" waits ").map(|it| format!("waits {}", it.1))?));
+            let wait = new_wait.and_then(|wait| wait.split_once(" waits ").map(|it| format!("waits {}", it.1)));
             let reply = outcome.clone().or(wait).or((!changes.is_empty()).then(|| "in progress".into()))?;
             let reply = if *late { format!("{reply} (arrives late)") } else { reply };
             request(call, reply, pending.is_none_or(|(call, _)| call.may_write()))
