@@ -3,6 +3,7 @@
 import importlib.metadata
 import os
 import platform
+import re
 import shutil
 import subprocess
 import sys
@@ -13,6 +14,7 @@ from ._verdicts import NotCheckable
 
 # The first would remove the assertions of an invariant. The others make each client write a database of coverage.
 _WITHHELD = ("PYTHONOPTIMIZE", "COV_CORE_", "COVERAGE_PROCESS_")
+_PROGRESS = re.compile(r"\S.* states, depth \d+, frontier \d")
 
 
 def find() -> Path:
@@ -58,8 +60,8 @@ def run(binary: Path, arguments: Sequence[str], directory: Path) -> tuple[int, s
     text = ""
     for line in (done.stdout + done.stderr).splitlines(keepends=True):
         # GitHub reads an annotation only at the start of a line, and pytest indents the text of an exception.
-        if line.startswith(("::error", "::warning")):
+        if line.startswith(("::error", "::warning", "::notice")):
             sys.stderr.write(line)
-        else:
+        elif not _PROGRESS.match(line):
             text += line
     return done.returncode, text.rstrip()

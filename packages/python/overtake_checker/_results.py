@@ -19,6 +19,11 @@ _VALUE_MODULES = {"datetime", "uuid", "pathlib", "fractions", "ipaddress", "bson
 _WORDS = re.compile(r"(?!(None|True|False|nan|inf)$)[A-Za-z]([A-Za-z0-9_ .:/-]*[A-Za-z0-9_.])?")
 # What SQLAlchemy, pydantic and Python itself keep in an object.
 _BOOKKEEPING = {"_sa_instance_state", "__pydantic_fields_set__", "__weakref__", "__dict__"}
+# These say nothing about what a request has done, and would fill the counterexample.
+_ROUTINE_HEADERS = {
+    *("allow", "content-length", "content-type", "date", "server", "vary"),
+    *("cross-origin-opener-policy", "referrer-policy", "x-content-type-options", "x-frame-options"),
+}
 _IMMUTABLE_TYPE, _HEAP_TYPE = 1 << 8, 1 << 9
 
 
@@ -68,10 +73,10 @@ def _text(value: Any, outer: tuple[int, ...]) -> str:
         names = [field.attname for field in value._meta.concrete_fields]
         return record((name, vars(value)[name]) for name in names if name in vars(value))
     if _is_response(value):
-        fields = {"status_code": value.status_code, "content": value.content, "headers": dict(value.headers)}
+        headers = {name: text for name, text in value.headers.items() if name.lower() not in _ROUTINE_HEADERS}
         if _is_a(value, "django.http", "HttpResponse") and value.cookies:
-            fields["cookies"] = value.cookies.output()
-        return record(fields.items())
+            headers["Set-Cookie"] = value.cookies.output(header="")
+        return f"Response({', '.join(texts([value.status_code, value.content, *filter(None, [headers])]))})"
     return record(_fields(value))
 
 

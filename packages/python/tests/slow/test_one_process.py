@@ -37,16 +37,14 @@ def test_a_call_that_skips_hides_no_lost_update(overtake):
 
 
 def test_a_call_fails_unless_it_may(overtake):
-    def optimistic():
-        with shop.db.pipeline() as pipe:
-            pipe.watch("n")
-            n = int(pipe.get("n") or 0)
-            pipe.multi()
-            pipe.set("n", n + 1).execute()
+    def exclusive():
+        if not shop.db.set("lock", 1, nx=True):
+            raise BlockingIOError("busy")
+        shop.db.delete("lock")
 
-    with pytest.raises(Violation, match="WatchError"):
-        overtake.check(optimistic, one_process=True, redis=True)
-    assert overtake.check(optimistic, one_process=True, redis=True, may_fail=True).report["verdict"] == "proved"
+    with pytest.raises(Violation, match="BlockingIOError: busy"):
+        overtake.check(exclusive, one_process=True, redis=True)
+    assert overtake.check(exclusive, one_process=True, redis=True, may_fail=True).report["verdict"] == "proved"
 
 
 def test_a_generator_is_no_pass(overtake):

@@ -20,5 +20,5 @@ def test_fix(overtake):
 
 
 def test_bug_in_one_process(overtake):
-    with pytest.raises(Violation, match="serial order"):
-        overtake.check(withdraw, args=[80], setup=open_account, postgres=True, one_process=True)
+    with pytest.raises(Violation, match=r"Response\(200,\s+b'{.paid.:\s+true}'\)"):
+        overtake.check(lambda: Client().post("/withdraw"), setup=open_account, postgres=True, one_process=True)
