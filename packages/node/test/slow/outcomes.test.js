@@ -58,6 +58,11 @@ test("different calls in one process have each serial order", async () => {
   await passes([call(late, "a"), call(write, "b")], { oneProcess: true });
 });
 
+test("calls in one process differ from a serial order in their results alone", async () => {
+  const client = async () => ((await redis("set", "lock", 1, "nx")) ? redis("del", "lock") : "busy");
+  await assert.rejects(check(client, { redis: true, oneProcess: true }), { name: "Violation", message: /busy/ });
+});
+
 test("calls in one process may skip, and fail only with `mayFail`", async () => {
   await passes(locked(skip), { oneProcess: true });
   const client = locked(() => assert.fail("busy"));
