@@ -111,6 +111,8 @@ fn is_exhaustion(error: &ProgramError) -> bool {
 fn failure(setup: &Config, slot: usize, run: &SoloRun) -> Option<String> {
     let client = &setup.clients[slot];
     let how = match &run.ending {
+        // Its own calls are rivals.
+        _ if setup.programs[usize::from(client.program)].has_stand_ins() => return None,
         Ending::Ended(Outcome::Failed(error)) if !client.may_fail => format!("ends with the error “{error}”"),
         Ending::Ended(Outcome::Panicked(message)) => format!("panics with “{message}”"),
         _ => return None,

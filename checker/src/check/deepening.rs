@@ -372,7 +372,10 @@ impl<'a> Deepening<'a> {
         let is_cut = coverage.horizon.is_some() || coverage.idle_after.is_some();
         let need_not_end = is_cut && (!coverage.endless.is_empty() || time.depth.is_some() || time.horizon.is_some());
         // Every outcome of a single client is a serial one, unless a fault or the length of its work causes it.
-        let is_its_own_reference = scenario.size() == 1 && scenario.budget() == Budget::NONE && !coverage.has_work;
+        let is_its_own_reference = scenario.size() == 1
+            && scenario.budget() == Budget::NONE
+            && !coverage.has_work
+            && !world.setup().programs[0].has_stand_ins();
         let mut excused = seen.clone();
         for (id, property) in scenario.all_properties().iter().enumerate() {
             let is_untested = match property {

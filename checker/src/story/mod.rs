@@ -32,7 +32,11 @@ const REPEATS: &str = "From here on the steps repeat forever.";
 /// The reason for a violation as a headline: without its advice, and without the `_c_<1.0>-` prefixes by which clients
 /// recognise their nodes.
 pub fn headline(because: &str) -> String {
-    let mut parts = split_advice(because).0.split("_c_<");
+    without_prefixes(split_advice(because).0)
+}
+
+fn without_prefixes(text: &str) -> String {
+    let mut parts = text.split("_c_<");
     let first = parts.next().unwrap_or_default().to_owned();
     parts.fold(first, |headline, part| match part.split_once(">-") {
         Some((id, rest)) if id.chars().all(|c| c.is_ascii_digit() || c == '.') => headline + rest,

@@ -6,6 +6,7 @@ const { OPTIONS } = require("./options.js");
 /** @param {string} text */
 function inOwnTerms(text) {
   return text
+    .replace(" (expected: holds)", "")
     .replace(/`check(\s)=\s+"CMD"`/g, "an$1`invariant`")
     .replace(/set(\s+)the\s+mark\s+"skipped"/g, "call$1`skip()`")
     .replace(/`([a-z-]+)\s+=(\s+)/g, (whole, key, space) => {

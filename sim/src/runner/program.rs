@@ -163,6 +163,12 @@ impl Program {
         Self { stand_ins, ..self }
     }
 
+    /// Whether other programs replace it in serial orders.
+    #[doc(hidden)]
+    pub fn has_stand_ins(&self) -> bool {
+        !self.stand_ins.is_empty()
+    }
+
     /// The [stand-ins](Self::with_stand_ins), each with this program's servers and random numbers.
     #[doc(hidden)]
     pub fn stand_ins(&self) -> impl Iterator<Item = Self> {

@@ -13,7 +13,9 @@ fn a_race_inside_the_only_client_is_a_violation() {
 
 #[test]
 fn concurrent_calls_that_are_atomic_pass_without_a_warning() {
-    expect(&run(TWICE, "atomic-threads"), 0, &["holds"]);
+    let ran = run(TWICE, "atomic-threads");
+    expect(&ran, 0, &[SERIAL]);
+    assert!(ran.out.find(SERIAL) < ran.out.find("not tested"), "{}", ran.out);
 }
 
 #[test]

@@ -33,7 +33,7 @@ pub(super) fn violation(
     let (ignore, check) = (name(Setting::Ignore, "ignoring"), name(Setting::Check, "final_check"));
     let nearest = match order {
         [] => "that in which no client runs".into(),
-        [_] if setup.clients.len() == 1 && setup.programs[0].stand_ins().next().is_some() => {
+        [_] if setup.clients.len() == 1 && setup.programs[0].has_stand_ins() => {
             "that of its calls one after another".into()
         }
         [client] => format!("{client} alone"),

@@ -310,7 +310,7 @@ impl SerialOrders {
 
     fn is_one_concurrent_client(&self, setup: &Config) -> bool {
         setup.clients.len() == 1
-            && setup.programs[0].stand_ins().next().is_none()
+            && !setup.programs[0].has_stand_ins()
             && self.reference.plain.measures.get(&0).is_some_and(|it| it.is_concurrent && it.writes)
     }
 

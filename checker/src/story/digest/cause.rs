@@ -6,8 +6,9 @@
 use overtake_sim::names::slot_of;
 use overtake_sim::world::{ClientView, View};
 
-use super::super::changes::{blocked, blocked_on, nodes};
+use super::super::changes::{blocked, nodes};
 use super::super::moment::named;
+use super::super::without_prefixes;
 use super::access::{Access, Mode, container};
 use super::rows::{Kind, Row};
 use crate::output::values::readable;
@@ -40,9 +41,12 @@ impl Cause {
     }
 }
 
-pub fn cause(end: &View<'_>, rows: &[Row], accesses: &[Access]) -> Cause {
+/// `headline` describes the violation, and `end` is the last state.
+pub fn cause(headline: &str, end: &View<'_>, rows: &[Row], accesses: &[Access]) -> Cause {
+    let is_hang = ["waits forever", "never reached", "deadlock"].iter().any(|words| headline.contains(words));
     let mut cause = Cause::default();
-    let waits: Vec<_> = end.clients().flat_map(|client| waits(end, &client)).chain(blocked(end)).collect();
+    let waits: Vec<_> =
+        end.clients().flat_map(|client| waits(end, &client)).chain(blocked(end)).filter(|_| is_hang).collect();
     let holders: Vec<_> = end.clients().flat_map(|it| it.holder_marks().map(move |_| it.slot())).collect();
     if holders.len() > 1 {
         two_holders(&mut cause, rows, &holders);
@@ -50,7 +54,7 @@ pub fn cause(end: &View<'_>, rows: &[Row], accesses: &[Access]) -> Cause {
     if waits.is_empty() {
         conflict(&mut cause, rows, accesses, holders.len() > 1);
         doubled(&mut cause, rows, accesses);
-    } else if holders.len() <= 1 {
+    } else {
         cause.add(format!("in the end, {}", waits.join(", and ")), []);
     }
     let last = cause.rows().into_iter().max().unwrap_or(rows.len());
@@ -72,7 +76,8 @@ fn waits(end: &View<'_>, client: &ClientView<'_>) -> Vec<String> {
         Some(None) => format!("{name} waits for a change of {path}"),
         None => format!("{name} waits for {path}, which does not exist"),
     };
-    blocked_on(client).into_iter().map(wait).collect()
+    let watches = end.zookeeper().watches().filter(|(owner, ..)| slot_of(*owner) == client.slot() && !client.is_over());
+    watches.map(|(_, _, path)| without_prefixes(&wait(path.short()))).collect()
 }
 
 fn two_holders(cause: &mut Cause, rows: &[Row], holders: &[usize]) {

@@ -78,7 +78,7 @@ pub fn changes(rows: &[Row], at: usize, accesses: &[Access]) -> Vec<String> {
     let describe = |Change { name, before, after }: &Change| {
         let text = match (before, after) {
             (Some(before), Some(after)) => change(before, after),
-            _ if is_told(name) => return None,
+            _ if is_told(name) || name.starts_with('/') && row.text.starts_with("create ") => return None,
             (_, Some(after)) => format!("created as {}", readable(after)),
             (_, None) => "deleted".into(),
         };

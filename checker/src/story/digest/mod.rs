@@ -41,7 +41,7 @@ impl Digest {
         let headline = reason::headline(world, &moments, because);
         let accesses = access::accesses(&rows, &headline);
         let end = moments.last().map_or_else(|| world.view(world.initial()), |moment| moment.after);
-        let cause = cause::cause(&end, &rows, &accesses);
+        let cause = cause::cause(&headline, &end, &rows, &accesses);
         let shown = selection::select(&rows, &accesses, &cause.rows());
         let lines = table::lines(&rows, &shown, &accesses);
         let number = |row: usize| shown.iter().position(|it| *it == row).expect("a row of the cause is shown") + 1;

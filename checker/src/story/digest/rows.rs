@@ -10,6 +10,7 @@ use super::super::changes::{blocked, marks, nodes};
 use super::super::moment::{Moment, named};
 use super::super::origins::{Origin, Origins};
 use super::super::sentence::{answer, step};
+use super::super::without_prefixes;
 use super::super::wording::as_sent;
 
 /// A record before and after a step. `None` means that it does not exist.
@@ -74,7 +75,7 @@ pub fn rows(moments: &[Moment<'_>], cycle: usize, origins: &Origins) -> Vec<Row>
 fn changes(moment: &Moment<'_>) -> Vec<Change> {
     let tree = |view: &View<'_>| {
         let data = |data: Option<Text>| format!("{:?}", data.map(Text::short).unwrap_or_default());
-        nodes(view).into_iter().map(move |(path, (_, it))| (path, data(it)))
+        nodes(view).into_iter().map(move |(path, (_, it))| (without_prefixes(&path), data(it)))
     };
     let [was, is] = moment.before.servers().differences(moment.after.servers()).0.map(|it| it.contents());
     let was: BTreeMap<_, _> = was.into_iter().chain(tree(&moment.before)).collect();
@@ -113,12 +114,15 @@ fn of_step(moment: &Moment<'_>, changes: Vec<Change>) -> Option<Row> {
         }
         Action::Request { request: text, .. } => {
             let reply = answer(&moment.new_frames(slot?)).map_or("no reply".into(), ToString::to_string);
-            request(text, reply, !["get", "exists", "list", "children", "sync"].iter().any(|it| text.starts_with(it)))
+            let [text, reply] = [text, &reply].map(|it| without_prefixes(it));
+            request(&text, reply, !["get", "exists", "list", "children", "sync"].iter().any(|it| text.starts_with(it)))
         }
         _ if taken.step.is_fault() || taken.step.is_pause() => told(Kind::Fault),
         Action::Store(what) if taken.step.passes_time() => {
             let (_, polls) = what.split_once("; ")?;
-            Some(Row::new(moment, None, Kind::Other, polls.into()))
+            // The row stands for the wait, which begins before the step.
+            let time = moment.before.now().as_millis() as u64;
+            Some(Row { time, ..Row::new(moment, None, Kind::Other, polls.into()) })
         }
         Action::Store(what) if slot.is_some() && (what.ends_with(": starts") || what.ends_with("start yet")) => None,
         Action::Store(_) if slot.is_none() && !changes.is_empty() => told(Kind::Fault),
