@@ -10,6 +10,7 @@ from typing import NamedTuple
 from ._calls import Call
 from ._job import A_CALL_SKIPS, Job
 from ._marks import Skipped, tell
+from ._orders import sorted_by_kind
 from ._outcome import Outcome, finished, started
 from ._refusal import refuse
 from ._results import result_text
@@ -38,14 +39,8 @@ def run_calls(job: Job, calls: Sequence[Call], order: Sequence[str] | None) -> i
     elif errors and not job["may_leave_out"]:
         refuse(A_CALL_SKIPS)
     elif any(end.text != "None" for end in ends):
-        tell(f"result {', '.join(_sorted_by_kind([end.text for end in ends], job['kinds']))}")
+        tell(f"result {', '.join(sorted_by_kind([end.text for end in ends], job['kinds']))}")
     return 0
-
-
-def _sorted_by_kind(texts: Sequence[str], kinds: Sequence[int]) -> list[str]:
-    """Calls of one kind are interchangeable, so it must not matter which of them has which result."""
-    rest = {kind: sorted(text for text, its in zip(texts, kinds, strict=True) if its == kind) for kind in kinds}
-    return [rest[kind].pop(0) for kind in kinds]
 
 
 async def _ends(job: Job, calls: Sequence[Call], order: Sequence[str] | None) -> list[_End]:

@@ -11,7 +11,7 @@ from typing import Any
 from . import _django, _flags, _toml
 from ._calls import Call, as_call, kinds
 from ._job import JOB, Job
-from ._orders import serial_orders
+from ._orders import plan
 from ._packing import pack, user_modules
 from ._shared_memory import refuse_shared_variables
 
@@ -63,7 +63,7 @@ class Scenario:
             keys["env"] = self.env
         clients: list[dict[str, object]] = []
         if "calls" in job["parts"]:
-            orders = serial_orders(self.kinds, job["may_leave_out"], job["may_fail"])
+            job["kinds"], orders = plan(self.kinds, job["may_leave_out"], job["may_fail"])
             clients.append({"command": [*start, "together"], "serial": [[*start, "serial", *it] for it in orders]})
         else:
             counts = Counter(self.kinds)

@@ -9,7 +9,7 @@ import shop
 
 from overtake_checker._calls import as_call, call, kinds
 from overtake_checker._folder import claimed, slug
-from overtake_checker._orders import serial_orders
+from overtake_checker._orders import plan, serial_orders, sorted_by_kind
 from overtake_checker._packing import pack
 
 LOCK = threading.Lock()
@@ -70,9 +70,16 @@ def test_only_calls_with_the_same_arguments_are_interchangeable():
 
 
 def test_serial_orders():
-    assert serial_orders([0, 0, 2], False, False) == [["0", "1", "2"], ["0", "2", "1"], ["2", "0", "1"]]
-    assert serial_orders([0, 0], True, False) == [["0"], ["0", "1"]]
-    assert serial_orders([0], True, True) == [["0"], ["0?"]]
+    assert list(serial_orders([0, 0, 2], False, False)) == [["0", "1", "2"], ["0", "2", "1"], ["2", "0", "1"]]
+    assert list(serial_orders([0, 0], True, False)) == [["0"], ["0", "1"]]
+    assert list(serial_orders([0], True, True)) == [["0"], ["0?"]]
+
+
+def test_calls_are_interchanged_only_if_the_orders_are_many():
+    assert plan([0, 0], False, False) == ([0, 1], [["0", "1"], ["1", "0"]])
+    assert plan([0, 0, 0, 0], False, False) == ([0, 0, 0, 0], [["0", "1", "2", "3"]])
+    texts = ["('0a1b2c3d4e', 2)", "other", "('f9e8d7c6b5', 1)"]
+    assert sorted_by_kind(texts, [0, 1, 0]) == texts[::-1]
 
 
 def test_folders_do_not_collide(tmp_path):

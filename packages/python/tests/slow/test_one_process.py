@@ -1,6 +1,7 @@
 """Calls that share a process."""
 
 import asyncio
+import uuid
 
 import pytest
 import shop
@@ -59,3 +60,13 @@ def test_a_task_that_nobody_awaits_is_checked(overtake, one_process):
 
     with pytest.raises(Violation, match="serial order"):
         overtake.check(handler, one_process=one_process, redis=True)
+
+
+@pytest.mark.parametrize("clients", [2, 3])
+def test_random_words_in_results_do_not_decide_their_order(overtake, clients):
+    async def ticket():
+        number = await shop.async_db.incr("n")
+        return uuid.uuid4().hex, number
+
+    passed = overtake.check(ticket, clients=clients, one_process=True, redis=True)
+    assert passed.report["verdict"] == "proved"
