@@ -3,6 +3,7 @@
 
 const path = require("node:path");
 const { scenarioKeys } = require("./options.js");
+const { groupsFor, orders } = require("./orders.js");
 
 const CLIENT = path.join(__dirname, "client/main.js");
 const MAX_ORDERS = 120;
@@ -19,20 +20,6 @@ function inherited(flags) {
 }
 
 /**
- * The distinct orders of some calls, as indices of their groups.
- * @param {number[]} counts The number of calls in each group.
- * @param {boolean} mayOmit Whether an order may leave calls out.
- * @returns {Generator<number[]>}
- */
-function* orders(counts, mayOmit) {
-  if (mayOmit || counts.every((count) => count === 0)) yield [];
-  for (const [group, count] of counts.entries()) {
-    if (count === 0) continue;
-    for (const rest of orders(counts.with(group, count - 1), mayOmit)) yield [group, ...rest];
-  }
-}
-
-/**
  * @param {import("./types.js").Plan} plan
  * @param {(...role: string[]) => string[]} command
  * @param {boolean} mayOmit
@@ -46,7 +33,7 @@ function clientTables({ groups, options }, command, mayOmit) {
     });
   }
   const serial = [];
-  for (const order of orders(groups.map(({ count }) => count), mayOmit)) {
+  for (const order of orders(groupsFor({ groups, options }, mayOmit).map(({ count }) => count), mayOmit)) {
     if (serial.push(command("serial", ...order.map(String))) > MAX_ORDERS) {
       throw new RangeError(`the calls have more than ${MAX_ORDERS} serial orders; give \`oneProcess\` fewer calls`);
     }
@@ -108,4 +95,4 @@ function scenarioText(plan, { name, config, job, place, mayOmit }) {
   return [scenario, ...clients].join("\n");
 }
 
-module.exports = { orders, scenarioText };
+module.exports = { scenarioText };

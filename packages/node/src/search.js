@@ -6,7 +6,6 @@ const os = require("node:os");
 const path = require("node:path");
 const { fileURLToPath } = require("node:url");
 const binary = require("./binary.js");
-const { NO_RESULT } = require("./client/marks.js");
 const { Inconclusive, NotCheckable, OvertakeError, Violation } = require("./errors.js");
 const files = require("./files.js");
 const { fingerprintOf, hashesOf } = require("./fingerprint.js");
@@ -42,10 +41,25 @@ async function execute(args, signal) {
     const problem = fs.readFileSync(problemFile, "utf8").split("\0")[0];
     if (problem) throw new NotCheckable(problem);
     const report = fs.existsSync(reportFile) ? fs.readFileSync(reportFile, "utf8") : "";
-    return { ...ended, report: report ? JSON.parse(report).scenarios[0] : undefined };
+    const [gaveUp, hasNoResult] = ["gave-up", "no-result"].map((note) => fs.existsSync(`${problemFile}.${note}`));
+    return { ...ended, gaveUp, hasNoResult, report: report ? JSON.parse(report).scenarios[0] : undefined };
   } finally {
     fs.rmSync(scratch, { recursive: true, force: true });
   }
+}
+
+/**
+ * Whether the verdict needs a second search, which allows for calls that skip or fail.
+ * @param {import("./types.js").Plan} plan
+ * @param {Awaited<ReturnType<typeof execute>>} first
+ */
+function needsSecondSearch({ invariant, options }, { exit, gaveUp, hasNoResult }) {
+  // Each serial order costs a process, so those without some of the calls are added only once they are needed.
+  if (options.oneProcess) return exit === 1 && gaveUp;
+  // A client without a result may have been matched with one that gives up. Results from the start would clutter
+  // counterexamples, and turn off the warning on output.
+  const isCompared = !invariant && ![options.without].flat().includes("serial");
+  return exit === 0 && isCompared && hasNoResult && (gaveUp || Boolean(options.mayFail));
 }
 
 /**
@@ -65,29 +79,37 @@ async function search(plan, { place, modules }, earlier, signal) {
   const name = trace ? files.scenarioOf(trace) : own.replace(/[\s\p{Cc}]+/gu, " ").trim() || "check";
   const folder = files.folderOf(options.out, own, [path.relative(".", place.file), place.id, earlier.length]);
   const [config, job] = [path.join(folder, "overtake.toml"), path.join(folder, "job.json")];
-  /** @type {import("./types.js").Job} */
+  /** @type {Omit<import("./types.js").Job, "mayGiveUp">} */
   const contents = { runner: place.runner, path: place.path, argv: place.argv, earlier, fingerprint };
-  files.write(job, JSON.stringify({ ...contents, modules: await modules?.() }));
+  contents.modules = await modules?.();
 
   const command = trace
     ? ["replay", "--guard", ...flags(options, "replay"), "--", trace]
     : ["check", `--out=${folder}`, ...flags(options, "check"), "--", name];
-  /** @param {boolean} mayOmit */
-  const attempt = (mayOmit) => {
+  let mayOmit = false;
+  /** @param {boolean} mayGiveUp */
+  const write = (mayGiveUp) => {
+    mayOmit = mayGiveUp;
+    files.write(job, JSON.stringify({ ...contents, mayGiveUp }));
     files.write(config, scenarioText(plan, { name, config, job, place, mayOmit }));
-    return execute(["--config", config, ...command], signal);
   };
-  let ended = await attempt(false);
-  // Each serial order costs a process, so those without some of the calls are added only once they are needed.
-  const mayOmit = Boolean(options.oneProcess) && ended.exit === 1 && JSON.stringify(ended).includes(NO_RESULT);
-  if (mayOmit) {
-    for (const file of tracesIn(ended.report)) fs.rmSync(file, { force: true });
-    ended = await attempt(true);
+  write(false);
+  const first = await execute(["--config", config, ...command], signal);
+  let ended = first;
+  if (needsSecondSearch(plan, first)) {
+    if (first.exit !== 0) for (const file of tracesIn(first.report)) fs.rmSync(file, { force: true });
+    write(true);
+    ended = await execute(["--config", config, ...command], signal);
+    // The warnings of a first pass still count, and their traces need its job.
+    if (first.exit === 0 && ended.exit === 0 && tracesIn(first.report).length > 0) {
+      write(false);
+      ended = first;
+    }
   }
   if (options.save) files.save(options.save, scenarioText(plan, { name, config: options.save, job, place, mayOmit }));
 
   const { exit, report } = ended;
-  const text = options.json ? ended.text : inOwnTerms(ended.text);
+  const text = options.json ? ended.text : inOwnTerms(ended.text, options.oneProcess);
   if (exit === 0) return { text, report, traces: tracesIn(report) };
   const message = typeof exit === "number" ? text : `the binary was killed by ${exit}\n${text}`;
   throw new (ERRORS[`${exit}`] ?? OvertakeError)(message, { report, traces: tracesIn(report) });

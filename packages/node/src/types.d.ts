@@ -84,10 +84,15 @@ export interface Fingerprint {
 
 export type Outcome = { pass: Pass } | { error: { name: string; message: string; traces?: string[]; report?: Report } };
 
+/** An ending of a call that may need a second search: it has skipped or failed, or it has returned `undefined`. */
+export type Note = "gave-up" | "no-result";
+
 /** The file that tells a client how to reach its check. */
 export interface Job extends Pick<Place, "runner" | "path" | "argv"> {
   /** How the test's earlier checks have ended, or `null` if they were still running. */
   earlier: (Outcome | null)[];
   fingerprint: Fingerprint;
   modules?: Modules;
+  /** Whether success without a value is a result, and serial orders in one process may leave calls out. */
+  mayGiveUp: boolean;
 }

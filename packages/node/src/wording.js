@@ -3,9 +3,12 @@
 
 const { OPTIONS } = require("./options.js");
 
-/** @param {string} text */
-function inOwnTerms(text) {
-  return text
+/**
+ * @param {string} text
+ * @param {boolean} [isOneProcess]
+ */
+function inOwnTerms(text, isOneProcess) {
+  return (isOneProcess ? text.replace(/^( *)client 1 returned\b/gm, "$1the calls returned") : text)
     .replace(" (expected: holds)", "")
     .replace(/`check(\s)=\s+"CMD"`/g, "an$1`invariant`")
     .replace(/set(\s+)the\s+mark\s+"skipped"/g, "call$1`skip()`")

@@ -7,6 +7,7 @@ from ._options import Options
 
 # A space also matches a line break, because the command wraps its text.
 _PHRASES = {
+    r" \(expected: holds\)": "",
     r"print `overtake: result TEXT` for": "return",
     r"""set the mark ["`]skipped["`]""": "call `skip()`",
     r" \(in a file, `[^`]*`\)": "",
@@ -15,10 +16,12 @@ _PHRASES = {
 }
 
 
-def reworded(text: str) -> str:
+def reworded(text: str, is_one_process: bool = False) -> str:
     """Turns "add `--crashes 1`" and "add `crashes = 1`" into "add `crashes=1`", and so on."""
     for pattern, replacement in _PHRASES.items():
         text = re.sub(pattern.replace(" ", r"\s+"), replacement, text)
+    if is_one_process:
+        text = re.sub(r"(?m)^( *)client 1 returned\b", r"\1the calls returned", text)
     text = re.sub(r"`--([a-z-]+)(?:\s+([\w.]+))?`", _keyword, text)
     return re.sub(r"`([a-z-]+)\s+=\s+([^`]+)`", _keyword, text)
 

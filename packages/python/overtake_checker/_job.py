@@ -5,6 +5,10 @@ from typing import TypedDict
 JOB = "job.pickle"
 REFUSAL = "refusal.txt"
 """A process writes here why it cannot be checked."""
+SKIPPED, RETURNED_NONE = "a-client-skipped", "a-client-returned-none"
+"""A client that ends in this way creates the file."""
+SUCCEEDED = "<succeeded>"
+"""The result of a call that has returned None, where it must differ from a skip or a failure."""
 A_CALL_SKIPS = "a call skips, and the serial orders leave none out; run the test again instead of this command"
 
 
@@ -34,3 +38,5 @@ class Job(TypedDict):
     migrates: bool
     may_fail: bool
     may_leave_out: bool
+    declares_success: bool
+    """Whether a client that returns None has the result `SUCCEEDED`."""

@@ -7,8 +7,9 @@ from collections.abc import Sequence
 from concurrent.futures import ThreadPoolExecutor
 from typing import NamedTuple
 
+from ._background import has_threads, wait_for_threads
 from ._calls import Call
-from ._job import A_CALL_SKIPS, Job
+from ._job import A_CALL_SKIPS, SUCCEEDED, Job
 from ._marks import Skipped, tell
 from ._orders import sorted_by_kind
 from ._outcome import Outcome, finished, started
@@ -38,9 +39,16 @@ def run_calls(job: Job, calls: Sequence[Call], order: Sequence[str] | None) -> i
         tell("mark skipped")
     elif errors and not job["may_leave_out"]:
         refuse(A_CALL_SKIPS)
-    elif any(end.text != "None" for end in ends):
-        tell(f"result {', '.join(sorted_by_kind([end.text for end in ends], job['kinds']))}")
+    elif job["may_leave_out"] or any(end.text != "None" for end in ends):
+        tell(f"result {_listed(job, [end.text for end in ends])}")
     return 0
+
+
+def _listed(job: Job, texts: Sequence[str]) -> str:
+    shown = {_LEFT_OUT: "<failed or skipped>" if job["may_fail"] else "<skipped>"}
+    if set(texts) <= {"None", _LEFT_OUT}:
+        shown["None"] = SUCCEEDED
+    return ", ".join(shown.get(text, text) for text in sorted_by_kind(texts, job["kinds"]))
 
 
 async def _ends(job: Job, calls: Sequence[Call], order: Sequence[str] | None) -> list[_End]:
@@ -48,7 +56,7 @@ async def _ends(job: Job, calls: Sequence[Call], order: Sequence[str] | None) ->
     with ThreadPoolExecutor(len(calls)) as threads:
         if order is None:
             ends = await asyncio.gather(*(_end(call, threads) for call in calls))
-            await tasks.wait()
+            await _wait(tasks, threads)
             return ends
         ends = [_End(_LEFT_OUT)] * len(calls)
         for step in order:
@@ -56,8 +64,14 @@ async def _ends(job: Job, calls: Sequence[Call], order: Sequence[str] | None) ->
             # A task of its own gives each call its own context variables, as `gather` does.
             end = await asyncio.create_task(_end(calls[index], threads))
             ends[index] = end._replace(text=_LEFT_OUT) if step.endswith("?") else end
-            await tasks.wait()
+            await _wait(tasks, threads)
         return ends
+
+
+async def _wait(tasks: UserTasks, threads: ThreadPoolExecutor) -> None:
+    await tasks.wait()
+    if has_threads():
+        await asyncio.get_running_loop().run_in_executor(threads, wait_for_threads)
 
 
 async def _end(call: Call, threads: ThreadPoolExecutor) -> _End:

@@ -8,7 +8,7 @@ import enum
 import re
 import sys
 import types
-from collections.abc import Iterable, Iterator, Mapping, MappingView, Sequence, Set
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence, Set, ValuesView
 from typing import Any
 
 from ._refusal import refuse
@@ -16,6 +16,10 @@ from ._tracebacks import describe
 
 # The `repr` of these modules' types shows the whole value.
 _VALUE_MODULES = {"datetime", "uuid", "pathlib", "fractions", "ipaddress", "bson", "zoneinfo"}
+# The items or the number are all that counts in a container or a number from these modules.
+_PLAIN_MODULES = re.compile(
+    r"(builtins|collections|datetime|decimal|sqlalchemy|bson\.(int64|son)|rest_framework\.utils)(\.|$)"
+)
 _WORDS = re.compile(r"(?!(None|True|False|nan|inf)$)[A-Za-z]([A-Za-z0-9_ .:/-]*[A-Za-z0-9_.])?")
 # What SQLAlchemy, pydantic and Python itself keep in an object.
 _BOOKKEEPING = {"_sa_instance_state", "__pydantic_fields_set__", "__weakref__", "__dict__"}
@@ -53,24 +57,25 @@ def _text(value: Any, outer: tuple[int, ...]) -> str:
     def texts(items: Iterable[object]) -> list[str]:
         return [_text(item, outer) for item in items]
 
-    def record(fields: Iterable[tuple[str, object]]) -> str:
-        return f"{type(value).__name__}({', '.join(f'{name}={_text(item, outer)}' for name, item in fields)})"
+    def record(fields: Iterable[tuple[str, object]], *contents: str) -> str:
+        parts = [*contents, *(f"{name}={_text(item, outer)}" for name, item in fields)]
+        return f"{type(value).__name__}({', '.join(parts)})"
 
-    if (text := _scalar(value)) is not None:
-        return text
-    if isinstance(value, Mapping):
-        pairs = [": ".join(texts(pair)) for pair in value.items()]
-        return "{" + ", ".join(pairs if isinstance(value, collections.OrderedDict) else sorted(pairs)) + "}"
-    if isinstance(value, Set):
-        return "{" + ", ".join(sorted(texts(value))) + "}" if value else "set()"
-    if isinstance(value, tuple):
-        return "(" + ", ".join(texts(value)) + (",)" if len(value) == 1 else ")")
-    if isinstance(value, list | collections.deque | MappingView) or _is_a(value, "django.db.models", "QuerySet"):
+    if isinstance(value, enum.Enum):
+        return f"<{type(value).__name__}.{value.name or value.value}>"
+    if isinstance(value, type):
+        return f"<class {value.__module__}.{value.__qualname__}>"
+    if (text := _scalar(value) or _container(value, texts)) is not None:
+        if _PLAIN_MODULES.match(type(value).__module__):
+            return text
+        return record(_named(_attributes(value)), text)
+    if type(value).__module__.partition(".")[0] in _VALUE_MODULES:
+        return repr(value)
+    if _is_a(value, "django.db.models", "QuerySet"):
         return "[" + ", ".join(texts(value)) + "]"
-    if isinstance(value, Sequence):
-        return f"{type(value).__name__}({', '.join(texts(value))})"
     if _is_a(value, "django.db.models", "Model"):
         names = [field.attname for field in value._meta.concrete_fields]
+        names += sorted(name for name in vars(value) if name not in names and not name.startswith("_"))
         return record((name, vars(value)[name]) for name in names if name in vars(value))
     if _is_response(value):
         headers = {name: text for name, text in value.headers.items() if name.lower() not in _ROUTINE_HEADERS}
@@ -80,9 +85,23 @@ def _text(value: Any, outer: tuple[int, ...]) -> str:
     return record(_fields(value))
 
 
+def _container(value: Any, texts: Callable[[Iterable[object]], list[str]]) -> str | None:
+    if isinstance(value, Mapping):
+        is_ordered = isinstance(value, collections.OrderedDict)
+        # A subclass may show less than it holds, as Django's `QueryDict` does.
+        items = dict.items(value) if isinstance(value, dict) and not is_ordered else value.items()
+        pairs = [": ".join(texts(pair)) for pair in items]
+        return "{" + ", ".join(pairs if is_ordered else sorted(pairs)) + "}"
+    if isinstance(value, Set):
+        return "{" + ", ".join(sorted(texts(value))) + "}" if value else "set()"
+    if isinstance(value, tuple):
+        return "(" + ", ".join(texts(value)) + (",)" if len(value) == 1 else ")")
+    if isinstance(value, Sequence | ValuesView):
+        return "[" + ", ".join(texts(value)) + "]"
+    return None
+
+
 def _scalar(value: Any) -> str | None:
-    if isinstance(value, enum.Enum):
-        return f"<{type(value).__name__}.{value.name or value.value}>"
     if value is None or isinstance(value, bool | complex | range):
         return repr(value)
     if isinstance(value, int) or isinstance(value, float) and value.is_integer():
@@ -99,10 +118,6 @@ def _scalar(value: Any) -> str | None:
         return f"<{value.astimezone(sys.modules['datetime'].timezone.utc).isoformat()}>"
     if _is_a(value, "datetime", "date"):
         return f"<{value.isoformat()}>"
-    if isinstance(value, type):
-        return f"<class {value.__module__}.{value.__qualname__}>"
-    if type(value).__module__.partition(".")[0] in _VALUE_MODULES and not isinstance(value, Mapping):
-        return repr(value)
     return None
 
 
@@ -120,11 +135,7 @@ def _fields(value: Any) -> list[tuple[str, object]]:
     """The attributes of an object, and what pickling saves of the state that an extension type keeps elsewhere."""
     if isinstance(value, types.FunctionType | types.MethodType | types.ModuleType | Iterator):
         raise _Opaque(value)
-    fields = dict(getattr(value, "__dict__", {}))
-    for kind in type(value).__mro__:
-        for name, slot in vars(kind).items():
-            if "__slots__" in vars(kind) and isinstance(slot, types.MemberDescriptorType) and hasattr(value, name):
-                fields[name] = getattr(value, name)
+    fields = _attributes(value)
     if any(_is_native(kind) for kind in type(value).__mro__[:-1]):
         try:
             reduced = value.__reduce_ex__(2)
@@ -136,6 +147,19 @@ def _fields(value: Any) -> list[tuple[str, object]]:
             return [("state", [list(it) if isinstance(it, Iterator) else it for it in reduced[1:]])]
     elif type(value) is object:
         raise _Opaque(value)
+    return _named(fields)
+
+
+def _attributes(value: Any) -> dict[str, object]:
+    fields = dict(getattr(value, "__dict__", {}))
+    for kind in type(value).__mro__:
+        for name, slot in vars(kind).items():
+            if "__slots__" in vars(kind) and isinstance(slot, types.MemberDescriptorType) and hasattr(value, name):
+                fields[name] = getattr(value, name)
+    return fields
+
+
+def _named(fields: Mapping[str, object]) -> list[tuple[str, object]]:
     names = [name for name in fields.keys() - _BOOKKEEPING if not name.startswith("__pydantic") or fields[name]]
     return [(name, fields[name]) for name in sorted(names)]
 

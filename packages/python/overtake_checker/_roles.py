@@ -1,13 +1,14 @@
 """What a process does as a client, a setup or an invariant."""
 
+import os
 import pickle
 import sys
 from collections.abc import Sequence
 
-from . import _django, _marks, _refusal
+from . import _background, _django, _marks, _refusal
 from ._calls import Call
 from ._checker import CheckInClient
-from ._job import Job
+from ._job import RETURNED_NONE, SKIPPED, SUCCEEDED, Job
 from ._marks import Skipped, tell
 from ._outcome import Outcome, outcome_of
 from ._results import result_text
@@ -22,6 +23,8 @@ def run(job: Job, folder: str, role: str, arguments: Sequence[str]) -> int:
     # A module may parse the command line when it is imported.
     del sys.argv[1:]
     part = {"client": "".join(arguments), "together": "calls", "serial": "calls"}.get(role, role)
+    if role not in ("setup", "invariant"):
+        _background.install(job["modules"])
     calls = _load(job, part)
     if part == "calls":
         from ._one_process import run_calls
@@ -33,7 +36,9 @@ def run(job: Job, folder: str, role: str, arguments: Sequence[str]) -> int:
         for call in calls:
             _require("the setup", outcome_of(call, job["modules"]))
         return 0
-    failure = (_client if role == "client" else _invariant)(outcome_of(calls[0], job["modules"]))
+    outcome = outcome_of(calls[0], job["modules"])
+    failure = _client(job, folder, outcome) if role == "client" else _invariant(outcome)
+    _background.wait_for_threads()
     if failure:
         print(failure, file=sys.stderr)
     return 1 if failure else 0
@@ -57,15 +62,27 @@ def _require(what: str, outcome: Outcome) -> None:
         _refusal.refuse(f"{what} has failed:\n{describe(outcome.error)}")
 
 
-def _client(outcome: Outcome) -> str | None:
+def _client(job: Job, folder: str, outcome: Outcome) -> str | None:
     """Declares how a client has ended, or returns its failure."""
     if isinstance(outcome.error, Skipped):
+        _note(folder, SKIPPED)
         tell("mark skipped")
     elif outcome.error is not None:
         return describe(outcome.error)
     elif outcome.value is not None:
         tell(f"result {result_text(outcome.value)}")
+    elif job["declares_success"]:
+        tell(f"result {SUCCEEDED}")
+    else:
+        _note(folder, RETURNED_NONE)
     return None
+
+
+def _note(folder: str, file: str) -> None:
+    try:
+        os.close(os.open(os.path.join(folder, file), os.O_CREAT | os.O_WRONLY, 0o666))
+    except OSError as error:
+        _refusal.refuse(f"a client cannot write to the folder of its check: {error}")
 
 
 def _invariant(outcome: Outcome) -> str | None:

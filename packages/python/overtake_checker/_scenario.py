@@ -48,6 +48,7 @@ class Scenario:
             migrates=bool(django and options.get("postgres")) and _django.has_database(),
             may_fail=bool(options.get("may_fail")),
             may_leave_out=bool(options.get("may_fail")),
+            declares_success=False,
         )
 
     def write(self, folder: Path, name: str) -> str:

@@ -10,7 +10,7 @@ from typing import Any
 
 from . import _binary, _flags, _folder
 from ._advice import reworded
-from ._job import A_CALL_SKIPS, JOB, REFUSAL
+from ._job import A_CALL_SKIPS, JOB, REFUSAL, RETURNED_NONE, SKIPPED
 from ._options import SearchFlags
 from ._scenario import CONFIG, Scenario
 from ._verdicts import CheckError, Inconclusive, NotCheckable, Passed, Violation
@@ -49,6 +49,8 @@ class Session:
                     # Orders that leave calls out are many, and most checks need none.
                     self.scenario.job["may_leave_out"] = True
                     verdict = self._attempt(folder, name, trace)
+                if isinstance(verdict, Passed) and self._may_hide_a_refusal(folder):
+                    verdict = self._with_success_declared(verdict, folder, name, trace)
             except BaseException:
                 self._tidy(folder)
                 raise
@@ -58,8 +60,25 @@ class Session:
                     verdict.text = re.sub(r"\n +reproduce +.*", "", verdict.text)
             return verdict
 
+    def _may_hide_a_refusal(self, folder: Path) -> bool:
+        """Whether a client that has returned None may have been matched with one that skips or fails."""
+        is_compared = "invariant" not in self.options and "serial" not in self.options.get("without", ())
+        may_give_up = self.scenario.job["may_fail"] or (folder / SKIPPED).exists()
+        return is_compared and may_give_up and (folder / RETURNED_NONE).exists()
+
+    def _with_success_declared(self, first: Passed, folder: Path, name: str, trace: Path | None) -> Passed | CheckError:
+        """Searches again. Results from the start would clutter counterexamples, and turn off the warning on output."""
+        self.scenario.job["declares_success"] = True
+        second = self._attempt(folder, name, trace)
+        if not isinstance(second, Passed) or not first.traces:
+            return second
+        # The first search has warnings, and their traces need its job.
+        self.scenario.job["declares_success"] = False
+        self.scenario.write(folder, name)
+        return first
+
     def _attempt(self, folder: Path, name: str, trace: Path | None) -> Passed | CheckError:
-        for leftover in (REFUSAL, _REPORT):
+        for leftover in (REFUSAL, RETURNED_NONE, SKIPPED, _REPORT):
             (folder / leftover).unlink(missing_ok=True)
         config = self.scenario.write(folder, name)
         if "save" in self.options:
@@ -74,7 +93,7 @@ class Session:
             raise KeyboardInterrupt
         if (folder / REFUSAL).exists():
             return NotCheckable((folder / REFUSAL).read_text(encoding="utf-8"))
-        text = text if self.options.get("json") else reworded(text)
+        text = text if self.options.get("json") else reworded(text, bool(self.options.get("one_process")))
         if code in _BAD_INPUT:
             raise ValueError(text.removeprefix("error: "))
         if code not in _VERDICTS:
@@ -94,7 +113,7 @@ class Session:
     def _tidy(self, folder: Path) -> None:
         """Removes the folder, unless a trace or a saved scenario needs its files."""
         if "save" not in self.options and not any(folder.rglob("*.trace")):
-            for file in (CONFIG, JOB, REFUSAL, _REPORT):
+            for file in (CONFIG, JOB, REFUSAL, RETURNED_NONE, SKIPPED, _REPORT):
                 (folder / file).unlink(missing_ok=True)
             with contextlib.suppress(OSError):
                 folder.rmdir()

@@ -6,8 +6,8 @@ import types
 from collections.abc import Container
 from typing import Any
 
-# The user's code may also start a task that never ends, such as a heartbeat.
-_SECONDS = 5
+# In seconds. The user's code may also start a task or a thread that never ends, such as a heartbeat.
+PATIENCE = 5
 
 
 class UserTasks:
@@ -32,6 +32,6 @@ class UserTasks:
     async def wait(self) -> None:
         """Waits until they have ended, for a few seconds of the check's clock at most."""
         clock = asyncio.get_running_loop().time
-        deadline = clock() + _SECONDS
+        deadline = clock() + PATIENCE
         while self._pending and clock() < deadline:
             await asyncio.wait(self._pending, timeout=deadline - clock())

@@ -1,6 +1,10 @@
 """Clients for the tests. This module does not import pytest, so they start sooner."""
 
+import asyncio
+import logging
 import os
+import threading
+from concurrent.futures import ThreadPoolExecutor
 
 import redis
 import redis.asyncio
@@ -66,3 +70,58 @@ def print_once():
 async def forget_await():
     await async_db.get("n")
     async_db.incr("n")
+
+
+def sell_the_last(give_up):
+    if db.get("sold"):
+        give_up()
+    db.set("sold", 1)
+
+
+def sold_out():
+    raise LookupError("sold out")
+
+
+def count_optimistically():
+    with db.pipeline() as pipe:
+        pipe.watch("n")
+        count = int(pipe.get("n") or 0)
+        pipe.multi()
+        pipe.set("n", count + 1)
+        pipe.execute()
+
+
+def edit():
+    if db.get("page") in (None, b"edited"):
+        db.set("page", "edited")
+    else:
+        raise PermissionError("frozen")
+
+
+def freeze():
+    db.set("page", (db.get("page") or b"") + b" and frozen")
+
+
+def fail_in_a_thread():
+    threading.Thread(target=fail_second).start()
+
+
+def fail_in_a_daemon():
+    db.get("n")
+    threading.Thread(target=fail_second, daemon=True).start()
+
+
+def fail_in_a_pool():
+    ThreadPoolExecutor().submit(fail_second)
+
+
+def handle_a_failure_in_a_pool():
+    ThreadPoolExecutor().submit(fail_second).exception()
+
+
+TASKS = []
+
+
+async def fail_in_a_task_with_a_log_elsewhere():
+    logging.getLogger().addHandler(logging.NullHandler())
+    TASKS.append(asyncio.create_task(asyncio.to_thread(fail_second)))

@@ -65,8 +65,19 @@ def test_a_closure_is_an_invariant_for_clients_that_differ(overtake):
 def test_an_exception_is_a_failure_with_the_users_frames_only(overtake):
     with pytest.raises(Violation, match="LookupError: came second") as raised:
         overtake.check(shop.fail_second, redis=True)
-    assert "shop.py" in raised.value.text
+    assert re.search(r"failed: LookupError: came second\s+\(\S*shop.py:\d+", raised.value.text)
+    assert "expected: holds" not in raised.value.text
     assert "overtake_checker/" not in raised.value.text
+
+
+def test_a_success_is_not_matched_with_a_failure(overtake):
+    with pytest.raises(Violation, match="both clients returned '<succeeded>'"):
+        overtake.check(shop.sell_the_last, args=[shop.sold_out], may_fail=True, redis=True)
+
+
+def test_an_exception_in_a_thread_pool_is_no_pass(overtake):
+    with pytest.raises(Violation, match=r"LookupError:\s+came\s+second"):
+        overtake.check(shop.fail_in_a_pool, redis=True)
 
 
 def test_a_warning_is_an_error(overtake):

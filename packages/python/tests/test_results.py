@@ -45,6 +45,15 @@ class Colour(enum.Enum):
     BLUE = 2
 
 
+def subclass(base, contents, won):
+    value = type("Reply", (base,), {})(contents)
+    value.won = won
+    return value
+
+
+BASES = {dict: {}, list: [], tuple: (), set: (), str: "a", bytes: b"a", int: 1, float: 0.5, collections.UserDict: {}}
+
+
 def cycle():
     value = []
     value.append(value)
@@ -67,6 +76,8 @@ GROUPS = [
     *([f"{'x' * 5000}{n}{'x' * 5000}"] for n in (1, 2)),
     *([value] for value in (None, "None", True, "True", 1, "1", b"1", 0.5, "", " ", "a", "a ", "'a'", "a\nb", "a b")),
     *([value] for value in ([], (), {}, set(), [1], (1,), [1, 2], [2, 1], ["a, b"], ["a", "b"], NOON.date())),
+    *([subclass(*base, won), subclass(*base, won)] for base in BASES.items() for won in (True, False)),
+    *([collections.namedtuple(name, "value")(1)] for name in ("Paid", "Refused")),
     ["overtake: mark skipped"],
     [r"overtake\x3a mark skipped"],
 ]
@@ -87,6 +98,7 @@ def test_a_text_is_one_line_without_an_address_or_a_directive():
 def test_texts_are_readable():
     assert result_text("paid out 80") == "paid out 80"
     assert result_text({"id": Plain(3)}) == "{'id': Plain(value=3)}"
+    assert result_text(subclass(dict, {"id": 3}, True)) == "Reply({'id': 3}, won=True)"
 
 
 @pytest.mark.parametrize("value", [object(), Plain(threading.Lock()), map(str, []), [len, cycle], io.StringIO()])

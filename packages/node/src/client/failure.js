@@ -19,15 +19,15 @@ function errorLine(error) {
 }
 
 /**
- * Fails this process once it has ended. The binary quotes the last line of standard error as the cause.
+ * Fails this process once it has ended. The binary takes the cause and its place from standard error.
  * @param {unknown} error
  */
 function fail(error) {
   process.exitCode = 1;
   const frames = (error instanceof Error && error.stack?.match(/^ {4}at .*/gm)) || [];
   const own = frames.find((frame) => !FOREIGN_FRAME.test(frame) && !frame.includes(__dirname));
-  const where = own ? `thrown ${own.trim().replace("file://", "").replace(`${process.cwd()}/`, "")}\n` : "";
-  process.once("exit", () => fs.writeSync(2, `${where}${errorLine(error)}\n`));
+  const where = own ? `${own.replace("file://", "").replace(`${process.cwd()}/`, "")}\n` : "";
+  process.once("exit", () => fs.writeSync(2, `${errorLine(error)}\n${where}`));
 }
 
 /**

@@ -8,6 +8,7 @@ const fs = require("node:fs");
 const path = require("node:path");
 const errors = require("../errors.js");
 const { difference, fingerprintOf } = require("../fingerprint.js");
+const { groupsFor } = require("../orders.js");
 const { watchConnections } = require("./connections.js");
 const { errorLine, exit, fail, refuse } = require("./failure.js");
 const { client } = require("./marks.js");
@@ -47,7 +48,7 @@ async function arrive(plan) {
   if (differs) refuse(differs);
   stage = "running";
   standIn.arrive();
-  await roles[role](plan, groups.map(Number)).catch(fail);
+  await roles[role]({ ...plan, groups: groupsFor(plan, job.mayGiveUp) }, groups.map(Number), job.mayGiveUp).catch(fail);
   stage = "ended";
   releaseTimers();
   releaseConnections();

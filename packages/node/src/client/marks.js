@@ -1,11 +1,8 @@
 // What a client tells the checker besides its result.
 "use strict";
 
-const { writeSync } = require("node:fs");
+const { writeFileSync, writeSync } = require("node:fs");
 const { setTimeout: sleep } = require("node:timers/promises");
-
-/** The result of a call that has skipped or failed, among several in one process. No value has this text. */
-const NO_RESULT = "<no result>";
 
 /** The state of this process as a client. */
 const client = {
@@ -22,6 +19,15 @@ const client = {
 function tell(directive) {
   const line = Buffer.from(`overtake: ${directive}\n`);
   for (let written = 0; written < line.length; ) written += writeSync(1, line, written);
+}
+
+/**
+ * Lets the test process know that some call has ended in this way, in any run.
+ * @param {import("../types.js").Note} ending
+ */
+function note(ending) {
+  const file = process.env.OVERTAKE_PROBLEM_FILE;
+  if (file) writeFileSync(`${file}.${ending}`, "");
 }
 
 class Skipped extends Error {}
@@ -50,4 +56,4 @@ async function criticalSection(callback) {
   }
 }
 
-module.exports = { NO_RESULT, Skipped, client, criticalSection, skip, tell };
+module.exports = { Skipped, client, criticalSection, note, skip, tell };

@@ -6,12 +6,14 @@ const { inspect } = require("node:util");
 const { SERVER_PORTS } = require("../options.js");
 const { resultText, sorted } = require("../value-text.js");
 const { errorLine, fail, refuse } = require("./failure.js");
-const { NO_RESULT, Skipped, client, tell } = require("./marks.js");
+const { Skipped, client, note, tell } = require("./marks.js");
 
 /** @typedef {import("../types.js").Plan} Plan */
 /** @typedef {{ group: number, text: string, failure?: string }} Ending */
 
 const NOTHING = resultText(undefined);
+// No value has these texts.
+const [NO_RESULT, SUCCEEDED] = ["<no result>", "<succeeded>"];
 
 /** @param {unknown} result */
 function textOf(result) {
@@ -33,6 +35,7 @@ async function oneOfSeveral({ groups, options }, group) {
   try {
     return { group, text: textOf(await groups[group].call.run()) };
   } catch (error) {
+    if (error instanceof Skipped || options.mayFail) note("gave-up");
     if (error instanceof Skipped) return { group, text: NO_RESULT };
     if (options.mayFail) console.error(errorLine(error));
     else fail(error);
@@ -44,14 +47,18 @@ async function oneOfSeveral({ groups, options }, group) {
  * Declares the results in the order of the calls. Identical calls are interchangeable, so theirs are sorted.
  * @param {Plan} plan
  * @param {Ending[]} endings
+ * @param {boolean} mayGiveUp
  */
-function declare({ groups, options }, endings) {
+function declare({ groups, options }, endings, mayGiveUp) {
   if (!options.mayFail && endings.some(({ failure }) => failure)) return;
   const texts = groups.flatMap(({ count }, group) => {
     const own = endings.filter((ending) => ending.group === group).map(({ text }) => text);
     return sorted([...own, ...Array(count - own.length).fill(NO_RESULT)]);
   });
-  if (texts.some((text) => text !== NOTHING)) tell(`result ${texts.join("; ")}`);
+  if (!mayGiveUp && texts.every((text) => text === NOTHING)) return;
+  const shown = new Map([[NO_RESULT, options.mayFail ? "<failed or skipped>" : "<skipped>"]]);
+  if (texts.every((text) => text === NOTHING || text === NO_RESULT)) shown.set(NOTHING, SUCCEEDED);
+  tell(`result ${texts.map((text) => shown.get(text) ?? text).join("; ")}`);
 }
 
 /**
@@ -63,7 +70,7 @@ function touchServer({ options }) {
   const socket = net.connect(port, "127.0.0.1", () => socket.destroy());
 }
 
-/** @type {Record<string, (plan: Plan, groups: number[]) => Promise<void>>} */
+/** @type {Record<string, (plan: Plan, groups: number[], mayGiveUp: boolean) => Promise<void>>} */
 const roles = {
   async setup({ setup }) {
     await setup?.run();
@@ -74,24 +81,32 @@ const roles = {
     if (verdict !== undefined && !verdict) throw new Error(`the invariant returned ${inspect(verdict)}`);
   },
 
-  async client({ groups }, [group]) {
+  async client({ groups }, [group], mayGiveUp) {
     client.isRunning = true;
+    const succeed = () => (mayGiveUp ? tell(`result ${SUCCEEDED}`) : note("no-result"));
+    // The function may end the process instead of returning.
+    const onExit = (/** @type {number} */ code) => code === 0 && succeed();
+    process.once("exit", onExit);
     try {
       const result = await groups[group].call.run();
-      if (result !== undefined) tell(`result ${textOf(result)}`);
+      if (result === undefined) succeed();
+      else tell(`result ${textOf(result)}`);
     } catch (error) {
       if (!(error instanceof Skipped)) throw error;
+      note("gave-up");
       tell("mark skipped");
+    } finally {
+      process.off("exit", onExit);
     }
   },
 
-  async together(plan) {
+  async together(plan, _, mayGiveUp) {
     client.isRunning = true;
     const all = plan.groups.flatMap(({ count }, group) => Array(count).fill(group));
-    declare(plan, await Promise.all(all.map((group) => oneOfSeveral(plan, group))));
+    declare(plan, await Promise.all(all.map((group) => oneOfSeveral(plan, group))), mayGiveUp);
   },
 
-  async serial(plan, order) {
+  async serial(plan, order, mayGiveUp) {
     client.isRunning = true;
     if (order.length === 0) touchServer(plan);
     const endings = [];
@@ -100,7 +115,7 @@ const roles = {
     if (plan.options.mayFail && isComplete && endings.every(({ failure }) => failure)) {
       refuse(`every call fails, even one after another: ${endings[0].failure}`);
     }
-    declare(plan, endings);
+    declare(plan, endings, mayGiveUp);
   },
 };
 

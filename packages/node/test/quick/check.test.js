@@ -47,7 +47,8 @@ test("results show what the data does not", async () => {
 
 test("an exception fails its client", async () => {
   const client = () => add().then(() => Promise.reject(new RangeError("first line\nsecond line")));
-  await assert.rejects(check(client, { redis: true }), violation(/RangeError:\s+first\s+line\s+second\s+line/));
+  const headline = /failed:\s+RangeError:\s+first\s+line\s+second\s+line\s+\(\S*check\.test\.js:\d+/;
+  await assert.rejects(check(client, { redis: true }), violation(headline));
 });
 
 test("requests that nobody awaits are not dropped", async () => {
@@ -62,6 +63,14 @@ test("a client that skips is left out of the serial order", async () => {
     await redis("del", "lock");
   }
   assert.doesNotMatch((await check(client, { redis: true })).text, /not tested.*holder/);
+});
+
+test("a success is not matched with a failure", async () => {
+  async function sell() {
+    if (await redis("get", "sold")) throw new Error("sold out");
+    await redis("set", "sold", 1);
+  }
+  await assert.rejects(check(sell, { redis: true, mayFail: true }), violation(/both clients returned '<succeeded>'/));
 });
 
 test("two clients in a critical section are a violation", async () => {

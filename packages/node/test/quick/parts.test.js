@@ -4,7 +4,7 @@ const { test } = require("node:test");
 
 const source = path.dirname(require.resolve("overtake-checker"));
 const { Conversation } = require(`${source}/client/conversation.js`);
-const { orders } = require(`${source}/scenario.js`);
+const { orders } = require(`${source}/orders.js`);
 const { resultText, sorted } = require(`${source}/value-text.js`);
 const { inOwnTerms } = require(`${source}/wording.js`);
 
@@ -31,6 +31,32 @@ test("different results have different texts, each in one line", () => {
   assert.deepEqual(texts.filter((text, at) => texts.indexOf(text) !== at || /\n|overtake:/.test(text)), []);
 });
 
+test("a result has its getters, and the properties that are no items", () => {
+  class Ticket {
+    #won;
+    id = 1;
+    constructor(won) {
+      this.#won = won;
+    }
+    get won() {
+      return this.#won;
+    }
+  }
+  class Rows extends Array {}
+  const makers = [
+    (won) => new Ticket(won),
+    (won) => new Error("a", { cause: won }),
+    (won) => ({ [Symbol("won")]: won }),
+    (won) => Object.defineProperty({}, "won", { value: won }),
+    (won) => (won ? new Rows() : []),
+    ...[Array, Map, Set, Uint8Array, String].map((Type) => (won) => Object.assign(new Type(), { won })),
+  ];
+  for (const make of makers) assert.notEqual(resultText(make(true)), resultText(make(false)));
+  assert.equal(resultText(new Ticket(true)), "Ticket{id: 1, won: true}");
+  const plain = [[1], Buffer.from("a"), /a/, new Map(), new URLSearchParams("a=1")];
+  assert.equal(resultText(plain), '[[1], Buffer(61), RegExp("/a/"), Map{}, URLSearchParams("a=1")]');
+});
+
 test("equal results have the same text", () => {
   const one = { a: new Set([1, 2]), b: new Map([["x", 1], ["y", 2]]) };
   assert.equal(resultText(one), resultText({ b: new Map([["y", 2], ["x", 1]]), a: new Set([2, 1]) }));
@@ -39,7 +65,14 @@ test("equal results have the same text", () => {
 test("a result with invisible contents is refused", () => {
   const cycle = {};
   cycle.self = cycle;
-  for (const value of [cycle, [() => {}], { later: Promise.resolve() }, new WeakMap()]) {
+  class Secret {
+    #won = true;
+    id = 1;
+    hasWon() {
+      return this.#won;
+    }
+  }
+  for (const value of [cycle, [() => {}], { later: Promise.resolve() }, new WeakMap(), new Secret()]) {
     assert.throws(() => resultText(value), /it contains/);
   }
 });
@@ -47,6 +80,7 @@ test("a result with invisible contents is refused", () => {
 test("generated ids do not decide the order of results", () => {
   const [first, second] = [`${"f".repeat(24)} n=1`, `${"0".repeat(24)} n=2`];
   assert.deepEqual(sorted([second, first]), [first, second]);
+  assert.deepEqual(sorted(["Ab-cD_efGh n=2", "zk3x9qwv1p n=1"]), ["zk3x9qwv1p n=1", "Ab-cD_efGh n=2"]);
 });
 
 test("advice names the options of this package", () => {

@@ -1,7 +1,8 @@
 const assert = require("node:assert/strict");
 const fs = require("node:fs");
 const { test } = require("node:test");
-const { Inconclusive, NotCheckable, Violation, call, check, criticalSection, skip } = require("overtake-checker");
+const { Inconclusive, NotCheckable, Violation } = require("overtake-checker");
+const { call, check, criticalSection, guard, skip } = require("overtake-checker");
 const { add, addRacily, redis } = require("../redis.js");
 const { run } = require("../run.js");
 
@@ -70,6 +71,30 @@ test("calls in one process may skip, and fail only with `mayFail`", async () => 
   await passes(client, { oneProcess: true, mayFail: true });
   const broken = () => add().then(assert.fail);
   await assert.rejects(check(broken, { redis: true, oneProcess: true, mayFail: true }), NotCheckable);
+});
+
+const sellTheLast = async () => void ((await redis("get", "sold")) ? skip() : await redis("set", "sold", 1));
+
+test("a success is not matched with a skip, even in a guard", async () => {
+  const error = await check(sellTheLast, { redis: true }).catch((error) => error);
+  assert.match(error.message, /both clients returned '<succeeded>'/);
+  await assert.rejects(guard(error.traces[0], sellTheLast, { redis: true }), Violation);
+});
+
+test("a client that gives up under contention may fail, and a lost update has no results", async () => {
+  await passes(locked(() => assert.fail("busy")), { mayFail: true });
+  await assert.rejects(check(addRacily, { redis: true, mayFail: true }), /no serial order leaves this data/);
+});
+
+test("the headline says how the calls of one process have ended", async () => {
+  const headline = /the calls returned '<succeeded>; <succeeded>'.*<skipped>/s;
+  await assert.rejects(check(sellTheLast, { redis: true, oneProcess: true }), headline);
+});
+
+test("random words in results do not decide their order", async () => {
+  const id = () => require("node:crypto").randomBytes(9).toString("base64url");
+  const ticket = async () => ({ id: id(), seat: `seat-number-${await redis("incr", "n")}` });
+  await passes(ticket, { oneProcess: true, clients: 3 });
 });
 
 test("checks of one test run at the same time, each in its own folder", async () => {
