@@ -54,5 +54,11 @@ pub(super) fn details(result: &ScenarioResult, verbose: bool) -> Outcome<()> {
         }
     }
     result.coverage.iter().flat_map(Coverage::help).try_for_each(|help| field("help", help))?;
-    result.failure_alone.iter().chain(&result.why).try_for_each(|text| paragraph(2, text))
+    // The counterexample that follows has the client's output.
+    let has_counterexample = !result.findings.is_empty();
+    let alone = result.failure_alone.as_deref().map(|text| match text.split_once("\n  | ") {
+        Some((sentence, _)) if has_counterexample => sentence,
+        _ => text,
+    });
+    alone.into_iter().chain(result.why.as_deref()).try_for_each(|text| paragraph(2, text))
 }

@@ -21,7 +21,7 @@ use crate::finding::trace::Trace;
 use crate::hunt::reveals_nondeterminism;
 use crate::property::{Kind, Property};
 use crate::scenario::Scenario;
-use crate::story::{headline, linked_page};
+use crate::story::{advice, headline, linked_page};
 
 #[cfg(feature = "explorer")]
 pub use self::stateright::WorldModel;
@@ -226,7 +226,8 @@ impl Explorer<'_> {
                 });
                 match violation {
                     Some((step, why)) => {
-                        (true, format!("✘ “{}” is violated after step {step}: {}", property.name, headline(&why)))
+                        let why = headline(&why) + &advice(&why).map(|it| format!("\n{it}")).unwrap_or_default();
+                        (true, format!("✘ “{}” is violated after step {step}: {why}", property.name))
                     }
                     None => (false, format!("✔ {}", property.name)),
                 }

@@ -129,11 +129,12 @@ fn write(
     format!(
         "<!doctype html><html lang=\"en\"><meta charset=\"utf-8\"><title>{title}</title><link rel=\"icon\" href=\"data:,\"><style>{STYLE}</style>\
          <header>{svg}</header><nav><span><b>Bounds</b> {bounds}</span>{command}</nav>\
-         <main><ol start=\"0\">{list}</ol><div>{digest}{parts}\
+         <main><ol start=\"0\">{list}</ol><div>{digest}{advice}{parts}\
          <p class=\"faint\">Arrow keys go from step to step.</p></div></main>\
          <script>{SCRIPT}</script></html>\n",
         title = escaped(&trace.title),
         digest = if notes.is_none() { digest(world, taken, trace, &origins) } else { String::new() },
+        advice = super::advice(&trace.because).map(|it| format!("<p>{}</p>", escaped(&it))).unwrap_or_default(),
         bounds = escaped(&bounds(trace)),
         command =
             command.map(|command| format!("<b>Reproduce</b> <code>{}</code>", escaped(command))).unwrap_or_default(),

@@ -17,8 +17,10 @@ fn declared_results_are_compared_unless_serial_orders_are_turned_off() {
 
 #[test]
 fn a_result_may_be_logged_and_a_mismatch_does_not_blame_the_data() {
-    let texts = ["both clients returned 'paid out 80'", "only the results differ make the read that decides"];
-    expect(&run("", "logged-payout"), 1, &texts);
+    let texts = ["both clients returned 'paid out 80'", "only the results differ", "help make the read that decides"];
+    let found = run("", "logged-payout");
+    expect(&found, 1, &texts);
+    assert!(!found.out.contains("is lost"), "{}", found.out);
 }
 
 #[test]

@@ -96,6 +96,14 @@ fn a_deadlock_says_who_waits_for_whom() {
 
 #[test]
 #[ignore = "needs postgresql"]
+fn a_failure_is_explained_by_the_rejected_statement_and_not_by_a_harmless_race() {
+    let queries =
+        [READ, "update c set n = 5 where id = 1", "select count(*) from c", "insert into c values (7 + $, 0)"];
+    check("--without serial", &queries, 1, &["and the server rejected client", "error 23505"]);
+}
+
+#[test]
+#[ignore = "needs postgresql"]
 fn a_commit_whose_reply_is_lost_is_repeated() {
     check("--connection-losses 1", &["begin", INCREMENT, "commit"], 1, &["is {n: 3}, and would be {n: 2}"]);
     check("--crashes 1 --pauses 1", &["begin", INCREMENT, "commit"], 0, &["holds"]);

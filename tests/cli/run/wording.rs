@@ -113,7 +113,11 @@ fn no_message_spells_out_a_method_that_has_a_flag() {
 #[test]
 fn a_failing_client_is_not_a_fault() {
     let found = run("--clients 1 -v", "expect 1");
-    expect(&found, 1, &["■ ends with", "■ a client fails", "gets the reply to GET count"]);
+    expect(
+        &found,
+        1,
+        &["client 1 failed: assertion", "2 client 1 ends with exit code 101", "gets the reply to GET count"],
+    );
     assert!(!found.out.contains('✕'), "{}", found.out);
 }
 

@@ -110,10 +110,7 @@ mod tests {
     #[test]
     fn long_values_are_cut_around_their_difference() {
         let [left, right] = ["left", "right"].map(|it| format!("\"{} {it} {}\"", "x y ".repeat(60), "z ".repeat(99)));
-        assert_eq!(
-            contrast(&left, &right),
-            ["…y x y x y  left z z z z z z…", "…y x y x y  right z z z z z z…"].map(|it| it.replacen('…', "… ", 1))
-        );
+        assert_eq!(contrast(&left, &right), ["… y x y x y  left z z z z z …", "… y x y x y  right z z z z z …"]);
         assert_eq!(contrast("\"1\"", "\"2\""), ["\"1\"", "\"2\""]);
     }
 

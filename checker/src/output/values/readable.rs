@@ -11,9 +11,9 @@ pub const TIME_LEGEND: &str = "t is the start of the run";
 const MAX_DISTANCE_MILLIS: i128 = 31 * 24 * 3_600_000;
 /// The millisecond of [`EPOCH`] in which a run starts.
 const START_MILLIS: i128 = 999;
-/// A word of at least so many hexadecimal digits is a token, of which the start is enough.
+/// A word of at least so many hexadecimal digits is a token, of which a part is enough.
 const MIN_TOKEN_DIGITS: usize = 24;
-const TOKEN_START: usize = 6;
+const KEPT_DIGITS: usize = 6;
 
 /// The text with each timestamp relative to the start of the run, and without the details of tokens and binary data.
 pub fn readable(text: &str) -> String {
@@ -63,7 +63,12 @@ fn token(word: &str) -> Option<String> {
     let is_token = word.bytes().all(|byte| byte.is_ascii_hexdigit() || byte == b'-')
         && word.bytes().filter(u8::is_ascii_hexdigit).count() >= MIN_TOKEN_DIGITS
         && word.bytes().any(|byte| byte.is_ascii_alphabetic());
-    is_token.then(|| format!("{}…", &word[..TOKEN_START]))
+    // An ObjectId of MongoDB starts with the time, and ends with a counter.
+    let is_object_id = word.len() == MIN_TOKEN_DIGITS;
+    is_token.then(|| match is_object_id {
+        true => format!("…{}", &word[word.len() - KEPT_DIGITS..]),
+        false => format!("{}…", &word[..KEPT_DIGITS]),
+    })
 }
 
 fn with_readable_strings(text: &str) -> String {

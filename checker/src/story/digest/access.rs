@@ -57,13 +57,25 @@ fn is_any(word: &str, words: &[&str]) -> bool {
     words.iter().any(|it| word.eq_ignore_ascii_case(it))
 }
 
+const OVERWRITES: [&str; 8] = ["set", "setex", "psetex", "mset", "hset", "hmset", "setData", "replace"];
+
+/// Whether the request writes a value that the client has computed, and not one that the server derives from the old.
+pub fn overwrites(request: &str) -> bool {
+    split(request, "; ").into_iter().any(|command| {
+        let assignments = command.split(" WHERE ").next().unwrap_or_default();
+        let is_relative =
+            ["$inc", "$push", "$addToSet", " + ", " - ", " || "].iter().any(|it| assignments.contains(it));
+        is_any(verb(command), &OVERWRITES) || is_any(verb(command), &["update"]) && !is_relative
+    })
+}
+
 /// How a request that has not changed a record has accessed it. A write of the same value is a write.
 fn mode(command: &str, reply: &str, may_write: bool) -> Option<Mode> {
-    const OVERWRITES: [&str; 8] = ["set", "setex", "psetex", "mset", "hset", "hmset", "setData", "replace"];
     let (verb, last) = (verb(command), split(reply, ", ").pop().unwrap_or_default());
     let has_count = |it: &str| it.rsplit(' ').next().is_some_and(|count| count != "0");
     match () {
         () if is_any(verb, &["watch", "unwatch", "expire", "pexpire", "persist"]) => None,
+        () if command.starts_with("a unique index ") => None,
         () if !may_write || only_reads(verb) || is_any(verb, &["select", "with"]) => Some(Mode::Read),
         () if is_any(verb, &OVERWRITES) && (["OK", "done", "0"].contains(&last) || last.starts_with('[')) => {
             Some(Mode::Write)
@@ -121,12 +133,18 @@ fn access(rows: &[Row], at: usize, record: &str, all: &BTreeSet<&str>) -> Option
 pub fn accesses(rows: &[Row], headline: &str) -> Vec<Access> {
     /// Of a longer run, only the end is analysed.
     const MAX_ROWS: usize = 400;
+    /// The analysis is quadratic in the records. Those that the violation names come first, then the latest.
+    const MAX_RECORDS: usize = 100;
     let start = rows.len().saturating_sub(MAX_ROWS);
-    let records: BTreeSet<_> = rows[start..].iter().flat_map(|row| &row.changes).map(|it| it.name.as_str()).collect();
     let is_named = |record: &str| {
         let any_id = container(record).map(|(group, _)| [format!("{group} <id>"), format!("{group}[<id>]")]);
         mentions(headline, &readable(record)) || any_id.into_iter().flatten().any(|it| headline.contains(&it))
     };
+    let changed = || rows[start..].iter().rev().flat_map(|row| &row.changes).map(|it| it.name.as_str());
+    let mut records = BTreeSet::new();
+    for record in changed().filter(|it| is_named(it)).chain(changed()) {
+        records.extend((records.len() < MAX_RECORDS).then_some(record));
+    }
     let (mut accesses, mut users) = (Vec::new(), BTreeMap::<_, BTreeSet<_>>::new());
     for (at, slot) in (start..rows.len()).filter_map(|at| Some((at, rows[at].slot?))) {
         for record in &records {
@@ -159,6 +177,12 @@ mod tests {
     fn a_longer_name_is_another_record() {
         assert!(mentions("GET counter", "counter") && mentions("FROM \"stock\" WHERE", "stock"));
         assert!(!mentions("GET counter:lock", "counter") && !mentions("GET my:counter", "counter"));
+    }
+
+    #[test]
+    fn a_relative_update_overwrites_nothing() {
+        assert!(overwrites("MULTI; SET n 2; EXEC") && overwrites("UPDATE t SET n = 2 WHERE id = 1 + 1"));
+        assert!(!overwrites("INCR n") && !overwrites("UPDATE t SET n = n + 1 WHERE id = 1"));
     }
 
     #[test]

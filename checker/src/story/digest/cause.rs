@@ -9,8 +9,8 @@ use overtake_sim::world::{ClientView, View};
 use super::super::changes::{blocked, nodes};
 use super::super::moment::named;
 use super::super::without_prefixes;
-use super::access::{Access, Mode, container};
-use super::rows::{Kind, Row};
+use super::access::{Access, Mode, container, mentions, overwrites};
+use super::rows::{Kind, Row, is_upsert};
 use crate::output::values::readable;
 
 /// Sentences in which each [`STEP`] stands for the number of a row.
@@ -52,7 +52,9 @@ pub fn cause(headline: &str, end: &View<'_>, rows: &[Row], accesses: &[Access]) 
         two_holders(&mut cause, rows, &holders);
     }
     if waits.is_empty() {
-        conflict(&mut cause, rows, accesses, holders.len() > 1);
+        if !rejected(&mut cause, headline, rows, accesses) {
+            conflict(&mut cause, rows, accesses, holders.len() > 1);
+        }
         doubled(&mut cause, rows, accesses);
     } else {
         cause.add(format!("in the end, {}", waits.join(", and ")), []);
@@ -177,16 +179,46 @@ fn own_overwrite(accesses: &[Access]) -> Option<[&Access; 4]> {
     found.rev().max_by_key(|all| all[0].is_named)
 }
 
+/// Explains a client's failure by its last request that a server has rejected, if another client has written the
+/// record since the client read it. Returns whether that is so.
+fn rejected(cause: &mut Cause, headline: &str, rows: &[Row], accesses: &[Access]) -> bool {
+    let is_error = |reply: &str| ["ERROR", "error ", "duplicate key"].iter().any(|it| reply.starts_with(it));
+    let is_rejected = |row: &Row| {
+        ["failed: ", "ended with the error"].iter().any(|how| headline.starts_with(&format!("{} {how}", row.actor)))
+            && matches!(&row.kind, Kind::Request { reply, .. } if is_error(reply))
+    };
+    let Some(at) = rows.iter().rposition(is_rejected) else { return false };
+    let is_its_record = |it: &&Access| {
+        let name = container(&it.record).map_or(&*it.record, |(group, _)| group);
+        [name, name.rsplit('.').next().unwrap_or(name)].iter().any(|name| mentions(&rows[at].text, name))
+    };
+    let earlier = || accesses.iter().filter(|it| it.effect < at).filter(is_its_record);
+    let Some(write) = earlier().rfind(|it| it.mode == Mode::Write && Some(it.slot) != rows[at].slot) else {
+        return false;
+    };
+    let is_stale = |it: &&Access| it.mode == Mode::Read && Some(it.slot) == rows[at].slot && it.row < write.effect;
+    let Some(read) = earlier().rfind(is_stale) else { return false };
+    let [own, other] = [at, write.row].map(|row| named(&rows[row].actor));
+    let what = readable(container(&read.record).filter(|_| read.is_by_predicate).map_or(&read.record, |it| it.0));
+    let sentence = format!(
+        "{own} read `{what}` in step {STEP}, {other} wrote it in step {STEP}, and the server rejected {own}'s request \
+         in step {STEP}"
+    );
+    cause.add(sentence, [read.row, cited(write, read.row), at]);
+    true
+}
+
 fn conflict(cause: &mut Cause, rows: &[Row], accesses: &[Access], needs_read: bool) {
     let name = |access: &Access| named(&rows[access.row].actor);
     let (overwrite, cycle) = (overwrite(accesses), cycle(accesses));
     let overwrite = overwrite.filter(|(weight, _)| cycle.is_none_or(|(other, _)| *weight > other));
     if let Some((_, [first, rival, last])) = overwrite {
         let (own, other, what) = (name(first), name(rival), subject(last, accesses));
-        let (again, is_read) =
-            (if first.mode == Mode::Read { " without reading it again" } else { "" }, first.mode == Mode::Read);
+        let is_read = first.mode == Mode::Read;
         if is_read || !needs_read {
-            let lead = if is_read && last.is_named { "an update is lost: " } else { "" };
+            let is_blind = is_read && overwrites(&rows[last.row].text);
+            let lead = if is_blind && last.is_named { "an update is lost: " } else { "" };
+            let again = if is_blind { " without reading it again" } else { "" };
             let sentence = format!(
                 "{lead}{own} {} {what} in step {STEP}, {other} wrote it in step {STEP}, and {own} wrote it in step {STEP}{again}",
                 verb(first)
@@ -236,10 +268,13 @@ fn doubled(cause: &mut Cause, rows: &[Row], accesses: &[Access]) {
                 .iter()
                 .all(|it| ["LPUSH ", "RPUSH ", "XADD "].iter().any(|verb| it.contains(verb)));
         let what = if are_twins { group(&one.name)? } else { &one.name };
-        (are_twins || are_pushes).then_some((first.row, second.row, what, are_twins))
+        (first.row != second.row && (are_twins || are_pushes)).then_some((first.row, second.row, what, are_twins))
     });
     if let Some((first, second, what, are_twins)) = doubles.next() {
         let item = if are_twins { "the same record" } else { "an item" };
         cause.add(format!("steps {STEP} and {STEP} each added {item} to `{}`", readable(what)), [first, second]);
+        if are_twins && is_upsert(&rows[first].text) {
+            cause.add("an upsert is atomic only with a unique index on the fields of its filter".into(), []);
+        }
     }
 }

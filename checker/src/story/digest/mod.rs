@@ -39,7 +39,7 @@ impl Digest {
         let moments = moments(world, taken);
         let rows = rows::rows(&moments, cycle, origins);
         let headline = reason::headline(world, &moments, because);
-        let accesses = access::accesses(&rows, &headline);
+        let accesses = access::accesses(&rows, reason::about_data(&headline));
         let end = moments.last().map_or_else(|| world.view(world.initial()), |moment| moment.after);
         let cause = cause::cause(&headline, &end, &rows, &accesses);
         let shown = selection::select(&rows, &accesses, &cause.rows());

@@ -9,6 +9,7 @@ use crate::output::values::{clipped, contrast, readable};
 /// Precedes each line of a check's output in the reason.
 const QUOTE: &str = "\n  | ";
 const MAX_MESSAGE: usize = 400;
+const MAX_LINE: usize = 600;
 
 pub fn headline(world: &World, moments: &[Moment<'_>], because: &str) -> String {
     let headline = super::super::headline(because);
@@ -30,10 +31,15 @@ pub fn headline(world: &World, moments: &[Moment<'_>], because: &str) -> String 
     }
 }
 
+/// The headline, unless it is only about results, whose words may be the names of records by chance.
+pub fn about_data(headline: &str) -> &str {
+    if headline.contains("only the results differ") { "" } else { headline }
+}
+
 /// A line of the form `NAME is A, and would be B`, with only the parts of the values that differ.
 fn difference(line: &str) -> String {
     let parts = line.split_once(" is ").and_then(|(name, rest)| Some((name, rest.split_once(", and would be ")?)));
-    let Some((name, (actual, serial))) = parts else { return readable(line) };
+    let Some((name, (actual, serial))) = parts else { return clipped(&readable(line), MAX_LINE) };
     let [actual, serial] = match [actual, serial] {
         both if both.contains(&"absent") || both.iter().any(|it| it.contains("} and {")) => both.map(readable),
         _ => contrast(actual, serial),

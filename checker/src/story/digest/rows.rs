@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use overtake_recipes::SessionState;
 use overtake_sim::names::Text;
 use overtake_sim::program::Outcome;
 use overtake_sim::world::{Action, StepKind, View};
@@ -43,6 +44,8 @@ pub struct Row {
     pub slot: Option<usize>,
     /// The client's name; empty for a server.
     pub actor: String,
+    /// The session of a request, if its client has several with ZooKeeper.
+    pub session: String,
     pub text: String,
     pub changes: Vec<Change>,
     pub origins: Vec<Origin>,
@@ -57,7 +60,8 @@ impl Row {
         let actor = slot.map_or("", |slot| moment.after.client(slot).name()).to_owned();
         let text = text.strip_prefix(&(named(&actor) + " ")).unwrap_or(&text).to_owned();
         let (changes, origins, time) = (Vec::new(), Vec::new(), moment.after.now().as_millis() as u64);
-        Self { kind, slot, actor, text, changes, origins, time, is_in_cycle: false }
+        let session = if matches!(kind, Kind::Request { .. }) { moment.session_label().trim() } else { "" }.into();
+        Self { kind, slot, actor, session, text, changes, origins, time, is_in_cycle: false }
     }
 }
 
@@ -90,8 +94,14 @@ fn changes(moment: &Moment<'_>) -> Vec<Change> {
 fn is_housekeeping(call: &str, reply: &str) -> bool {
     const STARTS: [&str; 7] = ["connect", "close the ", "info", "script ", "client ", "an index on ", "open a session"];
     STARTS.iter().any(|start| call.to_lowercase().starts_with(start)) && !reply.starts_with("ERROR")
+        || call.starts_with("create ") && reply == "done"
         || reply.starts_with("NOSCRIPT")
         || call == "the next message" && reply.is_empty()
+}
+
+/// Whether a request is an upsert of MongoDB, whose query and insert are separate steps.
+pub fn is_upsert(call: &str) -> bool {
+    call.ends_with(", or insert")
 }
 
 fn of_step(moment: &Moment<'_>, changes: Vec<Change>) -> Option<Row> {
@@ -108,6 +118,9 @@ fn of_step(moment: &Moment<'_>, changes: Vec<Change>) -> Option<Row> {
             let pending = moment.before.client(slot?).pending_call(usize::from(taken.step.arg & 0xFF));
             let new_wait = blocked(&moment.after).into_iter().find(|wait| !blocked(&moment.before).contains(wait));
             let wait = new_wait.and_then(|wait| wait.split_once(" waits ").map(|it| format!("waits {}", it.1)));
+            if outcome.is_none() && changes.is_empty() && is_upsert(call) {
+                return request(call, "no match; it inserts later".into(), false);
+            }
             let reply = outcome.clone().or(wait).or((!changes.is_empty()).then(|| "in progress".into()))?;
             let reply = if *late { format!("{reply} (arrives late)") } else { reply };
             request(call, reply, pending.is_none_or(|(call, _)| call.may_write()))
@@ -128,6 +141,7 @@ fn of_step(moment: &Moment<'_>, changes: Vec<Change>) -> Option<Row> {
         Action::Store(_) if slot.is_none() && !changes.is_empty() => told(Kind::Fault),
         Action::Expire { .. } => told(Kind::Fault),
         Action::Reply { .. } | Action::Answer { .. } | Action::Timer(_) | Action::Work(_) => None,
+        Action::Connection(SessionState::Connected) => None,
         _ if moment.kind() == StepKind::Apply && changes.is_empty() => None,
         _ => told(Kind::Other),
     };

@@ -47,7 +47,7 @@ pub fn lines(rows: &[Row], shown: &[usize], accesses: &[Access]) -> Vec<Line> {
         lines.push(Line {
             number: Some(number + 1),
             actor: row.actor.clone(),
-            text,
+            text: if row.session.is_empty() { text } else { format!("{} {text}", row.session) },
             origins: row.origins.clone(),
             reply,
             changes: cells::changes(rows, at, accesses),

@@ -43,5 +43,5 @@ fn a_setup_is_bounded() {
 fn a_long_value_is_abridged() {
     let found = run("", "racy count 100000");
     assert!(found.out.len() < 10_000, "{}", found.out.len());
-    expect(&found, 1, &["more characters"]);
+    expect(&found, 1, &[r#"count is "1xxxxxxxxxxxx…, and would be "2xxxxxxxxxxxx…"#]);
 }
