@@ -236,8 +236,12 @@ impl<'a> Deepening<'a> {
         (!*self.has_sampled && !self.options.limits.every_property && budgets != [budget; 2]).then_some(budgets)
     }
 
-    /// Interrupts the search of a level for the random runs.
+    /// Interrupts the search of a level for the random runs, unless a probe of the clients restarts the check.
     fn sample(&mut self, level: &Level<'a>, seen: Seen) -> Outcome<'a> {
+        self.world.automaton().probe_longest_histories();
+        if let Some(error) = self.world.error() {
+            return Outcome::Decided(seen, Conclusion::Undecided(Reason::Client(error.clone())));
+        }
         *self.has_sampled = true;
         self.world.automaton().unpark();
         let limits = self.options.limits.since(self.start);

@@ -69,6 +69,10 @@ fn of_interleaving(scenario: &Scenario, selection: &Selection) -> (String, Strin
         return (format!("the interleaving of {clients} clients"), source.set(Setting::Clients, clients - 1));
     }
     let depth = (0..clients).map(|slot| selection.max_steps(slot)).max().unwrap_or_default();
-    let help = format!("{}, or clients that send fewer requests", source.set(Setting::Depth, depth / 2));
+    let help = match scenario.has_processes() {
+        // A lower depth would cut off the end of each client, where the race usually is.
+        true => "clients that send fewer requests; move what does not race, such as a login, into the setup".into(),
+        false => format!("{}, or clients that send fewer requests", source.set(Setting::Depth, depth / 2)),
+    };
     (format!("the length of the runs, of up to {depth} steps for each client"), help)
 }

@@ -146,6 +146,12 @@ impl Automaton {
         self.table.verify_transitions(transitions);
     }
 
+    /// Looks for nondeterminism that would restart the search, with one replay for each process.
+    #[doc(hidden)]
+    pub fn probe_longest_histories(&self) {
+        self.table.probe_longest_histories();
+    }
+
     /// Ends the clients that are parked.
     #[doc(hidden)]
     pub fn unpark(&self) {

@@ -105,6 +105,25 @@ impl Table {
         }
     }
 
+    /// Replays the longest history of each process, to learn before a large search that it depends on the date or on
+    /// random numbers. Any other difference is left to the verification of the leaves.
+    pub fn probe_longest_histories(&self) {
+        let mut growth = self.tree().growth();
+        growth.parked.clear();
+        for (program, _) in (0..).zip(self.programs.iter()).filter(|(_, it)| it.profile().is_process) {
+            let own = (0..).zip(&growth.vertices).filter(|(_, it)| it.launch.program == program);
+            let Some((longest, _)) = own.max_by_key(|(_, it)| it.depth) else { continue };
+            let path = growth.path(longest);
+            let varied = Variation { reordering: None, ..self.variation_of(&path, 0) };
+            let Ok(Some(divergence)) = self.diverges(&path, varied) else { continue };
+            if let Err(error @ ProgramError::LearntMore { .. }) =
+                self.explain(&path[..=divergence.at], 0, varied, divergence)
+            {
+                return self.fail(error);
+            }
+        }
+    }
+
     fn verify_all(&self, growth: &mut Growth, vertices: &[VertexId]) {
         growth.parked.clear();
         let variants: Vec<_> = vertices.iter().map(|vertex| self.leaf_variants(growth, *vertex)).collect();
