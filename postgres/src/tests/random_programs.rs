@@ -135,7 +135,8 @@ impl Stock {
 
     fn close(&mut self, admin: &mut Connection) {
         self.stream = None;
-        let is_running = format!("select from pg_locks where pid = {}", self.process);
+        // The predicate locks of a serializable transaction outlive its session.
+        let is_running = format!("select from pg_locks where pid = {} and mode <> 'SIReadLock'", self.process);
         while !admin.rows(&is_running).unwrap().is_empty() {}
     }
 }
