@@ -104,11 +104,12 @@ fn programs_that_are_shown_are_real() {
     for (language, extension) in [("rust", "rs"), ("python", "py"), ("js", "js"), ("java", "java")] {
         let mut code = String::new();
         sources("examples", extension, &mut code);
+        sources("packages/python/tests", extension, &mut code);
         let code = flush(&code);
         for (page, text) in pages() {
             for program in between(&text, &format!("```{language}\n"), "```") {
                 let shown = flush(program.trim());
-                assert!(code.contains(&shown), "{} shows what is not in examples/:\n{program}", page.display());
+                assert!(code.contains(&shown), "{} shows what is in no example or test:\n{program}", page.display());
             }
         }
     }

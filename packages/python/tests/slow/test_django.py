@@ -14,7 +14,7 @@ def project(pytester):
 
 def test_with_pytest_django(project):
     project.makeini("[pytest]\nDJANGO_SETTINGS_MODULE = settings")
-    project.runpytest_subprocess().assert_outcomes(passed=3)
+    project.runpytest_subprocess().assert_outcomes(passed=4)
 
 
 def test_with_settings_that_a_conftest_configures(project):

@@ -22,3 +22,8 @@ def test_fix(overtake):
 def test_bug_in_one_process(overtake):
     with pytest.raises(Violation, match=r"Response\(200,\s+b'{.paid.:\s+true}'\)"):
         overtake.check(lambda: Client().post("/withdraw"), setup=open_account, postgres=True, one_process=True)
+
+
+@override_settings(LOCKS_ROWS=True)
+def test_one_payout(overtake):
+    overtake.check(withdraw, args=[80], setup=lambda: Account.objects.create(balance=100), postgres=True)
