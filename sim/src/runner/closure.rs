@@ -37,10 +37,11 @@ impl Closure {
         (self.body)(ctx)
     }
 
-    /// Calls `run`, and also returns whether that has certainly changed a value that the closure has captured.
-    pub fn watching_captures<T>(&self, run: impl FnOnce() -> T) -> (T, bool) {
+    /// Starts to watch the captured values. The result tells whether the client has certainly changed one since, and is
+    /// given a function that repeats the client's run.
+    pub fn watch_captures(&self) -> impl FnOnce(&dyn Fn()) -> bool {
         let before = self.captured.now();
-        (run(), matches!(self.captured.change_since(&before), Some(Change::Certain)))
+        move |repeat| matches!(self.captured.change_since(&before, repeat), Some(Change::Certain))
     }
 
     /// Calls `run`, and fails if that changes a value that the closure has captured.
@@ -54,7 +55,7 @@ impl Closure {
     ) -> Result<T, ProgramError> {
         let before = self.captured.now();
         let first = run()?;
-        let has_changed = match self.captured.change_since(&before) {
+        let has_changed = match self.captured.change_since(&before, || _ = run()) {
             None => false,
             Some(Change::Certain) => true,
             Some(Change::Possible) => differ(&first, &run()?),

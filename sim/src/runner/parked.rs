@@ -136,12 +136,13 @@ impl LiveClient for Parked {
             return self.exchange((inputs, reports));
         }
         self.received.extend_from_slice(&inputs);
-        let exchange = || origin.runner.closure.watching_captures(|| self.exchange((inputs, reports)));
-        let ((result, has_changed), suspects) = ledger::watching(exchange);
+        let changes_captures = origin.runner.closure.watch_captures();
+        let (result, suspects) = ledger::watching(|| self.exchange((inputs, reports)));
         if let Some(suspects) = suspects.filter(|_| self.thread.is_some()) {
             // The twin's destructors could undo what it has written.
             suspects.settle(|| self.twin().map(ManuallyDrop::new).is_some_and(|twin| are_alike(&result, &twin.1)));
         }
+        let has_changed = self.thread.is_some() && changes_captures(&|| _ = self.twin().map(ManuallyDrop::new));
         let changed = has_changed.then(|| ProgramError::ChangesCaptured { program: origin.program.name().into() });
         (result.0, changed.or(result.1))
     }

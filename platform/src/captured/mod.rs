@@ -7,8 +7,11 @@
 //! address, and a word is followed only if it appears to point to an `Arc` in a block of glibc's allocator. Without
 //! glibc nothing is detected.
 
+mod decoy;
+
 use std::any::Any;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU32, Ordering};
 
 use crate::memory::bytes_of;
 
@@ -20,25 +23,29 @@ pub struct Captured {
     places: Vec<(u64, usize)>,
     /// The number of leading entries that are the closure or an `Arc` that it holds directly.
     direct: usize,
+    /// A bit for each direct entry that has changed without the client writing it through the closure.
+    doubtful: AtomicU32,
 }
 
 /// A change to a captured value.
 pub enum Change {
     /// The closure, or an `Arc` that it holds directly, has changed.
     Certain,
-    /// An indirectly reached `Arc` has changed. The pointer to it may be stale data at the end of a block.
+    /// Another `Arc` has changed. The pointer to it may be stale data in padding, or at the end of a block.
     Possible,
 }
 
 /// Limits on the number of `Arc`s followed, and on the bytes read from each.
 const MAX_ARCS: usize = 16;
 const MAX_BYTES: usize = 4096;
+/// The two reference counts.
+const ARC_HEADER: u64 = 16;
 
 impl Captured {
     /// Scans a closure.
     pub fn of<F: Send + Sync + 'static>(closure: Arc<F>) -> Self {
         if size_of::<F>() == 0 {
-            return Self { closure, places: Vec::new(), direct: 0 };
+            return Self { closure, places: Vec::new(), direct: 0, doubtful: AtomicU32::new(0) };
         }
         let mut places = vec![(Arc::as_ptr(&closure) as u64, size_of::<F>().min(MAX_BYTES))];
         let (mut next, mut direct) = (0, 1);
@@ -53,7 +60,7 @@ impl Captured {
             }
             next += 1;
         }
-        Self { closure, places, direct }
+        Self { closure, places, direct, doubtful: AtomicU32::new(0) }
     }
 
     /// The closure itself is known to be there, which saves a system call.
@@ -68,11 +75,24 @@ impl Captured {
     }
 
     /// Compares the current contents with an earlier result of [`now`](Self::now).
-    pub fn change_since(&self, before: &[Option<Vec<u8>>]) -> Option<Change> {
+    ///
+    /// `repeat` runs the client again. It is called in a forked child, so the caller must not be in a client section.
+    pub fn change_since(&self, before: &[Option<Vec<u8>>], repeat: impl Fn()) -> Option<Change> {
         // The closure keeps its `Arc`s alive, so a block that has been freed was a false positive.
-        let is_held = |at: usize| at == 0 || contents_of_arc(self.places[at].0 - 16) == Some(self.places[at]);
-        let at = (0..before.len()).find(|&at| self.contents(at) != before[at] && is_held(at))?;
-        Some(if at < self.direct { Change::Certain } else { Change::Possible })
+        let is_held = |at: usize| at == 0 || contents_of_arc(self.places[at].0 - ARC_HEADER) == Some(self.places[at]);
+        let mut changed = (0..before.len()).filter(|&at| self.contents(at) != before[at] && is_held(at)).peekable();
+        changed.peek()?;
+        let is_certain = changed.any(|at| at == 0 || self.is_certain(at, before[at].as_deref(), &repeat));
+        Some(if is_certain { Change::Certain } else { Change::Possible })
+    }
+
+    fn is_certain(&self, at: usize, before: Option<&[u8]>, repeat: &dyn Fn()) -> bool {
+        if at >= self.direct || self.doubtful.load(Ordering::Relaxed) & 1 << at != 0 {
+            return false;
+        }
+        let is_certain = before.is_some_and(|before| self.is_written_through_closure(at, before, repeat));
+        self.doubtful.fetch_or(u32::from(!is_certain) << at, Ordering::Relaxed);
+        is_certain
     }
 }
 
@@ -83,7 +103,7 @@ fn contents_of_arc(at: u64) -> Option<(u64, usize)> {
     let is_count = |count| (1..1024).contains(&count);
     let is_arc =
         at.is_multiple_of(16) && size & 8 == 0 && (32..1 << 17).contains(&size) && is_count(strong) && is_count(weak);
-    is_arc.then(|| (at + 16, ((size & !7) as usize - 24).min(MAX_BYTES)))
+    is_arc.then(|| (at + ARC_HEADER, ((size & !7) as usize - 24).min(MAX_BYTES)))
 }
 
 /// Whether this process can read its own memory through the kernel.
@@ -120,9 +140,33 @@ fn read(_: (u64, usize)) -> Option<Vec<u8>> {
 
 #[cfg(all(test, glibc, elf))]
 mod tests {
-    use std::sync::atomic::{AtomicU64, Ordering};
+    use std::hint::black_box;
+    use std::sync::atomic::AtomicU64;
 
     use super::*;
+
+    fn change(closure: impl Fn() + Send + Sync + 'static, beside: impl Fn()) -> Option<Change> {
+        let closure = Arc::new(closure);
+        let captured = Captured::of(closure.clone());
+        let run = || _ = (closure(), beside());
+        let before = captured.now();
+        run();
+        captured.change_since(&before, run)
+    }
+
+    #[test]
+    fn a_flag_that_only_the_first_run_clears_is_a_certain_change() {
+        let flag = Arc::new(AtomicU64::new(1));
+        assert!(matches!(change(move || flag.store(0, Ordering::SeqCst), || ()), Some(Change::Certain)));
+    }
+
+    #[test]
+    fn a_stale_pointer_to_a_changing_arc_is_no_certain_change() {
+        let counter = Arc::new(AtomicU64::new(0));
+        let held = (String::from("owned"), Arc::as_ptr(&counter) as u64 - ARC_HEADER);
+        let count = || _ = counter.fetch_add(1, Ordering::SeqCst);
+        assert!(matches!(change(move || _ = black_box(&held), count), Some(Change::Possible)));
+    }
 
     #[test]
     fn a_forked_child_reads_its_own_memory() {
