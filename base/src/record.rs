@@ -9,8 +9,15 @@ use crate::names::{Data, Id, Text, VisitIds, slot_of, who};
 /// Owns the ids in the initial data. No client has this slot, so these ids are never renamed.
 pub const INITIAL_SLOT: usize = 12;
 
-/// Stands for an id that a client or a server has generated.
+/// Stands for an id that a client or a simulated server has generated.
 pub const ANY_ID: &str = "<id>";
+
+/// The end of each UUID that a real server generates.
+pub const UUID_TAIL: &str = "0f0e7a3e5eed";
+
+/// A real server advances each of its sequences by another multiple of this, which reveals the numbers that are ids.
+/// The prime is small enough for 150 sequences of 16 bits.
+pub const SEQUENCE_STRIDE: u64 = 211;
 
 /// A key, a document or a node.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]

@@ -19,6 +19,9 @@ use std::sync::atomic::{AtomicBool, AtomicI64, AtomicU64};
 
 use orders::{Action, Order, Report, Wait};
 
+/// The last bytes of every random UUID. The checker knows them as `overtake_base::record::UUID_TAIL`.
+const UUID_MARK: [u8; 6] = [0x0f, 0x0e, 0x7a, 0x3e, 0x5e, 0xed];
+
 static CONTROL: OnceLock<UnixStream> = OnceLock::new();
 /// The Unix time in microseconds, or 0 for the real clock.
 static NOW: AtomicI64 = AtomicI64::new(0);
@@ -131,6 +134,6 @@ fn fill_randomly(bytes: &mut [u8]) {
         *byte = ((x ^ x >> 27).wrapping_mul(0x94D0_49BB_1331_11EB) >> 56) as u8;
     }
     if bytes.len() == 16 {
-        bytes[10..].copy_from_slice(&orders::UUID_MARK);
+        bytes[10..].copy_from_slice(&UUID_MARK);
     }
 }

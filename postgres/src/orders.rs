@@ -4,8 +4,6 @@
 pub const ADOPT: &std::ffi::CStr = c"overtake.gate";
 /// The socket to which such a backend connects. It is beside the data directory.
 pub const SOCKET: &str = "gate";
-/// The last bytes of every random UUID that such a backend generates.
-pub const UUID_MARK: [u8; 6] = [0x0f, 0x0e, 0x7a, 0x3e, 0x5e, 0xed];
 
 /// Why a backend goes on.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]

@@ -1,7 +1,8 @@
 //! The tables and sequences that the setup has left.
 
 use std::collections::{HashMap, HashSet};
-use std::sync::Arc;
+
+use overtake_base::record::SEQUENCE_STRIDE;
 
 use crate::Result;
 use crate::cluster::connection::Connection;
@@ -16,17 +17,15 @@ const RELATIONS: &str = "
 
 /// The columns that `COPY` has.
 const COLUMNS: &str = "
-    select attrelid, attnum, attname, typcategory in ('N', 'B'),
+    select attrelid, attname, typcategory in ('N', 'B'),
         exists (select from pg_constraint where conrelid = attrelid and contype = 'p' and attnum = any (conkey)),
-        attidentity <> '' or coalesce(pg_get_expr(adbin, adrelid) like '%nextval(%', false),
         coalesce(nullif(typbasetype, 0), atttypid) in ('timestamp'::regtype, 'timestamptz'::regtype),
         exists (select from pg_constraint where conrelid = attrelid and contype = 'f' and attnum = any (conkey))
     from pg_attribute join pg_type on pg_type.oid = atttypid
-        left join pg_attrdef on (adrelid, adnum) = (attrelid, attnum)
     where attrelid >= 16384 and attnum > 0 and not attisdropped and attgenerated = '' order by attrelid, attnum";
 
-const FOREIGN_KEYS: &str = "
-    select conrelid, unnest(conkey), confrelid, unnest(confkey) from pg_constraint where contype = 'f' order by oid";
+/// A sequence is advanced only if it can still give this many ids.
+const MIN_HEADROOM: i128 = 100;
 
 #[derive(Debug)]
 pub struct Catalog {
@@ -35,6 +34,8 @@ pub struct Catalog {
     pub tables: Vec<Table>,
     /// The name of each, and its arguments of `setval`.
     pub sequences: Vec<(String, String)>,
+    /// The increment, the minimum and the maximum of each.
+    bounds: Vec<Vec<i128>>,
     /// By id, the names of the relations that `LOCK` accepts.
     pub lockable: HashMap<String, String>,
     pub sequence_ids: HashSet<String>,
@@ -51,7 +52,6 @@ pub struct Table {
 
 #[derive(Debug)]
 pub struct Column {
-    number: String,
     pub name: String,
     /// Its values are numbers or booleans.
     pub is_bare: bool,
@@ -59,8 +59,6 @@ pub struct Column {
     pub is_timestamp: bool,
     /// It belongs to a foreign key.
     pub is_reference: bool,
-    /// If a sequence fills it or the column that it refers to: the ids that the setup has used.
-    pub first_ids: Option<Arc<HashSet<Vec<u8>>>>,
 }
 
 /// The rows of a dump.
@@ -88,20 +86,33 @@ impl Catalog {
             .collect();
         for row in admin.rows(COLUMNS)? {
             let Some(table) = tables.iter_mut().find(|table| table.id == row[0]) else { continue };
-            let value = |line: &[u8]| line.split(|byte| *byte == b'\t').nth(table.columns.len()).map(<[u8]>::to_vec);
-            let first_ids = (row[5] == "t").then(|| Arc::new(lines(&table.rows).filter_map(value).collect()));
-            let (number, name) = (row[1].clone(), row[2].clone());
-            let [is_bare, is_key, is_timestamp, is_reference] = [3, 4, 6, 7].map(|at| row[at] == "t");
-            table.columns.push(Column { number, name, is_bare, is_key, is_timestamp, is_reference, first_ids });
+            let [is_bare, is_key, is_timestamp, is_reference] = [2, 3, 4, 5].map(|at| row[at] == "t");
+            table.columns.push(Column { name: row[1].clone(), is_bare, is_key, is_timestamp, is_reference });
         }
-        follow_foreign_keys(&mut tables, &admin.rows(FOREIGN_KEYS)?);
 
-        let mut sequences = Vec::new();
+        let (mut sequences, mut bounds) = (Vec::new(), Vec::new());
         for row in of_kind("S") {
             sequences.push((row[1].clone(), admin.rows(&sequence_query(&row[1]))?.concat().concat()));
+            let sql = format!("select seqincrement, seqmin, seqmax from pg_sequence where seqrelid = {}", row[0]);
+            bounds.push(admin.rows(&sql)?.concat().iter().flat_map(|number| number.parse()).collect());
         }
         let lockable = of_kind("rpv").map(|row| (row[0].clone(), row[1].clone())).collect();
-        Ok(Self { version, tables, sequences, lockable, sequence_ids: of_kind("S").map(|it| it[0].clone()).collect() })
+        let sequence_ids = of_kind("S").map(|row| row[0].clone()).collect();
+        Ok(Self { version, tables, sequences, bounds, lockable, sequence_ids })
+    }
+
+    /// The dump with each sequence advanced by another multiple of [`SEQUENCE_STRIDE`].
+    pub fn with_advanced_sequences(&self, dump: &Dump) -> Dump {
+        let advanced = |at: usize| {
+            let (last, is_called) = self.sequence(dump, at).split_once(',')?;
+            let [step, min, max] = self.bounds[at][..] else { return None };
+            let last = last.parse::<i128>().ok()? + step.signum() * i128::from(SEQUENCE_STRIDE) * (at as i128 + 1);
+            (min..=max).contains(&(last + step * MIN_HEADROOM)).then(|| format!("{last},{is_called}"))
+        };
+        let values =
+            (0..self.sequences.len()).map(|at| advanced(at).unwrap_or_else(|| self.sequence(dump, at).clone()));
+        let sequences = values.enumerate().filter(|(at, value)| *value != self.sequences[*at].1).collect();
+        Dump { tables: dump.tables.clone(), sequences }
     }
 
     pub fn has_timestamps(&self) -> bool {
@@ -133,21 +144,4 @@ pub fn copy(admin: &mut Connection, names: &[&str]) -> Result<Vec<Bytes>> {
         }
     }
     Ok(tables)
-}
-
-/// Marks the columns that refer to one with generated ids, directly or not.
-fn follow_foreign_keys(tables: &mut [Table], keys: &[Vec<String>]) {
-    fn column<'a>(tables: &'a mut [Table], id: &[String]) -> Option<&'a mut Column> {
-        tables.iter_mut().find(|table| table.id == id[0])?.columns.iter_mut().find(|column| column.number == id[1])
-    }
-
-    let mut has_changed = true;
-    while std::mem::take(&mut has_changed) {
-        for key in keys {
-            let ids = column(tables, &key[2..]).and_then(|target| target.first_ids.clone());
-            if let Some(source) = column(tables, key).filter(|source| source.first_ids.is_none() && ids.is_some()) {
-                (source.first_ids, has_changed) = (ids, true);
-            }
-        }
-    }
 }

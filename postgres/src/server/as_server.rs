@@ -12,7 +12,7 @@ use overtake_stores::server::{Deadline, Endpoint, Kind, Profile, RecordNames, Se
 use super::calls::Begun;
 use super::{Connection, Postgres};
 use crate::cluster::backend::Input;
-use crate::digest::Chain;
+use crate::digest::{Chain, Shared};
 use crate::messages::{Ask, Messages, Reply, Request};
 use crate::orders::Action;
 use crate::state::Image;
@@ -298,6 +298,12 @@ impl Server for Postgres {
         Writes { accepted: raising(self.written_tables()), ..Writes::default() }
     }
 
+    fn advance_sequences(&mut self) {
+        let (catalog, image) = (raising(self.aside.oracle.catalog(&self.image)), self.image.without_sessions());
+        let data = Shared::from(catalog.with_advanced_sequences(&image.data));
+        self.image = Image { base: data.clone(), data, ..image }.into();
+    }
+
     fn record_history(&mut self) {
         self.history = Some((self.image.clone(), Chain::default()));
     }
@@ -315,7 +321,7 @@ impl Server for Postgres {
                  where it can"
             ),
             "no client depends on the order of rows without `ORDER BY`, or on which id a sequence gives".into(),
-            "references to new rows differ only in how many rows share them".into(),
+            "references to ids that clients generate differ only in how many rows share them".into(),
         ];
         if self.aside.oracle.has_assumed_fairness.load(Relaxed) {
             assumptions.push("from a run's second deadlock on, the survivor resumes before the victim retries".into());

@@ -8,8 +8,7 @@ use overtake_base::record::{ANY_ID, Ignored, Life, Record, Shape};
 
 use super::Postgres;
 use crate::database::{Catalog, Column, Table, lines};
-use crate::orders::UUID_MARK;
-use crate::{Result, describe, time, wire};
+use crate::{Result, time, wire};
 
 /// A database with at most this many rows is shown whole.
 const MAX_SHOWN_ROWS: usize = 12;
@@ -23,16 +22,6 @@ fn name(table: &Table) -> String {
 /// Such as `stock[lamp]`, or only the table if that has no primary key.
 fn row_name(table: &Table, key: Vec<String>) -> String {
     if key.is_empty() { name(table) } else { format!("{}[{}]", name(table), key.join(", ")) }
-}
-
-/// Replaces the UUIDs that the server has generated.
-fn without_random_uuids(mut text: String) -> String {
-    let pattern = describe::uuid(&[&[0; 10][..], &UUID_MARK].concat());
-    let (head, tail) = pattern.split_at(23);
-    while let Some(at) = text.find(tail).filter(|at| *at >= head.len() && text.is_char_boundary(at - head.len())) {
-        text.replace_range(at - head.len()..at + tail.len(), ANY_ID);
-    }
-    text
 }
 
 impl Postgres {
@@ -57,13 +46,12 @@ impl Postgres {
         data
     }
 
-    /// A value with [`ANY_ID`] for each generated id.
+    /// A value with [`ANY_ID`] for each id that a client has generated.
     fn masked(&self, column: &Column, cell: &[u8], ignored: &Ignored) -> String {
-        match &column.first_ids {
-            _ if cell == NULL => "NULL".into(),
-            _ if column.is_timestamp => time::in_whole_millis(&wire::text(cell)),
-            Some(first_ids) if !first_ids.contains(cell) => ANY_ID.into(),
-            _ => without_random_uuids(ignored.data(&self.resolved(cell))),
+        match () {
+            () if cell == NULL => "NULL".into(),
+            () if column.is_timestamp => time::in_whole_millis(&wire::text(cell)),
+            () => ignored.data(&self.resolved(cell)),
         }
     }
 

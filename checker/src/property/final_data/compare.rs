@@ -6,8 +6,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use overtake_sim::world::{Ignored, Life, Record, ServerData};
 use rustc_hash::FxHashMap;
 
-use super::pattern::{Pattern, blur_all, unpaired};
+use super::pattern::{Blur, Pattern, blur_all, unpaired};
 use super::results::{self, Returned};
+use super::server_ids;
 
 /// Timestamps may always differ by this many milliseconds, because a server makes successive ones distinct.
 const MIN_SLACK: u64 = 10;
@@ -16,6 +17,7 @@ pub(super) const ROUNDING: u64 = 1_000;
 
 /// The kind of data that matches within a slack.
 const TIMESTAMPS: &str = "timestamps";
+const IDS: &str = "generated ids";
 /// Stands for the results where records are named.
 const RESULTS: &str = "a result";
 
@@ -122,12 +124,12 @@ impl Contents {
         left_out
     }
 
-    /// Stops comparing the words of at least `min_len` bytes in which the twin differs.
-    pub fn blur(&mut self, twin: &Self, min_len: usize) {
+    /// Stops comparing the words in which the twin differs.
+    pub fn blur(&mut self, twin: &Self, blur: Blur) {
         self.widen(twin);
         let twin = twin.widened(self);
-        blur_all(&mut self.patterns, &twin.patterns, min_len);
-        self.results.iter_mut().zip(&twin.results).for_each(|(own, twin)| _ = own.pattern.blur(&twin.pattern, min_len));
+        blur_all(&mut self.patterns, &twin.patterns, blur);
+        self.results.iter_mut().zip(&twin.results).for_each(|(own, twin)| _ = own.pattern.blur(&twin.pattern, blur));
     }
 
     /// Stops comparing the words in which a twin differs that has started later. Returns the records in which that
@@ -135,9 +137,15 @@ impl Contents {
     pub fn blur_times(&mut self, twin: &Self) -> Vec<String> {
         self.widen(twin);
         let before: Vec<_> = self.named().map(|(_, pattern)| pattern.blanks()).collect();
-        self.blur(twin, 1);
+        self.blur(twin, Blur::Words(1));
         let hidden = self.named().zip(before).filter(|((_, pattern), before)| pattern.blanks() > *before);
         hidden.map(|((group, _), _)| group.into()).collect()
+    }
+
+    /// Frees the ids that the server has generated. Its sequences were advanced in the twin.
+    pub fn find_ids(&mut self, twin: Option<&Self>) {
+        twin.into_iter().for_each(|twin| self.blur(twin, Blur::Ids));
+        self.patterns_mut().for_each(server_ids::find_uuids);
     }
 
     /// The records whose wildcards may hide more than a random token or a time.
@@ -263,6 +271,10 @@ impl Contents {
         self.records.iter().map(|record| matches!(record.life, Life::Expiring(_))).zip(&self.patterns).collect()
     }
 
+    pub fn names(&self) -> impl Iterator<Item = &Pattern> {
+        (0..self.patterns.len()).map(|at| self.name(at))
+    }
+
     fn name(&self, at: usize) -> &Pattern {
         match &self.patterns[at] {
             Pattern::List(parts) => &parts[0],
@@ -275,13 +287,14 @@ impl Contents {
         for (group, pattern) in self.named() {
             let kinds = [
                 (TIMESTAMPS, pattern.contains(&|part| matches!(part, Pattern::Timestamp(_)))),
+                (IDS, pattern.contains(&|part| matches!(part, Pattern::Ids(_)))),
                 ("values that depend on chance or the clock", pattern.contains(&Pattern::is_wildcard)),
             ];
             inexact.extend(kinds.into_iter().filter(|(_, applies)| *applies).map(|it| (it.0, group.to_owned())));
         }
         let records = self.records.iter().map(|it| (it.group.as_str(), format!("{} {}", it.name, it.value)));
         let texts = records.chain(self.results.iter().map(|result| (RESULTS, result.texts.concat())));
-        inexact.extend(texts.filter(|(_, text)| text.contains("<id>")).map(|it| ("generated ids", it.0.to_owned())));
+        inexact.extend(texts.filter(|(_, text)| text.contains("<id>")).map(|it| (IDS, it.0.to_owned())));
         inexact
     }
 }

@@ -10,6 +10,7 @@ mod printed;
 mod reference;
 mod results;
 mod serial;
+mod server_ids;
 mod timestamps;
 mod tokens;
 

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use overtake_sim::world::Shape;
 
 use super::compare::ROUNDING;
+use super::server_ids::{self, Piece};
 use super::timestamps;
 
 /// The characters that do not end a word, so that it may be a UUID, a decimal fraction or Base64.
@@ -14,6 +15,15 @@ const MIN_ENCODED_LEN: usize = 16;
 
 /// What a wildcard has replaced, and what the twin has there. Wildcards with the same origin are copies of one value.
 pub(super) type Origin = Box<[Pattern; 2]>;
+
+/// What a difference from a twin means.
+#[derive(Clone, Copy)]
+pub(super) enum Blur {
+    /// A word of at least this many bytes is arbitrary.
+    Words(usize),
+    /// A number that has moved with a sequence is an id.
+    Ids,
+}
 
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Pattern {
@@ -33,6 +43,8 @@ pub(super) enum Pattern {
         is_encoded: bool,
         origin: Origin,
     },
+    /// A word with ids that the server has generated.
+    Ids(Vec<Piece>),
     /// Matches anything.
     Any(Origin),
     /// A string, as its words.
@@ -70,6 +82,7 @@ impl Pattern {
         match (self, value) {
             (Self::Any(_), _) => true,
             (Self::Word(own), Self::Word(other)) => own == other,
+            (Self::Ids(pieces), _) => value.word().is_some_and(|word| server_ids::matches(pieces, word)),
             (Self::AnyWord { prefix, suffix, .. }, Self::Word(word)) => {
                 word.starts_with(prefix) && word.ends_with(suffix)
             }
@@ -90,19 +103,22 @@ impl Pattern {
         }
     }
 
-    /// Replaces the words of at least `min_len` bytes in which the twin differs with wildcards. Returns how many
-    /// there were.
-    pub fn blur(&mut self, twin: &Self, min_len: usize) -> usize {
-        let may_blur = self.len() >= min_len && self != twin;
+    /// Replaces the words in which the twin differs with wildcards. Returns how many there were.
+    pub fn blur(&mut self, twin: &Self, blur: Blur) -> usize {
+        if let (Blur::Ids, Some(own), Some(other)) = (blur, self.word(), twin.word()) {
+            let ids = (own != other).then(|| server_ids::find(own, other)).flatten();
+            return ids.map(|ids| *self = ids).into_iter().count();
+        }
+        let may_blur = matches!(blur, Blur::Words(min_len) if self.len() >= min_len) && self != twin;
         match (&mut *self, twin) {
             (Self::Text(own), Self::Text(other))
             | (Self::List(own), Self::List(other))
             | (Self::Field(own), Self::Field(other))
                 if own.len() == other.len() =>
             {
-                own.iter_mut().zip(other).map(|(own, other)| own.blur(other, min_len)).sum()
+                own.iter_mut().zip(other).map(|(own, other)| own.blur(other, blur)).sum()
             }
-            (Self::Set(own), Self::Set(other)) => blur_all(own, other, min_len).into_iter().sum(),
+            (Self::Set(own), Self::Set(other)) => blur_all(own, other, blur).into_iter().sum(),
             (Self::Word(own), Self::Word(other)) if may_blur => {
                 *self = common_ends(own, other);
                 1
@@ -113,6 +129,22 @@ impl Pattern {
                 1
             }
             _ => 0,
+        }
+    }
+
+    pub fn word(&self) -> Option<&str> {
+        match self {
+            Self::Word(word) | Self::Time(_, word) => Some(word),
+            _ => None,
+        }
+    }
+
+    pub fn leaves_mut(&mut self, visit: &mut impl FnMut(&mut Self)) {
+        match self {
+            Self::Text(parts) | Self::List(parts) | Self::Set(parts) | Self::Field(parts) => {
+                parts.iter_mut().for_each(|part| part.leaves_mut(visit));
+            }
+            leaf => visit(leaf),
         }
     }
 
@@ -173,6 +205,7 @@ impl Pattern {
         let is_content = |text: &str| text.contains(char::is_alphanumeric);
         match self {
             Self::Word(word) => is_content(word),
+            Self::Ids(_) => true,
             Self::AnyWord { prefix, suffix, is_encoded: false, .. } => is_content(prefix) || is_content(suffix),
             Self::Field(parts) => parts[0] != Self::text("_id") && parts[1].has_fixed_content(),
             other => other.parts().is_some_and(|parts| parts.iter().any(Self::has_fixed_content)),
@@ -254,14 +287,16 @@ fn push_words(mut text: &str, words: &mut Vec<Pattern>) {
 }
 
 /// Blurs each element that the twins lack by the most similar twin. Returns the number of words for each element.
-pub(super) fn blur_all(elements: &mut [Pattern], twins: &[Pattern], min_len: usize) -> Vec<usize> {
+pub(super) fn blur_all(elements: &mut [Pattern], twins: &[Pattern], blur: Blur) -> Vec<usize> {
     let mut counts = vec![0; elements.len()];
-    let (own, mut others) = unpaired(elements, twins, |own, other| own.matches(other, u64::MAX));
+    // A large id looks like a time, and the times in a twin with other ids are the same.
+    let slack = if matches!(blur, Blur::Ids) { 0 } else { u64::MAX };
+    let (own, mut others) = unpaired(elements, twins, |own, other| own.matches(other, slack));
     for at in own {
         let attempts = others.iter().enumerate().map(|(index, other)| {
             let mut blurred = elements[at].clone();
-            let count = blurred.blur(&twins[*other], min_len);
-            (!blurred.matches(&twins[*other], u64::MAX), count, index, blurred)
+            let count = blurred.blur(&twins[*other], blur);
+            (!blurred.matches(&twins[*other], slack), count, index, blurred)
         });
         if let Some((_, count, index, blurred)) = attempts.filter(|attempt| attempt.1 > 0).min() {
             (elements[at], counts[at]) = (blurred, count);
@@ -313,7 +348,7 @@ mod tests {
     fn a_random_token_does_not_hide_the_counter_beside_it() {
         let json = |count, token| Pattern::text(&format!(r#"{{"token":"{token}","count":{count}}}"#));
         let mut pattern = json(2, "k3-Jx_9a2bQ");
-        assert_eq!(pattern.blur(&json(7, "Zq81mm-4TTa"), 8), 1);
+        assert_eq!(pattern.blur(&json(7, "Zq81mm-4TTa"), Blur::Words(8)), 1);
         assert!(pattern.matches(&json(2, "aaaaaaaaaaa"), 0));
         assert!(!pattern.matches(&json(1, "k3-Jx_9a2bQ"), 0));
     }
@@ -321,7 +356,7 @@ mod tests {
     #[test]
     fn a_random_part_does_not_hide_the_rest_of_its_word() {
         let mut pattern = Pattern::text("2-9f86d081.a");
-        pattern.blur(&Pattern::text("2-60303ae2.a"), 8);
+        pattern.blur(&Pattern::text("2-60303ae2.a"), Blur::Words(8));
         let fits = ["2-fd61a03a.a", "1-fd61a03a.a", "2-fd61a03a.b"].map(|it| pattern.matches(&Pattern::text(it), 0));
         assert_eq!(fits, [true, false, false]);
     }
@@ -329,7 +364,7 @@ mod tests {
     #[test]
     fn a_padded_date_does_not_hide_the_counter_beside_it() {
         let mut pattern = Pattern::text("2 on Dec 31");
-        pattern.blur(&Pattern::text("2 on Jan  1"), 1);
+        pattern.blur(&Pattern::text("2 on Jan  1"), Blur::Words(1));
         assert_eq!(["2 on Jan  2", "1 on Jan  2"].map(|it| pattern.matches(&Pattern::text(it), 0)), [true, false]);
     }
 

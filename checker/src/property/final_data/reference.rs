@@ -1,7 +1,8 @@
 //! Looks for a serial order of the clients that has the same outcome as a run.
 //!
-//! Plain orders cost little, because the search has explored their histories already. Other random numbers, other start
-//! times and the orders of a client's own requests need new runs, and are tried only when no plain order fits.
+//! Plain orders cost little, because the search has explored their histories already. Other ids, other random numbers,
+//! other start times and the orders of a client's own requests need new runs, and are tried only when no plain order
+//! fits.
 
 use overtake_sim::program::{End, ProgramError};
 use overtake_sim::world::{Config, Ignored, ServerData, Solo, World};
@@ -9,7 +10,8 @@ use overtake_sim::world::{Config, Ignored, ServerData, Solo, World};
 use super::compare::{Comparison, Contents, Losses, ROUNDING};
 use super::groups::{Group, any_order, schedules, turns};
 use super::orders::{Breadth, Orders, Serial, Turn, delayed};
-use super::tokens;
+use super::pattern::Blur;
+use super::{server_ids, tokens};
 
 /// A stream of random numbers that no search uses.
 const OTHER_STREAM: u64 = 200;
@@ -23,7 +25,9 @@ const MINUTE: u64 = 60_000;
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Stage {
     Plain,
-    /// Words that change with the random numbers match any word.
+    /// The ids that a real server has generated may be renamed.
+    Renamed,
+    /// Also, words that change with the random numbers match any word.
     Random,
     /// Also, the clients from some point on start as late as the run has ended, and words that change with the start
     /// time match any word.
@@ -108,6 +112,8 @@ pub(super) struct Reference {
     pub plain: Orders,
     /// The same with other random numbers.
     random: Option<Orders>,
+    /// The same with advanced sequences.
+    advanced: Option<Orders>,
 }
 
 fn initial_data(setup: &Config) -> ServerData {
@@ -131,7 +137,7 @@ impl Reference {
         let plain = Orders::new(solo, initial_data(world.config()), ignored.clone(), is_trimmed);
         // Without a shared clock, each client has its own time.
         let skew = if world.has_clock() { skew } else { u32::MAX.into() };
-        Self { ignored, skew, end, is_trimmed, plain, random: None }
+        Self { ignored, skew, end, is_trimmed, plain, random: None, advanced: None }
     }
 
     /// The least time that a client of these trimmed orders runs on after its last write or result. `None` if that
@@ -162,8 +168,12 @@ impl Reference {
 
     pub fn find(&mut self, query: Query<'_>) -> Result<Found, ProgramError> {
         let (now, clients) = (query.timing.length, query.setup.clients.len());
-        let stages =
-            [Some(Stage::Plain), draws_numbers(query.setup).then_some(Stage::Random), (now > 0).then_some(Stage::Late)];
+        let stages = [
+            Some(Stage::Plain),
+            query.setup.stores.has_real().then_some(Stage::Renamed),
+            draws_numbers(query.setup).then_some(Stage::Random),
+            (now > 0).then_some(Stage::Late),
+        ];
         let (mut best, mut has_complete_order) = (None::<Candidate>, false);
         for &breadth in query.breadths {
             for stage in stages.into_iter().flatten() {
@@ -206,7 +216,8 @@ impl Reference {
         let mut expected = self.plain.contents(outcome);
         expected.widen(actual);
         if stage >= Stage::Random && draws_numbers(setup) {
-            twin_of(self.random(setup), turns, breadth, at)?.iter().for_each(|twin| expected.blur(twin, MIN_TOKEN_LEN));
+            let twin = twin_of(self.random(setup), turns, breadth, at)?;
+            twin.iter().for_each(|twin| expected.blur(twin, Blur::Words(MIN_TOKEN_LEN)));
         }
         // A client that runs twice draws the same words again, whereas a restarted one does not.
         let repeats = (0..turns.len()).any(|at| turns[..at].contains(&turns[at]));
@@ -216,6 +227,9 @@ impl Reference {
             let twin = twin_of(&mut self.plain, &delayed(turns, timing.length), breadth, at)?;
             twin.iter().for_each(|twin| opaque.extend(expected.blur_times(twin)));
             opaque.extend(expected.opaque());
+        }
+        if stage >= Stage::Renamed && setup.stores.has_real() {
+            expected.find_ids(twin_of(self.advanced(setup), turns, breadth, at)?.as_ref());
         }
         // The slack applies either way, so the extra time moves the middle of the range.
         let middle = timing.extra.div_ceil(2);
@@ -240,12 +254,23 @@ impl Reference {
                 comparison = hopeful;
             }
         }
+        let compare = |serial: &Contents| actual.compare(serial, losses, slack);
         if comparison.is_match() {
-            let compare = |serial: &Contents| actual.compare(serial, losses, slack);
-            comparison =
-                tokens::conflict(&tokens, &actual.widened(&expected), &expected, &compare).unwrap_or(comparison);
+            let actual = actual.widened(&expected);
+            comparison = tokens::conflict(&tokens, &actual, &expected, &compare)
+                .or_else(|| server_ids::conflict(&actual, &expected, &compare))
+                .unwrap_or(comparison);
         }
         Ok((expected, Comparison { opaque, ..comparison }, slack))
+    }
+
+    fn advanced(&mut self, setup: &Config) -> &mut Orders {
+        self.advanced.get_or_insert_with(|| {
+            let mut advanced = setup.clone();
+            advanced.stores.iter_mut().for_each(|server| server.advance_sequences());
+            let data = initial_data(&advanced);
+            Orders::new(Solo::new(advanced).until(self.end.clone()), data, self.ignored.clone(), self.is_trimmed)
+        })
     }
 
     fn random(&mut self, setup: &Config) -> &mut Orders {

@@ -1,7 +1,7 @@
 //! Sends each argument to PostgreSQL as a simple query, and fails at the first error.
 //!
-//! `$` stands for the last value that a query has returned. `redis …` is a command for Redis. If the connection
-//! breaks, it starts again once.
+//! `$` stands for the last value that a query has returned. `redis …` is a command for Redis, and `result …` declares a
+//! result. If the connection breaks, it starts again once.
 
 use std::io::{self, Read, Write};
 use std::net::TcpStream;
@@ -44,6 +44,8 @@ fn run() -> io::Result<()> {
         let argument = argument.replace('$', &value);
         if let Some(command) = argument.strip_prefix("redis ") {
             redis(command)?;
+        } else if argument.starts_with("result ") {
+            println!("overtake: {argument}");
         } else {
             stream.write_all(&[b"Q", &framed(format!("{argument}\0").as_bytes())[..]].concat())?;
             read_reply(&mut stream, &mut value)?;
