@@ -15,9 +15,22 @@ pub const ANY_ID: &str = "<id>";
 /// The end of each UUID that a real server generates.
 pub const UUID_TAIL: &str = "0f0e7a3e5eed";
 
-/// A real server advances each of its sequences by another multiple of this, which reveals the numbers that are ids.
-/// The prime is small enough for 150 sequences of 16 bits.
-pub const SEQUENCE_STRIDE: u64 = 211;
+/// A sequence of a real server. Advancing it reveals which numbers are its ids. All numbers are magnitudes, so the
+/// signs of a negative sequence are reversed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Sequence {
+    /// Its ids after the setup lie beyond this number.
+    pub last: i128,
+    /// How far it was advanced. No other sequence has the same shift.
+    pub shift: i128,
+}
+
+impl Sequence {
+    /// Whether the sequence can give this number after the setup.
+    pub fn is_new(self, number: u64) -> bool {
+        (i128::from(number) - self.last).signum() == self.shift.signum()
+    }
+}
 
 /// A key, a document or a node.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]

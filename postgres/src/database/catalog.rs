@@ -2,7 +2,7 @@
 
 use std::collections::{HashMap, HashSet};
 
-use overtake_base::record::SEQUENCE_STRIDE;
+use overtake_base::record::Sequence;
 
 use crate::Result;
 use crate::cluster::connection::Connection;
@@ -26,6 +26,9 @@ const COLUMNS: &str = "
 
 /// A sequence is advanced only if it can still give this many ids.
 const MIN_HEADROOM: i128 = 100;
+/// Sequences are advanced by multiples of this prime, by which other numbers are unlikely to move. One with little room
+/// is advanced by less.
+const STRIDE: i128 = 211;
 
 #[derive(Debug)]
 pub struct Catalog {
@@ -101,18 +104,28 @@ impl Catalog {
         Ok(Self { version, tables, sequences, bounds, lockable, sequence_ids })
     }
 
-    /// The dump with each sequence advanced by another multiple of [`SEQUENCE_STRIDE`].
-    pub fn with_advanced_sequences(&self, dump: &Dump) -> Dump {
-        let advanced = |at: usize| {
-            let (last, is_called) = self.sequence(dump, at).split_once(',')?;
-            let [step, min, max] = self.bounds[at][..] else { return None };
-            let last = last.parse::<i128>().ok()? + step.signum() * i128::from(SEQUENCE_STRIDE) * (at as i128 + 1);
-            (min..=max).contains(&(last + step * MIN_HEADROOM)).then(|| format!("{last},{is_called}"))
-        };
-        let values =
-            (0..self.sequences.len()).map(|at| advanced(at).unwrap_or_else(|| self.sequence(dump, at).clone()));
-        let sequences = values.enumerate().filter(|(at, value)| *value != self.sequences[*at].1).collect();
-        Dump { tables: dump.tables.clone(), sequences }
+    /// The dump with each sequence advanced by another distance, and those sequences.
+    pub fn with_advanced_sequences(&self, dump: &Dump) -> (Dump, Vec<Sequence>) {
+        let (mut values, mut advanced) = (Vec::new(), Vec::new());
+        for at in 0..self.sequences.len() {
+            let (value, sequence) = self.advance(dump, at, &advanced).unzip();
+            values.push(value.unwrap_or_else(|| self.sequence(dump, at).clone()));
+            advanced.extend(sequence);
+        }
+        let sequences = values.into_iter().enumerate().filter(|(at, value)| *value != self.sequences[*at].1).collect();
+        (Dump { tables: dump.tables.clone(), sequences }, advanced)
+    }
+
+    /// The new arguments of `setval` for one sequence, whose ids keep their sign.
+    fn advance(&self, dump: &Dump, at: usize, others: &[Sequence]) -> Option<(String, Sequence)> {
+        let (value, is_called) = self.sequence(dump, at).split_once(',')?;
+        let (value, [step, min, max]) = (value.parse::<i128>().ok()?, *self.bounds[at].first_chunk()?);
+        let (sign, room) = if value < 0 { (-1, min..=max.min(-1)) } else { (1, min.max(0)..=max) };
+        let mut shifts = [STRIDE * (at as i128 + 1)].into_iter().chain((1..STRIDE).rev()).map(|it| it * step.signum());
+        let is_unused = |shift: i128| others.iter().all(|other| other.shift != sign * shift);
+        let shift = shifts.find(|shift| room.contains(&(value + shift + step * MIN_HEADROOM)) && is_unused(*shift))?;
+        let last = if is_called == "true" { value } else { value - step.signum() };
+        Some((format!("{},{is_called}", value + shift), Sequence { last: sign * last, shift: sign * shift }))
     }
 
     pub fn has_timestamps(&self) -> bool {

@@ -5,7 +5,7 @@ use std::sync::atomic::Ordering::Relaxed;
 
 use overtake_base::fault::Fault;
 use overtake_base::names::{Data, Id, OwnerId, VisitIds};
-use overtake_base::record::Record;
+use overtake_base::record::{Record, Sequence};
 use overtake_platform::Refusal;
 use overtake_stores::server::{Deadline, Endpoint, Kind, Profile, RecordNames, Served, Server, Writes};
 
@@ -298,10 +298,12 @@ impl Server for Postgres {
         Writes { accepted: raising(self.written_tables()), ..Writes::default() }
     }
 
-    fn advance_sequences(&mut self) {
+    fn advance_sequences(&mut self) -> Vec<Sequence> {
         let (catalog, image) = (raising(self.aside.oracle.catalog(&self.image)), self.image.without_sessions());
-        let data = Shared::from(catalog.with_advanced_sequences(&image.data));
+        let (data, sequences) = catalog.with_advanced_sequences(&image.data);
+        let data = Shared::from(data);
         self.image = Image { base: data.clone(), data, ..image }.into();
+        sequences
     }
 
     fn record_history(&mut self) {

@@ -357,9 +357,10 @@ pub trait Server: Value + VisitIds {
 
     // Real servers.
 
-    /// Advances each sequence of ids in the initial data by another multiple of
-    /// [`SEQUENCE_STRIDE`](overtake_base::record::SEQUENCE_STRIDE).
-    fn advance_sequences(&mut self) {}
+    /// Advances the sequences of ids in the initial data, and returns those that it has advanced.
+    fn advance_sequences(&mut self) -> Vec<overtake_base::record::Sequence> {
+        Vec::new()
+    }
 
     /// From now on, the value remembers every step, for an [`audit`](Self::audit).
     fn record_history(&mut self) {}

@@ -13,6 +13,7 @@ mod kernel;
 mod new_server;
 mod passes;
 mod postgres;
+mod postgres_ids;
 mod real;
 mod real_order;
 mod real_postgres;

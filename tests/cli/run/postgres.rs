@@ -120,47 +120,6 @@ fn what_a_restore_loses_is_not_checkable_in_a_pass_or_in_a_counterexample() {
     }
 }
 
-#[track_caller]
-fn check_ids(queries: &[&str], code: i32, text: &str) {
-    let setup = "./client 'create table parent (id serial primary key, n int, token uuid default gen_random_uuid()); \
-                 create table child (id serial, n int, parent int, doc jsonb); \
-                 create table c (n int); insert into c values (0)'";
-    let arguments = [&["run", "--postgres", "--setup", setup, "--", "./client"], queries].concat();
-    expect(&folder().run(&arguments), code, &[text]);
-}
-
-const NEW_PARENT: &str = "insert into parent default values returning id";
-const COUNT: &str = "update c set n = n + 1 returning n";
-
-#[test]
-#[ignore = "needs postgresql"]
-fn new_ids_may_be_renamed_wherever_they_are_copied() {
-    // The counter orders the clients otherwise than the sequence.
-    let child = "with c as (update c set n = n + 1 returning n) \
-                 insert into child (n, parent, doc) select n, $, jsonb_build_object('order', 'A-$') from c \
-                 returning parent";
-    check_ids(&[NEW_PARENT, child, "result created $"], 0, "generated ids");
-    let token = "insert into parent default values returning token";
-    check_ids(&[token, "result created $", COUNT, "result number $"], 0, "generated ids");
-}
-
-#[test]
-#[ignore = "needs postgresql"]
-fn a_renaming_of_ids_is_a_bijection() {
-    let (newest, child) = ("select max(id) from parent", "insert into child (parent) values ($)");
-    check_ids(&[NEW_PARENT, newest, child], 1, SERIAL);
-    check_ids(&[NEW_PARENT, newest, "result created $"], 1, "both clients returned 'created 2'");
-}
-
-#[test]
-#[ignore = "needs postgresql"]
-fn swapped_references_are_found() {
-    let parent = "with c as (update c set n = n + 1 returning n) insert into parent (n) select n from c returning n";
-    let child =
-        "insert into child (n, parent) select $, max(id) from parent where id not in (select parent from child)";
-    check_ids(&[parent, child], 1, SERIAL);
-}
-
 fn runs_in(folder: &Path) -> bool {
     let processes = std::fs::read_dir("/proc").unwrap().flatten();
     let lines = processes.filter_map(|process| std::fs::read(process.path().join("cmdline")).ok());

@@ -3,7 +3,7 @@
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 
-use overtake_sim::world::{Ignored, Life, Record, ServerData};
+use overtake_sim::world::{Ignored, Life, Record, Sequence, ServerData};
 use rustc_hash::FxHashMap;
 
 use super::pattern::{Blur, Pattern, blur_all, unpaired};
@@ -125,7 +125,7 @@ impl Contents {
     }
 
     /// Stops comparing the words in which the twin differs.
-    pub fn blur(&mut self, twin: &Self, blur: Blur) {
+    pub fn blur(&mut self, twin: &Self, blur: Blur<'_>) {
         self.widen(twin);
         let twin = twin.widened(self);
         blur_all(&mut self.patterns, &twin.patterns, blur);
@@ -142,9 +142,9 @@ impl Contents {
         hidden.map(|((group, _), _)| group.into()).collect()
     }
 
-    /// Frees the ids that the server has generated. Its sequences were advanced in the twin.
-    pub fn find_ids(&mut self, twin: Option<&Self>) {
-        twin.into_iter().for_each(|twin| self.blur(twin, Blur::Ids));
+    /// Frees the ids that the server has generated. These sequences were advanced in the twin.
+    pub fn find_ids(&mut self, twin: Option<&Self>, sequences: &[Sequence]) {
+        twin.into_iter().for_each(|twin| self.blur(twin, Blur::Ids(sequences)));
         self.patterns_mut().for_each(server_ids::find_uuids);
     }
 

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use overtake_sim::world::Shape;
+use overtake_sim::world::{Sequence, Shape};
 
 use super::compare::ROUNDING;
 use super::server_ids::{self, Piece};
@@ -18,11 +18,11 @@ pub(super) type Origin = Box<[Pattern; 2]>;
 
 /// What a difference from a twin means.
 #[derive(Clone, Copy)]
-pub(super) enum Blur {
+pub(super) enum Blur<'a> {
     /// A word of at least this many bytes is arbitrary.
     Words(usize),
-    /// A number that has moved with a sequence is an id.
-    Ids,
+    /// A number that has moved with one of these sequences is an id.
+    Ids(&'a [Sequence]),
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -104,9 +104,9 @@ impl Pattern {
     }
 
     /// Replaces the words in which the twin differs with wildcards. Returns how many there were.
-    pub fn blur(&mut self, twin: &Self, blur: Blur) -> usize {
-        if let (Blur::Ids, Some(own), Some(other)) = (blur, self.word(), twin.word()) {
-            let ids = (own != other).then(|| server_ids::find(own, other)).flatten();
+    pub fn blur(&mut self, twin: &Self, blur: Blur<'_>) -> usize {
+        if let (Blur::Ids(sequences), Some(own), Some(other)) = (blur, self.word(), twin.word()) {
+            let ids = (own != other).then(|| server_ids::find(own, other, sequences)).flatten();
             return ids.map(|ids| *self = ids).into_iter().count();
         }
         let may_blur = matches!(blur, Blur::Words(min_len) if self.len() >= min_len) && self != twin;
@@ -287,10 +287,10 @@ fn push_words(mut text: &str, words: &mut Vec<Pattern>) {
 }
 
 /// Blurs each element that the twins lack by the most similar twin. Returns the number of words for each element.
-pub(super) fn blur_all(elements: &mut [Pattern], twins: &[Pattern], blur: Blur) -> Vec<usize> {
+pub(super) fn blur_all(elements: &mut [Pattern], twins: &[Pattern], blur: Blur<'_>) -> Vec<usize> {
     let mut counts = vec![0; elements.len()];
     // A large id looks like a time, and the times in a twin with other ids are the same.
-    let slack = if matches!(blur, Blur::Ids) { 0 } else { u64::MAX };
+    let slack = if matches!(blur, Blur::Ids(_)) { 0 } else { u64::MAX };
     let (own, mut others) = unpaired(elements, twins, |own, other| own.matches(other, slack));
     for at in own {
         let attempts = others.iter().enumerate().map(|(index, other)| {

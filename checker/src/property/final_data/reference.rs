@@ -5,7 +5,7 @@
 //! fits.
 
 use overtake_sim::program::{End, ProgramError};
-use overtake_sim::world::{Config, Ignored, ServerData, Solo, World};
+use overtake_sim::world::{Config, Ignored, Sequence, ServerData, Solo, World};
 
 use super::compare::{Comparison, Contents, Losses, ROUNDING};
 use super::groups::{Group, any_order, schedules, turns};
@@ -113,7 +113,7 @@ pub(super) struct Reference {
     /// The same with other random numbers.
     random: Option<Orders>,
     /// The same with advanced sequences.
-    advanced: Option<Orders>,
+    advanced: Option<(Orders, Vec<Sequence>)>,
 }
 
 fn initial_data(setup: &Config) -> ServerData {
@@ -229,7 +229,8 @@ impl Reference {
             opaque.extend(expected.opaque());
         }
         if stage >= Stage::Renamed && setup.stores.has_real() {
-            expected.find_ids(twin_of(self.advanced(setup), turns, breadth, at)?.as_ref());
+            let (orders, sequences) = self.advanced(setup);
+            expected.find_ids(twin_of(orders, turns, breadth, at)?.as_ref(), sequences);
         }
         // The slack applies either way, so the extra time moves the middle of the range.
         let middle = timing.extra.div_ceil(2);
@@ -264,12 +265,12 @@ impl Reference {
         Ok((expected, Comparison { opaque, ..comparison }, slack))
     }
 
-    fn advanced(&mut self, setup: &Config) -> &mut Orders {
+    fn advanced(&mut self, setup: &Config) -> &mut (Orders, Vec<Sequence>) {
         self.advanced.get_or_insert_with(|| {
             let mut advanced = setup.clone();
-            advanced.stores.iter_mut().for_each(|server| server.advance_sequences());
-            let data = initial_data(&advanced);
-            Orders::new(Solo::new(advanced).until(self.end.clone()), data, self.ignored.clone(), self.is_trimmed)
+            let sequences = advanced.stores.iter_mut().flat_map(|server| server.advance_sequences()).collect();
+            let (data, solo) = (initial_data(&advanced), Solo::new(advanced).until(self.end.clone()));
+            (Orders::new(solo, data, self.ignored.clone(), self.is_trimmed), sequences)
         })
     }
 

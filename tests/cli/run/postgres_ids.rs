@@ -1,0 +1,74 @@
+//! Serial orders are compared up to a bijection between the ids that PostgreSQL generates.
+
+use super::real_postgres::folder;
+use super::{SERIAL, expect};
+
+const FAMILY: &str = "create table parent (id serial primary key, n int, token uuid default gen_random_uuid()); \
+                      create table child (id serial, n int, parent int, doc jsonb)";
+const NEW_PARENT: &str = "insert into parent default values returning id";
+/// Orders the clients independently of any sequence.
+const COUNT: &str = "update c set n = n + 1 returning n";
+const RENAMED: &str = "generated ids";
+
+#[track_caller]
+fn check(schema: &str, queries: &[&str], code: i32, text: &str) {
+    let setup = shlex::try_join(["./client", schema, "create table c (n int); insert into c values (0)"]).unwrap();
+    let arguments = [&["run", "--postgres", "--setup", &setup, "--", "./client"], queries].concat();
+    expect(&folder().run(&arguments), code, &[text]);
+}
+
+#[test]
+#[ignore = "needs postgresql"]
+fn new_ids_may_be_renamed_wherever_they_are_copied() {
+    let child = "with c as (update c set n = n + 1 returning n) \
+                 insert into child (n, parent, doc) select n, $, jsonb_build_object('order', 'A-$') from c \
+                 returning parent";
+    check(FAMILY, &[NEW_PARENT, child, "result created $"], 0, RENAMED);
+    let token = "insert into parent default values returning token";
+    check(FAMILY, &[token, "result created $", COUNT, "result number $"], 0, RENAMED);
+}
+
+#[test]
+#[ignore = "needs postgresql"]
+fn any_kind_of_sequence_gives_ids() {
+    for options in ["start 1000 increment -1 maxvalue 1000", "increment -1", "start 0 minvalue 0", "maxvalue 300"] {
+        let table = "create table t (id text primary key default 'N2026' || nextval('s'), n int)";
+        check(&format!("create sequence s {options}; {table}"), &[COUNT, "insert into t (n) values ($)"], 0, RENAMED);
+    }
+}
+
+#[test]
+#[ignore = "needs postgresql"]
+fn interchangeable_rows_are_not_permuted() {
+    let chains = "with a as (insert into parent select from generate_series(1, 8) returning id), \
+                  b as (insert into child (parent) select id from a returning id) insert into leaf select id, $ from b";
+    check(&format!("{FAMILY}; create table leaf (child int, n int)"), &[COUNT, chains], 0, RENAMED);
+}
+
+#[test]
+#[ignore = "needs postgresql"]
+fn two_ids_are_not_renamed_to_one() {
+    let (newest, child) = ("select max(id) from parent", "insert into child (parent) values ($)");
+    check(FAMILY, &[NEW_PARENT, newest, child], 1, SERIAL);
+    check(FAMILY, &[NEW_PARENT, newest, "result created $"], 1, "both clients returned 'created 2'");
+    let schema = "create sequence s; create table t (id int, n int, primary key (id, n))";
+    check(schema, &["select nextval('s')", COUNT, "insert into t select last_value, $ from s"], 1, SERIAL);
+}
+
+#[test]
+#[ignore = "needs postgresql"]
+fn a_new_id_is_not_renamed_to_one_of_the_setup() {
+    // The first client draws a token, and the second writes back the one that it has read.
+    let schema = "create sequence s; create table t as select nextval('s') as token";
+    let read = "with c as (update c set n = n + 1 returning n) select case n when 1 then 0 else token end from c, t";
+    check(schema, &[read, "update t set token = case $ when 0 then nextval('s') else $ end"], 1, SERIAL);
+}
+
+#[test]
+#[ignore = "needs postgresql"]
+fn swapped_references_are_found() {
+    let parent = "with c as (update c set n = n + 1 returning n) insert into parent (n) select n from c returning n";
+    let child =
+        "insert into child (n, parent) select $, max(id) from parent where id not in (select parent from child)";
+    check(FAMILY, &[parent, child], 1, SERIAL);
+}
