@@ -97,6 +97,16 @@ fn a_pause_lasts_two_minutes_unless_stated() {
     holds(brief(119_000).longest_pause(secs(119)));
 }
 
+/// The table under "Bounds" in `docs/time.md`.
+#[test]
+fn the_example_of_the_manual_has_its_verdicts() {
+    holds(lease(30_000));
+    breaks(lease(30_000).longest_work(secs(40)));
+    holds(lease(30_000).longest_work(secs(12)).longest_pause(secs(15)));
+    breaks(lease(30_000).pauses(1));
+    breaks(lease(30_000).key_expiries(1));
+}
+
 #[test]
 fn a_key_expiry_still_strikes_at_any_moment() {
     breaks(lease(30_000).longest_work(Duration::ZERO).key_expiries(1));
