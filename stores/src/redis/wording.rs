@@ -3,12 +3,18 @@
 use overtake_base::names::Data;
 
 use super::command_table::find;
+#[cfg(feature = "lua")]
 use super::script::text_with_hash;
 use super::turn::READS;
 
 /// Whether a command with this name only reads.
 pub fn only_reads(name: &str) -> bool {
     find(&[Data::from(name)]).is_some_and(|spec| spec.is & READS != 0)
+}
+
+#[cfg(not(feature = "lua"))]
+fn text_with_hash(_: &str) -> Option<Data> {
+    None
 }
 
 /// The commands that a script calls, if a server has seen one whose hash starts with these digits.
