@@ -55,7 +55,7 @@ pub fn cause(headline: &str, end: &View<'_>, rows: &[Row], accesses: &[Access]) 
         if !rejected(&mut cause, headline, rows, accesses) {
             conflict(&mut cause, rows, accesses, holders.len() > 1);
         }
-        doubled(&mut cause, rows, accesses);
+        doubled(&mut cause, headline, rows, accesses);
     } else {
         cause.add(format!("in the end, {}", waits.join(", and ")), []);
     }
@@ -248,9 +248,11 @@ fn anonymous(text: &str) -> String {
 }
 
 /// Looks for two writes that have each added something: equal records, or items to a record that the violation names.
-fn doubled(cause: &mut Cause, rows: &[Row], accesses: &[Access]) {
+fn doubled(cause: &mut Cause, headline: &str, rows: &[Row], accesses: &[Access]) {
     let change = |it: &Access| rows[it.effect].changes.iter().find(|change| change.name == it.record);
-    let group = |record| container(record).map(|it| it.0);
+    // Records that a serial order has too explain no difference from it.
+    let may_matter = |group: &&str| !headline.contains("no serial order leaves") || headline.contains(group);
+    let group = |record| container(record).map(|it| it.0).filter(may_matter);
     let writes: Vec<_> =
         accesses.iter().filter_map(|it| Some((it, change(it).filter(|_| it.mode == Mode::Write)?))).collect();
     let pairs = writes.iter().enumerate().flat_map(|(at, first)| writes[at + 1..].iter().map(move |it| (first, it)));
