@@ -49,6 +49,12 @@ pub fn report_to(descriptor: i32) {
     DESCRIPTOR.store(descriptor, Ordering::Relaxed);
 }
 
+/// Waits for the backtrace that another thread may be printing, and loads the debug information for the next one. A
+/// child that is forked during a backtrace inherits its lock, and cannot report origins.
+pub fn prepare_fork() {
+    current();
+}
+
 pub(crate) fn descriptor() -> Option<i32> {
     Some(DESCRIPTOR.load(Ordering::Relaxed)).filter(|it| *it != 0)
 }

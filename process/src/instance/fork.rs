@@ -64,6 +64,9 @@ fn servers(launch: &Launch) -> Addresses {
 pub fn spawn(closure: &Closure, launch: &Launch, library: &str, streams: [OwnedFd; 3]) -> io::Result<Child> {
     let (library, servers) = (CString::new(library)?, servers(launch));
     let fork = || {
+        if launch.reports_origins {
+            overtake_platform::origins::prepare_fork();
+        }
         let ((mut detached, writer), locks) = (io::pipe()?, ledger::lock_for_fork());
         // SAFETY: the parent is unaffected. POSIX allows the child only async-signal-safe calls, and this one relies on
         // glibc instead, which resets the locks of `malloc` and the loader. No hosted client runs during the fork. Data
