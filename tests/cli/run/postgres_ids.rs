@@ -40,9 +40,12 @@ fn any_kind_of_sequence_gives_ids() {
 #[test]
 #[ignore = "needs postgresql"]
 fn interchangeable_rows_are_not_permuted() {
-    let chains = "with a as (insert into parent select from generate_series(1, 8) returning id), \
-                  b as (insert into child (parent) select id from a returning id) insert into leaf select id, $ from b";
-    check(&format!("{FAMILY}; create table leaf (child int, n int)"), &[COUNT, chains], 0, RENAMED);
+    // A search that binds the ten orders before their payments tries 10! bindings.
+    let schema = "create table orders (id serial primary key); create table pay (id serial primary key, o int); \
+                  create table ship (pay int, n int)";
+    let chains = "with a as (insert into orders select from generate_series(1, 5) returning id), \
+                  b as (insert into pay (o) select id from a returning id) insert into ship select id, $ from b";
+    check(schema, &[COUNT, chains], 0, RENAMED);
 }
 
 #[test]
