@@ -38,13 +38,6 @@ impl Scenario {
     }
 }
 
-impl Property {
-    #[deprecated(note = "remove the call: this is the default unless the property is `symmetric()`")]
-    pub fn telling_clients_apart(self) -> Self {
-        Self { symmetric: false, ..self }
-    }
-}
-
 #[allow(non_snake_case, reason = "these functions stand in for variants")]
 impl<F> Verdict<F> {
     #[deprecated(note = "use `Verdict::Inconclusive`")]

@@ -12,8 +12,8 @@ use overtake_sim::world::{Reductions, World};
 use crate::check::{Checked, Finding, Options, Verdict, check};
 use crate::finding::trace::Malformed;
 use crate::scenario::{Expected, Scenario};
+use crate::search::Behaviours;
 use crate::search::space::WorldSpace;
-use crate::search::{Behaviours, behaviours};
 
 /// Checks a scenario for its expected verdict. If another property is violated first, the search continues until it has
 /// found every violation. A scenario with an expected violation is searched by one thread, so the result is
@@ -118,7 +118,7 @@ const COUNTED: usize = 50_000;
 /// Returns the size of a world's unreduced state space, if it can be counted.
 pub fn size_of(world: &World) -> Option<Behaviours> {
     let reductions = Reductions { renumber: true, ..Reductions::NONE };
-    behaviours(&WorldSpace::new(world, reductions, &[]), COUNTED)
+    WorldSpace::new(world, reductions, &[]).behaviours(COUNTED)
 }
 
 impl Entry {

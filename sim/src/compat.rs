@@ -21,3 +21,10 @@ impl Context {
         call
     }
 }
+
+impl crate::property::Property {
+    #[deprecated(note = "remove the call: this is the default unless the property is `symmetric()`")]
+    pub fn telling_clients_apart(self) -> Self {
+        Self { symmetric: false, ..self }
+    }
+}

@@ -4,10 +4,16 @@ mod client;
 mod fenced_write;
 pub mod heap;
 pub mod program;
+#[doc(hidden)]
+pub mod property;
 mod redis;
 mod released;
 #[doc(hidden)]
 pub mod runner;
+#[doc(hidden)]
+pub mod search;
+#[doc(hidden)]
+pub mod simulation;
 pub mod stores;
 pub mod world;
 pub mod zookeeper;

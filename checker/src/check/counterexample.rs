@@ -14,7 +14,7 @@ use crate::property::final_data::split_advice;
 use crate::property::{Kind, Property};
 use crate::scenario::Scenario;
 use crate::search::space::WorldSpace;
-use crate::search::{Limits, Stopped, fair_liveness, is_inevitable, shortest};
+use crate::search::{Limits, Stopped};
 
 /// A violated property with its counterexample.
 #[derive(Clone, Debug)]
@@ -56,7 +56,7 @@ pub(super) fn shortest_paths(
     let mut open = round.seen.violated;
     for reductions in [strongest, Reductions { symmetry: false, ..strongest }, Reductions::NONE] {
         let space = WorldSpace::new(world, reductions, properties);
-        for (id, path) in shortest(&space, open, &limits).map_err(NoCounterexample::PathCutOff)? {
+        for (id, path) in space.shortest(open, &limits).map_err(NoCounterexample::PathCutOff)? {
             let property = &properties[id];
             let taken = follow(world, reductions, &path, property);
             if let Some(taken) = taken.filter(|taken| judge(world, taken, 0, property).is_some()) {
@@ -90,7 +90,7 @@ pub(super) fn short_paths(
         }
         let (world, properties) = (round.searched, scenario.all_properties());
         let space = WorldSpace::new(world, options.reductions, properties);
-        let paths = shortest(&space, round.seen.violated, &options.limits).map_err(NoCounterexample::PathCutOff)?;
+        let paths = space.shortest(round.seen.violated, &options.limits).map_err(NoCounterexample::PathCutOff)?;
         let finding = |(id, path): &(usize, _)| {
             let taken = follow(world, options.reductions, path, &properties[*id])?;
             confirm(scenario, world, &properties[*id], &taken, 0).ok()
@@ -118,11 +118,12 @@ pub(super) fn lassos(
         let engine = RefCell::new(Engine::new(world, symmetric));
         let all_meet = |row: &[u32]| !engine.borrow_mut().any_arrangement(row, |row| !goal(&world.view(row)));
         let permutes = engine.borrow().permutes();
-        if permutes && is_inevitable(&WorldSpace::new(world, symmetric, &[]), &all_meet, &options.limits) {
+        if permutes && WorldSpace::new(world, symmetric, &[]).is_inevitable(&all_meet, &options.limits) {
             continue;
         }
         let space = WorldSpace::new(world, reductions, &[]);
-        let liveness = fair_liveness(&space, &|row| goal(&world.view(row)), &options.limits)
+        let liveness = space
+            .fair_liveness(&|row| goal(&world.view(row)), &options.limits)
             .map_err(|limit| NoCounterexample::CycleCutOff(limit, property.name))?;
         let Some(lasso) = liveness.lasso else { continue };
         let cycle = lasso.cycle.len();

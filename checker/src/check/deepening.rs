@@ -22,10 +22,10 @@ use super::warnings::{Suspects, Warning};
 use super::{Options, Vacuity, has_results, timed_liveness, vacuity};
 use crate::property::final_data::SERIALIZABLE;
 use crate::property::leniency::Leniency;
-use crate::property::{Kind, Property, everybody_is_done};
+use crate::property::{Kind, Property, everybody_is_done, is_default_goal};
 use crate::scenario::Scenario;
 use crate::search::space::WorldSpace;
-use crate::search::{Limits, Seen, Stopped, breadth_first};
+use crate::search::{Limits, Seen, Stopped};
 
 /// Stands for the comparison of results among the properties that were not tested.
 const RESULTS: &str = "the declared results are those of a serial order";
@@ -283,7 +283,7 @@ impl<'a> Deepening<'a> {
         let space = WorldSpace::new(world, self.reductions, self.scenario.all_properties());
         let space = space.observing_at_most(selection.max_observed);
         let recall = self.scouts.send(world, self.reductions);
-        let seen = breadth_first(&space, &capped);
+        let seen = space.breadth_first(&capped);
         drop(recall);
         if space.leaves_out(seen.reached) {
             self.reductions.deliver_first = false;
@@ -394,7 +394,7 @@ impl<'a> Deepening<'a> {
             let is_untested = match property {
                 Property { kind: Kind::Eventually(_), .. } => !space.has_met_goal(id),
                 Property { name: SERIALIZABLE, .. } => is_its_own_reference,
-                _ => property.is_default_goal() && need_not_end && seen.reached >> id & 1 == 0,
+                _ => is_default_goal(property) && need_not_end && seen.reached >> id & 1 == 0,
             };
             if is_untested {
                 excused.reached |= 1 << id;

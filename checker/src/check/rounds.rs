@@ -16,7 +16,7 @@ use overtake_sim::world::{Reductions, World};
 use super::Options;
 use crate::property::Property;
 use crate::search::space::WorldSpace;
-use crate::search::{Limits, Seen, Stopped, breadth_first};
+use crate::search::{Limits, Seen, Stopped};
 
 /// The numbers of states after which the first rounds stop to learn. Later rounds have no cap.
 const CAPS: &[usize] = &[250_000, 250_000];
@@ -258,7 +258,7 @@ impl<'a> Rounds<'a> {
         let search = |reductions| {
             let space = WorldSpace::new(world, reductions, self.properties);
             let space = space.for_threads(threads).observing_at_most(max_observed);
-            (breadth_first(&space, &limits), space)
+            (space.breadth_first(&limits), space)
         };
         let (seen, space) = search(self.options.reductions);
         if space.leaves_out(seen.reached) {

@@ -9,7 +9,7 @@ use crate::finding::trace::Trace;
 use crate::property::leniency::Leniency;
 use crate::scenario::Scenario;
 use crate::search::space::WorldSpace;
-use crate::search::{Limits, Stopped, shortest};
+use crate::search::{Limits, Stopped};
 
 /// A guess in the client's favour without which a check would not have passed. It may hide a bug.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -98,7 +98,7 @@ fn find(
     selection.max_observed = u64::MAX;
     for reductions in [reductions, Reductions { deliver_first: false, ..reductions }, Reductions::NONE] {
         world.select(selection.clone());
-        let Some((_, path)) = shortest(&WorldSpace::new(world, reductions, &properties), 1, limits)?.pop() else {
+        let Some((_, path)) = WorldSpace::new(world, reductions, &properties).shortest(1, limits)?.pop() else {
             return Ok(None);
         };
         let taken = follow(world, reductions, &path, &properties[0]);

@@ -50,9 +50,7 @@ pub fn everybody_is_done() -> Property {
 
 const EVERYBODY_IS_DONE: &str = "everybody is done";
 
-impl Property {
-    /// Whether this is [`everybody_is_done`].
-    pub(crate) fn is_default_goal(&self) -> bool {
-        self.is_sometimes() && self.name == EVERYBODY_IS_DONE
-    }
+/// Whether the property is [`everybody_is_done`].
+pub(crate) fn is_default_goal(property: &Property) -> bool {
+    property.is_sometimes() && property.name == EVERYBODY_IS_DONE
 }

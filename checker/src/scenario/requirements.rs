@@ -28,7 +28,7 @@ impl Scenario {
     pub(super) fn inapplicable_property(&self) -> Option<Mistake> {
         self.properties.iter().find_map(|property| {
             let unmet = property.requirement().filter(|requirement| !self.provides(*requirement))?;
-            let (evidence, help) = explain(unmet);
+            let (evidence, help) = unmet.explain();
             Some(Mistake::InapplicableProperty { property: property.name, lack: Lack { evidence, help: help.into() } })
         })
     }
@@ -62,34 +62,7 @@ impl Scenario {
                 let has_spec = stores.iter().any(|server| has_spec(server.kind()));
                 has_spec && stores.is_released() && !self.calls_are_steps
             }
+            _ => unreachable!("no scenario provides {requirement:?}"),
         }
-    }
-}
-
-/// What is missing, and what the user can do about it.
-fn explain(requirement: Requirement) -> (&'static str, &'static str) {
-    const OWN_INVARIANT: &str = "state the invariant for your store with `.always(…)` or `.at_rest(…)`";
-    match requirement {
-        Requirement::ZooKeeper => ("ZooKeeper", OWN_INVARIANT),
-        Requirement::MarkedNodes => (
-            "lock nodes in ZooKeeper",
-            "use `at_most_one_live_holder()`, `at_most_one_leader()` or `readers_and_writers_apart()` on any store",
-        ),
-        Requirement::Ensemble => (
-            "at least two ZooKeeper servers",
-            "add `.servers(3)`, and `.with_zookeeper()` if the scenario has another store",
-        ),
-        Requirement::Keys => ("Redis, memcached or a hash table", OWN_INVARIANT),
-        Requirement::ExpiringKeys => (
-            "expiring keys in Redis, memcached or a hash table",
-            "use `holder_owns_a_live_node()` on ZooKeeper, or `at_most_one_believer()` on any store",
-        ),
-        Requirement::Documents => ("MongoDB or a document store", OWN_INVARIANT),
-        Requirement::CallCounts => ("a hash table that counts calls", "build the table with `.counting_calls()`"),
-        Requirement::RequestCounts => ("request counts", "add `.count_requests()`"),
-        Requirement::RecordedCalls => (
-            "Redis, memcached, a hash table or a document store, without `.calls_are_steps()`",
-            "record a history and check it with `overtake linearizable`",
-        ),
     }
 }

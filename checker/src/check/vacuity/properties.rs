@@ -10,7 +10,7 @@ use overtake_sim::world::{ClientSetup, Imagined, View, World};
 use super::kinds::{Untested, Vacuity};
 use super::{client_states, ever_sets};
 use crate::property::final_data::Judges;
-use crate::property::{Guard, Kind, Property};
+use crate::property::{Guard, Kind, Property, unused_requirement};
 use crate::search::Seen;
 use crate::search::space::WorldSpace;
 
@@ -29,7 +29,7 @@ pub(super) fn find(properties: &[Property], world: &World, seen: &Seen, space: &
         let untested = never_evaluated(property, world, space)
             .or_else(|| guard_never_met(property, world, space.was_guard_met(id)))
             .or_else(|| reads_missing(property, &reads, world))
-            .or_else(|| property.unused_requirement(world).map(Untested::Unused))
+            .or_else(|| unused_requirement(property, world).map(Untested::Unused))
             .or_else(|| reads_constant(property, &reads, world))
             .or_else(|| unfalsifiable(property, world, || randomised.clone()))?;
         Some(Vacuity::Property(property.name, untested))

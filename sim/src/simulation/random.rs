@@ -1,7 +1,7 @@
 //! A random walk over the enabled steps.
 
-use overtake_sim::time::Rng;
-use overtake_sim::world::{MOST_CLIENTS, Step};
+use crate::time::Rng;
+use crate::world::{MOST_CLIENTS, Step};
 
 use super::{Ended, Execution, Run};
 

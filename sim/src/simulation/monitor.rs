@@ -1,6 +1,6 @@
 //! Evaluates the properties during simulated runs.
 
-use overtake_sim::world::{Engine, World};
+use crate::world::{Engine, World};
 use rustc_hash::FxHashMap;
 
 use crate::property::{Kind, Property};
@@ -29,7 +29,8 @@ pub struct Monitor<'w> {
     eventually: u64,
     reached: u64,
     /// Bits of the `eventually` properties whose goal the run has not met so far.
-    pub(crate) missed: u64,
+    #[doc(hidden)]
+    pub missed: u64,
 }
 
 impl<'w> Monitor<'w> {
@@ -62,7 +63,8 @@ impl<'w> Monitor<'w> {
     }
 
     /// A run begins.
-    pub(crate) fn begin(&mut self) {
+    #[doc(hidden)]
+    pub fn begin(&mut self) {
         self.missed = self.eventually;
     }
 
@@ -73,13 +75,8 @@ impl<'w> Monitor<'w> {
 
     /// Looks at a state. The step that led to it sent `notified` watch events, and it is at rest when nothing but faults can
     /// happen. Answers the violated property; of several, the first.
-    pub(crate) fn look(
-        &mut self,
-        engine: &mut Engine<'w>,
-        state: &[u32],
-        notified: u8,
-        at_rest: bool,
-    ) -> Option<PropertyId> {
+    #[doc(hidden)]
+    pub fn look(&mut self, engine: &mut Engine<'w>, state: &[u32], notified: u8, at_rest: bool) -> Option<PropertyId> {
         let print = fingerprint(state);
         let bits = match self.known.get(&print) {
             Some(&bits) => bits,

@@ -1,19 +1,19 @@
 //! What may happen in a state, as things that each have a clock of their own; and which of them could happen in the state before, so
 //! that their clocks run on.
 
+use crate::names::{Text, who};
+use crate::program::local_operations;
+use crate::stores::server::AnyEvent;
+use crate::stores::{Call, HashTable, Served, Service as _, dht};
+use crate::world::{Flight, Step, StepKind, View, World};
 use overtake_recipes::client::stores::dht::{Node, Updated};
-use overtake_sim::names::{Text, who};
-use overtake_sim::program::local_operations;
-use overtake_sim::stores::server::AnyEvent;
-use overtake_sim::stores::{Call, HashTable, Served, Service as _, dht};
-use overtake_sim::world::{Flight, Step, StepKind, View, World};
 
 /// From here on positions count the calls and writes that nobody waits for any more.
 pub(super) const LATE: u16 = 200;
 
 /// Something that may happen, perhaps in several ways: the same in two states, whatever its place among the steps there.
 #[derive(Clone, Debug, PartialEq)]
-pub(crate) enum Cause {
+pub enum Cause {
     /// The head of a wire, something at a server, or a fault: its kind, whom it concerns, and which session.
     Step(StepKind, u8, u16),
     /// A client's own timer, work or choice, or its write to the resource: its place among them.
@@ -25,7 +25,7 @@ pub(crate) enum Cause {
 }
 
 /// What may happen in the state, each with the steps that are ways of it (the values of a choice, the servers to reconnect to).
-pub(crate) fn causes(world: &World, state: &[u32], enabled: &[Step]) -> Vec<(Cause, Vec<Step>)> {
+pub fn causes(world: &World, state: &[u32], enabled: &[Step]) -> Vec<(Cause, Vec<Step>)> {
     let view = world.view(state);
     let mut causes: Vec<(Cause, Vec<Step>)> = Vec::new();
     for &step in enabled.iter().filter(|step| !step.is_unusual()) {

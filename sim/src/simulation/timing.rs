@@ -2,12 +2,12 @@
 
 use std::time::Duration;
 
+use crate::program::Operation;
+use crate::stores::{Inner, dht, documents};
+use crate::time::duration::SECOND;
+use crate::time::{Distribution, Rng};
+use crate::world::{Step, StepKind, View};
 use overtake_recipes::client::stores::dht::Expiration;
-use overtake_sim::program::Operation;
-use overtake_sim::stores::{Inner, dht, documents};
-use overtake_sim::time::duration::SECOND;
-use overtake_sim::time::{Distribution, Rng};
-use overtake_sim::world::{Step, StepKind, View};
 
 /// The durations in a simulation. Plain numbers are nanoseconds.
 #[derive(Clone, Debug, PartialEq)]
@@ -55,7 +55,8 @@ impl Timing {
     }
 
     /// How long it takes until the step happens, from when it may happen; `None` for a step that does not happen by itself.
-    pub(crate) fn takes(&self, view: &View<'_>, step: Step) -> Option<Distribution> {
+    #[doc(hidden)]
+    pub fn takes(&self, view: &View<'_>, step: Step) -> Option<Distribution> {
         match step.kind {
             StepKind::Serve
             | StepKind::Deliver

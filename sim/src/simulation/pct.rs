@@ -3,8 +3,8 @@
 //! Each client, and the servers together, get a random priority, and the highest one that can take a step does. At
 //! `depth - 1` random steps the running process drops below all others. Faults are injected as in the random walk.
 
-use overtake_sim::time::Rng;
-use overtake_sim::world::{MOST_CLIENTS, Step};
+use crate::time::Rng;
+use crate::world::{MOST_CLIENTS, Step};
 
 use super::random::FAULT_CHANCES;
 use super::{Ended, Execution, Run};
@@ -13,7 +13,7 @@ use super::{Ended, Execution, Run};
 const LENGTHS: [u64; 6] = [8, 16, 32, 64, 128, 512];
 
 /// Takes a run to its end under a PCT schedule, which the seed decides.
-pub(crate) fn pct(mut execution: Execution<'_, '_>, depth: u8, seed: u64) -> Run {
+pub fn pct(mut execution: Execution<'_, '_>, depth: u8, seed: u64) -> Run {
     let mut rng = Rng::new(seed);
     let (fault_chance, length) = (rng.pick(&FAULT_CHANCES), rng.pick(&LENGTHS));
     let change_points: Vec<usize> = (1..depth).map(|_| rng.below(length) as usize).collect();

@@ -3,10 +3,10 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use overtake_sim::program::Operation;
-use overtake_sim::time::duration::SECOND;
-use overtake_sim::time::{Distribution, Rng};
-use overtake_sim::world::{Fault, Step, StepKind, View};
+use crate::program::Operation;
+use crate::time::duration::SECOND;
+use crate::time::{Distribution, Rng};
+use crate::world::{Fault, Step, StepKind, View};
 
 /// Where the durations of something come from.
 #[derive(Clone, Debug, PartialEq)]
@@ -77,7 +77,8 @@ impl Durations {
 
 impl Conditions {
     /// Far more faults than any real system has, for hunts.
-    pub(crate) fn hostile() -> Self {
+    #[doc(hidden)]
+    pub fn hostile() -> Self {
         let about = |seconds| Durations::Drawn(Distribution::Exponential(seconds * SECOND));
         let pause = Outage::ClientPause;
         let delays = [(Delay::Timer, about(1)), (Delay::Between(pause), about(10)), (Delay::During(pause), about(3))];

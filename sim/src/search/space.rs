@@ -7,8 +7,8 @@ use std::sync::atomic::{AtomicBool, AtomicU32, AtomicU64, Ordering::Relaxed};
 
 use rustc_hash::{FxBuildHasher, FxHashMap};
 
-use overtake_sim::world::looks::{Looks, Named};
-use overtake_sim::world::{Engine, Fault, MOST_CLIENTS, Reductions, Step, StepFacts, World};
+use crate::world::looks::{Looks, Named};
+use crate::world::{Engine, Fault, MOST_CLIENTS, Reductions, Step, StepFacts, World};
 
 use crate::property::{Kind, Property};
 
@@ -156,17 +156,20 @@ impl<'w> WorldSpace<'w> {
     }
 
     /// Under a clock: whether a run came to rest, or was cut, without the goal of that `eventually` property.
-    pub(crate) fn has_ended_without_goal(&self, id: PropertyId) -> bool {
+    #[doc(hidden)]
+    pub fn has_ended_without_goal(&self, id: PropertyId) -> bool {
         self.facts.missed.load(Relaxed) >> id & 1 == 1
     }
 
     /// Under a clock: whether any run has reached the goal of that `eventually` property.
-    pub(crate) fn has_met_goal(&self, id: PropertyId) -> bool {
+    #[doc(hidden)]
+    pub fn has_met_goal(&self, id: PropertyId) -> bool {
         self.facts.met.load(Relaxed) >> id & 1 == 1
     }
 
     /// Under a clock: whether every client has ended in some run.
-    pub(crate) fn has_complete_run(&self) -> bool {
+    #[doc(hidden)]
+    pub fn has_complete_run(&self) -> bool {
         self.facts.ended.load(Relaxed)
     }
 

@@ -2,9 +2,9 @@
 
 use std::ops::Range;
 
-use overtake_sim::time::Rng;
-use overtake_sim::time::duration::{MILLISECOND, SECOND};
-use overtake_sim::world::{Step, StepKind};
+use crate::time::Rng;
+use crate::time::duration::{MILLISECOND, SECOND};
+use crate::world::{Step, StepKind};
 
 use super::Timing;
 use super::conditions::{Conditions, Delay, Durations, Outage};

@@ -1,7 +1,4 @@
-//! Random simulation: single runs of a scenario, each determined by a seed.
-//!
-//! A simulation never proves anything. A violation that it finds is an ordinary run of the unreduced world, so it can
-//! be replayed and shrunk like any other counterexample.
+//! The schedulers of random runs. `overtake_checker::simulation` is the public part.
 
 mod clocks;
 #[doc(hidden)]
@@ -14,21 +11,21 @@ mod spread;
 mod timed;
 mod timing;
 
-use overtake_sim::world::{Engine, Reductions, Step, World};
+use crate::world::{Engine, Reductions, Step, World};
 
-pub(crate) use clocks::causes;
+pub use clocks::causes;
 pub use monitor::Monitor;
-pub(crate) use pct::pct;
+pub use pct::pct;
 pub use random::random_walk;
-pub(crate) use spread::{retrace, spread_walk};
-pub(crate) use timed::in_conditions;
+pub use spread::{retrace, spread_walk};
+pub use timed::in_conditions;
 pub use timed::in_time;
 pub use timing::Timing;
 
 use crate::search::space::PropertyId;
 
 /// Steps after which a run is cut off.
-pub(crate) const MOST_STEPS: usize = 1_000;
+pub const MOST_STEPS: usize = 1_000;
 
 /// The reason why a run ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -108,7 +105,8 @@ impl<'a, 'w> Execution<'a, 'w> {
     }
 
     /// Cuts the run off after this many steps.
-    pub(crate) fn max_steps(self, max_steps: usize) -> Self {
+    #[doc(hidden)]
+    pub fn max_steps(self, max_steps: usize) -> Self {
         Self { max_steps, ..self }
     }
 

@@ -159,7 +159,7 @@ pub fn fair_liveness<S: Space>(
 }
 
 /// Whether every run reaches the goal, fair or not. Unlike fairness, this survives symmetry reduction.
-pub(crate) fn is_inevitable<S: Space>(space: &S, goal: &dyn Fn(&[u32]) -> bool, limits: &Limits) -> bool {
+pub(super) fn is_inevitable<S: Space>(space: &S, goal: &dyn Fn(&[u32]) -> bool, limits: &Limits) -> bool {
     build(space, goal, limits)
         .is_ok_and(|graph| graph.first_quiescent(space).is_none() && components(&graph).is_empty())
 }

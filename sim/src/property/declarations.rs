@@ -9,8 +9,8 @@ use std::sync::{Arc, Mutex, PoisonError};
 use super::{Kind, Property, Requirement};
 
 #[derive(Clone, Copy, Default)]
-pub(super) struct Declared {
-    pub requirement: Option<Requirement>,
+struct Declared {
+    requirement: Option<Requirement>,
     is_monotone: bool,
 }
 
@@ -28,7 +28,7 @@ impl Kind {
 }
 
 impl Property {
-    pub(super) fn declare(self, change: impl FnOnce(&mut Declared)) -> Self {
+    fn declare(self, change: impl FnOnce(&mut Declared)) -> Self {
         if let Some((address, _)) = self.kind.closure() {
             let mut all = DECLARED.lock().unwrap_or_else(PoisonError::into_inner);
             if all.len().is_power_of_two() {
@@ -39,9 +39,26 @@ impl Property {
         self
     }
 
-    pub(super) fn declared(&self) -> Declared {
+    fn declared(&self) -> Declared {
         let all = DECLARED.lock().unwrap_or_else(PoisonError::into_inner);
         self.kind.closure().and_then(|(address, _)| all.get(&address)).map(|entry| entry.1).unwrap_or_default()
+    }
+
+    /// Declares what the property and its clones read, replacing any earlier declaration.
+    ///
+    /// A scenario that lacks it is refused with an error. [`at_most_notified`](Self::at_most_notified) always requires
+    /// ZooKeeper.
+    pub fn requires(self, requirement: Requirement) -> Self {
+        self.declare(|declared| declared.requirement = Some(requirement))
+    }
+
+    #[doc(hidden)]
+    pub fn requirement(&self) -> Option<Requirement> {
+        if matches!(self.kind, Kind::AtMostNotified(_)) {
+            Some(Requirement::ZooKeeper)
+        } else {
+            self.declared().requirement
+        }
     }
 
     /// Declares that a violated invariant stays violated, and a reached goal stays reached, if a client without marks
@@ -53,7 +70,8 @@ impl Property {
     }
 
     /// The reduction keeps every quiescent state and every step of a server, whatever the property reads.
-    pub(crate) fn is_monotone(&self) -> bool {
+    #[doc(hidden)]
+    pub fn is_monotone(&self) -> bool {
         matches!(self.kind, Kind::AtRest(_) | Kind::AtMostNotified(_)) || self.declared().is_monotone
     }
 }

@@ -1,4 +1,4 @@
-//! Searches over any [`Space`](crate::search::space::Space): breadth first, shortest traces, fair liveness.
+//! The searches over a state space. `overtake_checker::search` is the public part.
 
 mod behaviours;
 mod bfs;
@@ -8,6 +8,7 @@ mod packed_states;
 mod shortest;
 pub mod space;
 pub mod table;
+mod world_searches;
 
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::mpsc::{Receiver, RecvTimeoutError};
@@ -17,7 +18,6 @@ use std::time::{Duration, Instant};
 pub use behaviours::{Behaviours, behaviours};
 pub use bfs::breadth_first;
 pub use limits::{Limits, Progress};
-pub(crate) use liveness::is_inevitable;
 pub use liveness::{Lasso, Liveness, fair_liveness};
 pub use shortest::{Path, shortest};
 

@@ -3,8 +3,8 @@
 //! A step gets a due time when it becomes enabled, and keeps it until it is taken or disabled. The step that is due
 //! first is taken next. The result is an ordinary run of the world, with a time for each step.
 
-use overtake_sim::time::Rng;
-use overtake_sim::world::{Step, StepKind};
+use crate::time::Rng;
+use crate::world::{Step, StepKind};
 
 use super::clocks::{Cause, LATE, Taken, causes};
 use super::conditions::{Conditions, Delay};
@@ -18,7 +18,7 @@ pub fn in_time(execution: Execution<'_, '_>, timing: &Timing, seed: u64, starts:
 }
 
 /// Like [`in_time`], with further delays and with faults.
-pub(crate) fn in_conditions(
+pub fn in_conditions(
     execution: Execution<'_, '_>,
     timing: &Timing,
     conditions: &Conditions,

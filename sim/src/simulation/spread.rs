@@ -1,7 +1,7 @@
 //! Walks for the long runs of production code.
 
-use overtake_sim::time::Rng;
-use overtake_sim::world::{MOST_CLIENTS, Step};
+use crate::time::Rng;
+use crate::world::{MOST_CLIENTS, Step};
 
 use super::random::pick_by_weight;
 use super::{Ended, Execution, Run};
@@ -18,7 +18,7 @@ const LOCKSTEP_CHANCE: f64 = 0.9;
 /// over the whole run. It is cut off as soon as `may_go_on` is false.
 ///
 /// Clients drift apart in a long run. `in_lockstep` keeps them together, so that equal ones race in the same code.
-pub(crate) fn spread_walk(
+pub fn spread_walk(
     mut execution: Execution<'_, '_>,
     rng: &mut Rng,
     (length, in_lockstep): (u64, bool),
@@ -53,7 +53,7 @@ pub(crate) fn spread_walk(
 }
 
 /// Takes those of the steps that are enabled in their turn, and then the first step that is due until the run is over.
-pub(crate) fn retrace(mut execution: Execution<'_, '_>, steps: &[Step]) -> Run {
+pub fn retrace(mut execution: Execution<'_, '_>, steps: &[Step]) -> Run {
     let mut rest = steps.iter();
     loop {
         if let Some(ended) = execution.over() {

@@ -4,8 +4,8 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicUsize};
 use std::time::{Duration, Instant};
 
-use overtake_sim::program::End;
-use overtake_sim::runner::Allowance;
+use crate::program::End;
+use crate::runner::Allowance;
 
 /// Resource limits. Unlike a scenario's bounds, they are not part of what is proved.
 #[derive(Clone, Debug)]
@@ -45,12 +45,14 @@ impl Default for Limits {
 
 impl Limits {
     /// The same limits, less the time that has passed since `start`.
-    pub(crate) fn since(&self, start: Instant) -> Self {
+    #[doc(hidden)]
+    pub fn since(&self, start: Instant) -> Self {
         Self { time: self.time.map(|time| time.saturating_sub(start.elapsed())), ..self.clone() }
     }
 
     /// The deadline after which no client is run.
-    pub(crate) fn end(&self) -> End {
+    #[doc(hidden)]
+    pub fn end(&self) -> End {
         End { at: self.time.map(|time| Instant::now() + time), stop: self.stop.clone() }
     }
 
