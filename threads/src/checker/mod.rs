@@ -31,6 +31,7 @@ mod loom_panic;
 mod program;
 mod prove;
 mod quiet;
+mod races;
 mod reason;
 mod replay;
 mod scheduler;

@@ -5,9 +5,10 @@
 //! step was already explored sleeps until a conflicting step runs (sleep sets, Godefroid 1996). With a bound, it tries
 //! every schedule within that number of preemptions (Musuvathi and Qadeer, PLDI 2007).
 
+use super::races::{Access, HappensBefore, Race};
 use super::scheduler::{Decision, Strategy};
 use crate::sync::execution::{Held, Task};
-use crate::sync::op::{Order, Use};
+use crate::sync::op::Use;
 
 /// One decision.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -51,14 +52,6 @@ struct Stuck {
     act: usize,
 }
 
-/// A step that could have run before a conflicting one.
-struct Race {
-    /// The frame of the conflicting step.
-    frame: usize,
-    /// The threads that can run first in that frame to reverse the race.
-    first: Vec<Task>,
-}
-
 /// Depth-first search.
 #[derive(Debug, Default)]
 pub(crate) struct Systematic {
@@ -70,6 +63,8 @@ pub(crate) struct Systematic {
     open: Option<usize>,
     act: usize,
     stuck: Vec<Stuck>,
+    /// The order of the steps that have been analysed.
+    order: HappensBefore,
     /// The preemption bound. Without one, the search uses reduction.
     preemptions: Option<usize>,
     began: bool,
@@ -114,7 +109,7 @@ impl Systematic {
                 frame.at += 1;
             }
             if frame.at < frame.todo.len() {
-                // With another number the step that it is chosen in is another one too.
+                // Another number changes the step within which it is chosen.
                 let is_step = |at: &usize| matches!(self.frames[*at].todo[self.frames[*at].at], Chosen::Task(_));
                 self.looked_at = (0..self.frames.len()).rev().find(is_step).unwrap_or(0);
                 return true;
@@ -163,98 +158,27 @@ impl Systematic {
     /// Finds the races of the last execution, and adds their reversals to the backtrack sets.
     fn look_for_races(&mut self) {
         let end = self.redundant_from.unwrap_or(self.frames.len());
-        // The steps, without the numbers that were chosen within them.
-        let task = |at: usize| match self.frames[at].todo[self.frames[at].at] {
-            Chosen::Task(task) => Some(task),
-            Chosen::Number(_) => None,
-        };
-        let steps: Vec<(usize, Task)> = (0..end).filter_map(|at| Some((at, task(at)?))).collect();
-        // For each step: those that came before it in every order in which the same happens.
-        let mut after: Vec<Vec<bool>> = Vec::with_capacity(steps.len());
         let mut found = Vec::new();
-        for (x, &(at, own)) in steps.iter().enumerate() {
-            let frame = &self.frames[at];
-            let (before, races) = self.look_back(&steps[..x], &after, own, &frame.used, frame.act);
-            after.push(before);
-            found.extend(races.into_iter().filter(|_| at >= self.looked_at));
+        // The steps below `looked_at` are those of the previous execution, and so are their races.
+        let known = self.order.truncate(self.looked_at.min(end));
+        for (at, frame) in (known..end).zip(&self.frames[known..end]) {
+            let Chosen::Task(task) = frame.todo[frame.at] else { continue };
+            let races = self.order.push(Access { frame: at, task, used: &frame.used, act: frame.act }, &frame.held);
+            if at >= self.looked_at {
+                found.extend(races);
+            }
         }
         for Stuck { at, task, used, act } in &self.stuck {
-            // One that did not move since the execution became redundant was about to do the same there.
+            // A thread that has not moved since the execution became redundant had the same pending operation there.
             let has_moved = |frame: &Frame| frame.todo[frame.at] == Chosen::Task(*task);
             let at = if self.frames[end.min(*at)..*at].iter().any(has_moved) { *at } else { end.min(*at) };
-            let x = steps.iter().take_while(|(step, _)| *step < at).count();
-            // What stands below was looked at when it was new, and so was who came to stand still there.
-            let is_new = at > self.looked_at && at <= end;
-            let races = self.look_back(&steps[..x], &after, *task, used, *act).1;
-            found.extend(races.into_iter().filter(|_| is_new));
+            if at > self.looked_at && at <= end {
+                found.extend(self.order.races_of(Access { frame: at, task: *task, used, act: *act }));
+            }
         }
         for Race { frame, first } in found {
             self.try_before(frame, &first);
         }
-    }
-
-    /// Scans the steps before a thread's step, to find those that happen before it and those that race with it.
-    fn look_back(
-        &self,
-        steps: &[(usize, Task)],
-        after: &[Vec<bool>],
-        own: Task,
-        used: &[Use],
-        act: usize,
-    ) -> (Vec<bool>, Vec<Race>) {
-        let x = steps.len();
-        let other = |y: usize| steps[y].1 != own;
-        let earlier = |y: usize| &self.frames[steps[y].0];
-        let any =
-            |y: usize, which: fn(Use, Use) -> bool| earlier(y).used.iter().any(|e| used.iter().any(|u| which(*e, *u)));
-        // What it could not have come before whatever it does: the thread's own steps, what let it go on, and what they
-        // come after.
-        let previous = (0..x).rev().find(|y| !other(*y));
-        let let_go_on = (previous.map_or(0, |p| p + 1)..x).find(|y| other(*y) && any(*y, Use::lets));
-        let mut must = vec![false; x];
-        let first = (0..x).rev().find(|y| other(*y) && any(*y, Use::is_first));
-        for y in previous.into_iter().chain(let_go_on).chain(first) {
-            must[y] = true;
-            after[y].iter().enumerate().for_each(|(z, known)| must[z] |= known);
-        }
-        (0..x).filter(|y| earlier(*y).act != act).for_each(|y| must[y] = true);
-        let mut before = must.clone();
-        for y in (0..x).rev() {
-            before[y] |= any(y, Use::conflicts);
-            if before[y] {
-                after[y].iter().enumerate().for_each(|(z, known)| before[z] |= known);
-            }
-        }
-        let mut races = Vec::new();
-        // What comes before a step that it races with is looked at when the two have changed places.
-        let mut covered = must;
-        for y in (0..x).rev() {
-            // Where somebody else holds a lock that the step needs, it is the locks that change places.
-            let shut_out = || {
-                let held = |of: u32| earlier(y).held.iter().any(|held| held.mutex == of && held.by != own);
-                used.iter().any(|used| used.order == Order::Free && held(used.of))
-            };
-            if covered[y] || !other(y) || !any(y, Use::races) || shut_out() {
-                continue;
-            }
-            after[y].iter().enumerate().for_each(|(z, known)| covered[z] |= known);
-            // What happens if the other step is left out until this one was taken: those of its steps that nothing in it comes
-            // before may be first.
-            let without: Vec<usize> = (y + 1..x).filter(|z| !after[*z][y]).collect();
-            let mut first: Vec<Task> = Vec::new();
-            for (place, &z) in without.iter().enumerate() {
-                let task = steps[z].1;
-                let is_free = without[..place].iter().all(|w| steps[*w].1 != task && !after[z][*w]);
-                if is_free && !first.contains(&task) {
-                    first.push(task);
-                }
-            }
-            if without.iter().all(|w| steps[*w].1 != own && !before[*w]) {
-                first.push(own);
-            }
-            races.push(Race { frame: steps[y].0, first });
-        }
-        (before, races)
     }
 
     /// Adds one of the threads to the frame's backtrack set, unless it already contains one (source sets, Abdulla,

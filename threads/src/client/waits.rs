@@ -30,6 +30,11 @@ pub fn short(text: &str) -> String {
         |id: &&str| id.bytes().enumerate().all(|(at, c)| if hyphen(at) { c == b'-' } else { c.is_ascii_hexdigit() });
     let (mut out, mut rest) = (String::new(), text);
     while let Some(c) = rest.chars().next() {
+        if !c.is_ascii_hexdigit() {
+            out.push(c);
+            rest = &rest[c.len_utf8()..];
+            continue;
+        }
         let digits = |text: &str| {
             let digits = text.trim_start_matches('0');
             if digits.is_empty() { "0".to_owned() } else { digits.to_owned() }
