@@ -9,6 +9,7 @@ use std::hash::{BuildHasher, DefaultHasher, Hash, Hasher};
 
 use super::record::{Ignored, Life, Record, Shape};
 use crate::names::{Id, OwnerId, VisitIds, slot_of, who};
+use crate::sort::Sort;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Footprints {
@@ -163,7 +164,7 @@ impl Footprints {
     }
 
     pub fn normalise(&mut self) {
-        self.prints.sort_unstable();
+        self.prints.order();
     }
 }
 

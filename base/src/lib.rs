@@ -12,4 +12,6 @@ pub mod glob;
 pub mod names;
 #[doc(hidden)]
 pub mod record;
+#[doc(hidden)]
+pub mod sort;
 pub mod time;

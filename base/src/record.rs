@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use super::glob;
 use crate::names::{Data, Id, Text, VisitIds, slot_of, who};
+use crate::sort::Sort;
 
 /// Owns the ids in the initial data. No client has this slot, so these ids are never renamed.
 pub const INITIAL_SLOT: usize = 12;
@@ -81,7 +82,7 @@ impl Shape {
 
     pub fn set(elements: impl IntoIterator<Item = Self>) -> Self {
         let mut elements: Vec<_> = elements.into_iter().collect();
-        elements.sort_unstable();
+        elements.order();
         Self::Set(elements)
     }
 

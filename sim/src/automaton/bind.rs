@@ -4,6 +4,7 @@
 //! of appearance, and its own client is 0. A client in a world is a node plus a [`Bind`] with the concrete ids.
 //! Renumbering a world therefore changes only bindings.
 
+use overtake_base::sort::Sort;
 use smallvec::SmallVec;
 
 use crate::names::{GONE, Id, PER_CLIENT, VisitIds, slot_of, who};
@@ -43,7 +44,7 @@ pub(super) struct Merged {
 /// Merges new values into the bound ones. A bound id that is `gone` keeps its position among the bound ids, and
 /// compares as smaller than every new value.
 fn merge<T: Copy + Ord>(bound: &[T], gone: Option<T>, mut new: Vec<T>) -> Vec<Item<T>> {
-    new.sort_unstable();
+    new.order();
     new.dedup();
     new.retain(|v| !bound.contains(v));
     let mut items: Vec<Item<T>> = (0..bound.len()).map(Item::Local).collect();

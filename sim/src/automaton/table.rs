@@ -13,6 +13,7 @@ use std::sync::atomic::{AtomicBool, AtomicU8, AtomicU64, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, OnceLock, RwLock};
 use std::time::Instant;
 
+use overtake_base::sort::Sort;
 use overtake_platform::environment::Perturbation;
 use overtake_platform::sandbox::Sandbox;
 use overtake_platform::statics::Statics;
@@ -337,7 +338,7 @@ impl Table {
                     local.push((*j, at as u8));
                 }
             }
-            local.sort_unstable();
+            local.order();
             let new = (items.len() - local.len()) as u8;
             (local.into_iter().map(|(_, at)| at).collect(), new)
         }

@@ -5,6 +5,7 @@ use std::pin::Pin;
 use std::sync::Arc;
 use std::task::{Context, Waker};
 
+use overtake_base::sort::Sort;
 use overtake_platform::Refusal;
 use overtake_platform::sandbox;
 use overtake_recipes::{SessionState, ZkError};
@@ -237,7 +238,7 @@ impl Inner {
     /// The ids of the pending operations, in creation order.
     pub(crate) fn open(&self) -> SmallVec<[usize; 8]> {
         let mut open: SmallVec<[usize; 8]> = (0..self.ops.len()).filter(|&i| self.ops[i].is_open()).collect();
-        open.sort_unstable_by_key(|&i| self.ops[i].made);
+        open.order_by_key(|&i| self.ops[i].made);
         open
     }
 
@@ -275,7 +276,7 @@ impl Inner {
     pub(crate) fn count_anew(&mut self) {
         sandbox::simulator(|| {
             let mut order: SmallVec<[usize; 8]> = (0..self.ops.len()).collect();
-            order.sort_unstable_by_key(|&op| self.ops[op].made);
+            order.order_by_key(|&op| self.ops[op].made);
             order.iter().enumerate().for_each(|(made, &op)| self.ops[op].made = made);
         });
         self.made = self.ops.len();

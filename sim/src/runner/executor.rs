@@ -7,6 +7,7 @@ use std::rc::Rc;
 use std::sync::atomic::Ordering;
 use std::task::{Context as TaskContext, Poll};
 
+use overtake_base::sort::Sort;
 use overtake_platform::panics::Unwind;
 use overtake_platform::refusal::Cause;
 use overtake_platform::{Refusal, sandbox};
@@ -272,7 +273,7 @@ impl<'a> Execution<'a> {
         if !spec.naming.literal_owners {
             let met = history.met.who.iter().map(|slot| (usize::from(*slot), history.who.contains(slot)));
             known.owners = met.filter(|(slot, _)| *slot != spec.slot).chain([(spec.slot, true)]).collect();
-            known.owners.sort_unstable();
+            known.owners.order();
         }
         if !spec.naming.literal_numbers {
             known.seq = history.met.seq.iter().map(|v| (*v as i32, history.seq.contains(v))).collect();

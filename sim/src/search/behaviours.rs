@@ -4,6 +4,7 @@
 //! A search may distinguish states that differ only in dead data in a client's memory. This module counts the classes
 //! of the coarsest bisimulation, whose number is the same for every such representation.
 
+use overtake_base::sort::Sort;
 use rustc_hash::{FxHashMap, FxHashSet, FxHasher};
 
 use std::hash::{Hash, Hasher};
@@ -38,7 +39,7 @@ pub(super) fn refine(mut classes: Vec<u64>, mut steps: impl FnMut(usize, &[u64],
         let refined = (0..classes.len()).map(|state| {
             next.clear();
             steps(state, &classes, &mut next);
-            next.sort_unstable();
+            next.order();
             next.dedup();
             hash((classes[state], &next))
         });

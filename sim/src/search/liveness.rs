@@ -6,6 +6,7 @@
 use std::collections::VecDeque;
 use std::hash::Hash;
 
+use overtake_base::sort::Sort;
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use super::behaviours::{hash, refine};
@@ -150,7 +151,7 @@ pub fn fair_liveness<S: Space>(
     let lasso = |graph: &_| {
         let mut components = components(graph);
         // States are numbered breadth first, so this order gives the shortest stem.
-        components.sort_by_key(|component| component.iter().min().copied());
+        components.order_by_key(|component| component.iter().min().copied());
         components.into_iter().find_map(|component| fair_cycle(space, graph, &component))
     };
     // Dead data in the clients' memory must not decide which lasso is reported.
@@ -268,7 +269,7 @@ fn fair_cycle<S: Space>(space: &S, graph: &Graph<S::Step>, component: &[u32]) ->
     let inside: FxHashSet<u32> = component.iter().copied().collect();
     let mut classes: Vec<u16> =
         component.iter().flat_map(|&at| graph.edges(at)).filter_map(|(step, _)| space.fair_class(*step)).collect();
-    classes.sort_unstable();
+    classes.order();
     classes.dedup();
     let start = *component.iter().min().expect("not empty");
     let mut cycle = vec![];

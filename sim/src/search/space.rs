@@ -329,25 +329,9 @@ impl WorldWorker<'_> {
             facts.met.fetch_or(u64::from(is_met) << *id, Relaxed);
         }
     }
-}
 
-impl Worker for WorldWorker<'_> {
-    type Step = Step;
-
-    fn initial(&mut self) -> Vec<Vec<u32>> {
-        vec![self.engine.initial()]
-    }
-
-    fn prepare(&mut self, rows: &[u32]) {
-        let width = self.engine.world().initial().len();
-        self.engine.prepare(rows, width);
-    }
-
-    fn outline(&mut self, row: &[u32]) -> u64 {
-        self.outlines.of(self.engine.world(), row)
-    }
-
-    fn expand(&mut self, row: &[u32], mut emit: impl FnMut(Step, u8, &[u32])) -> Expanded {
+    /// Not generic, so that all searches share one instance.
+    fn expand_dyn(&mut self, row: &[u32], emit: &mut dyn FnMut(Step, u8, &[u32])) -> Expanded {
         let (world, facts) = (self.engine.world(), self.facts);
         let (mut violated, mut most_notified, open) = (0, 0, &mut self.open);
         let forced = self.engine.successors(row, |_, StepFacts { step, notified }, next| {
@@ -432,6 +416,27 @@ impl Worker for WorldWorker<'_> {
             }
         }
         Expanded { violated, reached: self.reached }
+    }
+}
+
+impl Worker for WorldWorker<'_> {
+    type Step = Step;
+
+    fn initial(&mut self) -> Vec<Vec<u32>> {
+        vec![self.engine.initial()]
+    }
+
+    fn prepare(&mut self, rows: &[u32]) {
+        let width = self.engine.world().initial().len();
+        self.engine.prepare(rows, width);
+    }
+
+    fn outline(&mut self, row: &[u32]) -> u64 {
+        self.outlines.of(self.engine.world(), row)
+    }
+
+    fn expand(&mut self, row: &[u32], mut emit: impl FnMut(Step, u8, &[u32])) -> Expanded {
+        self.expand_dyn(row, &mut emit)
     }
 
     fn bytes(&self) -> usize {

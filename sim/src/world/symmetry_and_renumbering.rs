@@ -3,6 +3,7 @@
 
 use std::hash::{BuildHasher, Hash};
 
+use overtake_base::sort::Sort;
 use overtake_platform::Refusal;
 use rustc_hash::FxBuildHasher;
 use smallvec::SmallVec;
@@ -227,7 +228,7 @@ impl Engine<'_> {
         if order.is_sorted_by(|a, b| key(a) < key(b)) {
             return;
         }
-        order.sort_by_key(key);
+        order.order_by_key(key);
         let mut slots = [0; MOST_CLIENTS];
         slots.iter_mut().zip(&*order).for_each(|(slot, place)| *slot = place.3);
         let mut ties: SmallVec<[(usize, usize); 2]> = SmallVec::new();

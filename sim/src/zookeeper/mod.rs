@@ -42,6 +42,7 @@ pub(crate) use writes::counter_was_deleted;
 
 use std::hash::{BuildHasher, Hash, Hasher};
 
+use overtake_base::sort::Sort;
 use rustc_hash::FxBuildHasher;
 
 use crate::names::{Id, OwnerId, Text, VisitIds};
@@ -151,10 +152,10 @@ impl ZooKeeper {
     pub fn normalise(&mut self) {
         // Where names were made one (all that are gone, all but one's own), several nodes, watches or sessions can have the same
         // key: what else they are decides then, so that the order never depends on the names that they had.
-        self.nodes.sort_unstable_by(|a, b| order::stored(a.path, b.path).then_with(|| print(a).cmp(&print(b))));
-        self.watches.sort_unstable_by(|a, b| Watch::order(a, b).then_with(|| print(a).cmp(&print(b))));
+        self.nodes.order_by(|a, b| order::stored(a.path, b.path).then_with(|| print(a).cmp(&print(b))));
+        self.watches.order_by(|a, b| Watch::order(a, b).then_with(|| print(a).cmp(&print(b))));
         self.watches.dedup();
-        self.sessions.sort_unstable_by_key(|s| (s.id, s.closing, s.connected));
+        self.sessions.order_by_key(|s| (s.id, s.closing, s.connected));
     }
 
     /// The Stat of a node, as any client that could read it would see it.

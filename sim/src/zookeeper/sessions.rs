@@ -1,5 +1,7 @@
 //! Sessions: opening, the three stages of their end, and their cleanup.
 
+use overtake_base::sort::Sort;
+
 use super::protocol::Notification;
 use super::tree::Kind;
 use super::{ZooKeeper, order};
@@ -86,7 +88,7 @@ impl ZooKeeper {
         let zxid = self.next_zxid();
         let mut owned: Vec<Text> =
             self.nodes.iter().filter(|node| node.kind == Kind::Ephemeral(session)).map(|node| node.path).collect();
-        owned.sort_unstable_by(|a, b| order::listed(*a, *b));
+        owned.order_by(|a, b| order::listed(*a, *b));
         order::arrange(&mut owned, self.order_of_ends.0);
         for path in owned {
             let at = self.find(path).expect("an ephemeral node has no children");
@@ -115,7 +117,7 @@ impl ZooKeeper {
             server.close(session, &mut events);
             events.retain(|event| event.session != session);
             // Stable: what counts is the order in which each of them hears.
-            events.sort_by_key(|event| event.session);
+            events.order_by_key(|event| event.session);
             events
         };
         let first = heard(0);

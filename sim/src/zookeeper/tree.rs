@@ -1,5 +1,7 @@
 //! The tree: nodes in one flat vector.
 
+use overtake_base::sort::Sort;
+
 use super::protocol::Stat;
 use super::{ZooKeeper, order, permissions};
 use crate::names::{Id, OwnerId, Text, VisitIds};
@@ -128,7 +130,7 @@ impl ZooKeeper {
         paths.extend(
             self.nodes.iter().map(|node| node.path).filter(|path| path.parent() == Some(parent.path)).take(wanted),
         );
-        paths.sort_unstable_by(|a, b| order::listed(*a, *b));
+        paths.order_by(|a, b| order::listed(*a, *b));
         paths
     }
 }

@@ -2,6 +2,7 @@
 
 use std::cell::Cell;
 
+use overtake_base::sort::Sort;
 use overtake_recipes::{CreateMode, ZkError};
 
 use super::protocol::{MultiResult, Notification, Write};
@@ -178,7 +179,7 @@ impl ZooKeeper {
     /// are listed.
     pub fn sweepable(&self) -> Vec<Text> {
         let mut paths: Vec<Text> = self.nodes.iter().filter(|node| node.is_sweepable()).map(|node| node.path).collect();
-        paths.sort_unstable_by(|a, b| order::listed(*a, *b));
+        paths.order_by(|a, b| order::listed(*a, *b));
         paths
     }
 

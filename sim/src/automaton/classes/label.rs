@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use overtake_base::sort::Sort;
 use smallvec::SmallVec;
 
 use super::Live;
@@ -39,7 +40,7 @@ impl Order {
     fn new(live: &[u8], own: &[u8], observed: &BTreeSet<u8>) -> Self {
         let mut seen: SmallVec<[u8; 8]> =
             live.iter().map(|&i| own[i as usize]).chain(observed.iter().copied()).collect();
-        seen.sort_unstable();
+        seen.order();
         seen.dedup();
         Self { seen }
     }
@@ -177,7 +178,7 @@ where
         }
     });
     if sorted {
-        list.sort_unstable();
+        list.order();
     }
     list.len() > before
 }

@@ -3,6 +3,7 @@
 //! Three steps repeat until a fixed point: a backward liveness analysis of ids, refinement, and running each
 //! member of a class on every label that another member has.
 
+use overtake_base::sort::Sort;
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use std::sync::atomic::Ordering;
@@ -299,7 +300,7 @@ impl<'t> Learner<'t> {
             labels.entry(*class).or_default().extend(edges.iter().map(|seen| seen.label));
         }
         labels.values_mut().for_each(|labels| {
-            labels.sort_unstable();
+            labels.order();
             labels.dedup();
         });
         self.count_faults();

@@ -5,6 +5,7 @@ use std::sync::atomic::Ordering;
 use std::sync::mpsc::channel;
 use std::sync::{Mutex, PoisonError};
 
+use overtake_base::sort::Sort;
 use overtake_platform::panics;
 use overtake_platform::sandbox::Sandbox;
 
@@ -98,7 +99,7 @@ impl Table {
     fn run_on_new_threads(&self) {
         const MAX_SAMPLES: usize = 32;
         let mut longest: Vec<_> = self.repeated().collect();
-        longest.sort_by_key(|(node, known)| (Reverse(node.history.observations.len()), node.print, known.1.to));
+        longest.order_by_key(|(node, known)| (Reverse(node.history.observations.len()), node.print, known.1.to));
         for (node, known) in longest.iter().take(MAX_SAMPLES) {
             let history = self.extended(&node.history, &known.0);
             let verify = || panics::catch(|| self.verify_edge(node, history, known));
@@ -157,8 +158,8 @@ impl Table {
             let edges = node.known.lock().expect("known edges");
             known.extend(edges.iter().filter(|edge| edge.1.repeated.load(Ordering::Relaxed)).cloned());
         }
-        quiescent.sort_by_key(|node| order(node));
-        known.sort_by_key(|edge| (order(&self.nodes[edge.1.to as usize]), self.nodes[edge.0.node as usize].print));
+        quiescent.order_by_key(|node| order(node));
+        known.order_by_key(|edge| (order(&self.nodes[edge.1.to as usize]), self.nodes[edge.0.node as usize].print));
         let inside = |marked: usize| if marked > 0 { marked } else { usize::MAX };
         quiescent.truncate(inside(quiescent.iter().filter(|node| !node.key.marks.is_empty()).count()));
         let runs = some(known.len()).map(|at| {

@@ -1,5 +1,6 @@
 //! The step in which time passes: from a state without urgent steps, through idle instants, to the next busy one.
 
+use overtake_base::sort::Sort;
 use smallvec::SmallVec;
 
 use super::idle::{Instant, Poll, Round};
@@ -208,7 +209,7 @@ impl Scene<'_> {
         // Finding out when a timer fires runs its client, so the timers that may come first are asked first.
         let timers = self.slots().flat_map(|slot| self.timers(slot).map(move |timer| (timer.1, slot, timer.0)));
         let mut timers: SmallVec<[_; 4]> = timers.collect();
-        timers.sort_unstable();
+        timers.order();
         for (earliest, slot, timer) in timers {
             let cause = if self.is_frozen(slot) { Cause::Bound } else { Cause::WakeUp };
             let time = self.fire_time(slot, (timer, earliest), next.map_or(u64::MAX, |next| next.0));

@@ -2,6 +2,8 @@
 
 use std::fmt::Write;
 
+use overtake_base::sort::Sort;
+
 use super::idle::Poll;
 use super::{ClockEvent, Phase, Scene, Selection, TimedStep};
 use crate::world::{Action, Detail, World};
@@ -83,7 +85,7 @@ impl World {
         };
         let advances = steps.iter().filter(|step| !step.ends_with(STALL)).filter_map(|step| step.strip_prefix(ADVANCE));
         selection.trace_instants = advances.filter_map(|rest| Some(parse_seconds(rest)?.0)).collect();
-        selection.trace_instants.sort_unstable();
+        selection.trace_instants.order();
         let skews = steps.iter().filter_map(|step| parse_seconds(step.rsplit_once(SKEW)?.1));
         let skews = skews.map(|(skew, rest)| if rest == " ahead" { skew as i64 } else { -(skew as i64) });
         selection.skews = skews.take(1).chain(selection.skews).collect();

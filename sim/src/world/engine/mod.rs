@@ -294,6 +294,11 @@ impl<'w> Engine<'w> {
     /// Calls `emit` with each enabled step and its successor state. Returns the number of those steps that are not
     /// faults. A state without any is quiescent.
     pub fn successors(&mut self, row: &[u32], mut emit: impl FnMut(&mut Self, StepFacts, &[u32])) -> usize {
+        self.successors_dyn(row, &mut emit)
+    }
+
+    /// Not generic, so that it is compiled once, and with the optimisation level of this crate.
+    fn successors_dyn(&mut self, row: &[u32], emit: &mut dyn FnMut(&mut Self, StepFacts, &[u32])) -> usize {
         let (n, words) = (self.width, &words(row));
         _ = counter_was_deleted();
         let steps = if self.selection.is_some() {

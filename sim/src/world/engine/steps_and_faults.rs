@@ -20,7 +20,12 @@ impl Engine<'_> {
             steps.extend(timed.steps.iter().map(|(step, _)| Step::from(*step)));
             return timed.forced();
         }
-        self.each_step(&words, row.len(), |_, step| steps.push(step))
+        self.untimed_steps(&words, row.len(), steps)
+    }
+
+    /// Appends the steps that would be enabled without a clock. Returns the number of those that are not faults.
+    pub(super) fn untimed_steps(&mut self, words: &Words, n: usize, steps: &mut Vec<Step>) -> usize {
+        self.each_step(words, n, |_, step| steps.push(step))
     }
 
     /// Applies an enabled step to the state. Returns the number of watch events that it sent, if it deleted nodes.

@@ -2,6 +2,8 @@
 
 use std::sync::Arc;
 
+use overtake_base::sort::Sort;
+
 use super::overtaking::{delay_at_resume, takes_a_turn};
 use super::timed_steps::{fired_timer, observer, reaches_client};
 use super::{Engine, Words};
@@ -204,7 +206,7 @@ fn note_timestamps(scene: &Scene<'_>, clock: &mut Clock, after: &ServerState, st
     }
     for client in &mut clock.clients {
         client.timestamps.retain(|time| stored.iter().any(|other| relative(other) == *time));
-        client.timestamps.sort_unstable();
+        client.timestamps.order();
         client.timestamps.dedup();
     }
 }

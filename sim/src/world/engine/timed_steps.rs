@@ -2,6 +2,8 @@
 
 use std::sync::Arc;
 
+use overtake_base::sort::Sort;
+
 use super::overtaking::takes_a_turn;
 use super::{Engine, Words};
 use crate::names::{PER_CLIENT, who};
@@ -69,7 +71,7 @@ impl Engine<'_> {
             return all;
         }
         let mut untimed = Vec::new();
-        self.each_step(words, self.width, |_, step| untimed.push(step));
+        self.untimed_steps(words, self.width, &mut untimed);
         for step in untimed {
             if Some(scene.clock.overtakes) == selection.overtakes && self.overtakes(words, &scene, step) {
                 let mut cuts = world.cuts_mut();
@@ -253,7 +255,7 @@ impl TimedSteps {
         for slot in scene.slots().filter(|slot| !scene.is_frozen(*slot) && !scene.is_over(*slot)) {
             let mut others: Vec<_> =
                 self.urgent().map(TimedStep::client).filter(|other| *other != Some(slot)).collect();
-            others.sort_unstable();
+            others.order();
             others.dedup();
             if others.len() < budget.into() && !others.contains(&None) {
                 self.steps.push((ClockEvent::Pause.step(slot), Urgency::Optional));

@@ -19,6 +19,7 @@ pub use commit::{Commit, Sending};
 pub use follower::{Follower, Forwarded};
 pub use quirks::Quirks;
 
+use overtake_base::sort::Sort;
 use smallvec::SmallVec;
 
 use crate::names::{Id, OwnerId, Text, VisitIds};
@@ -266,8 +267,8 @@ impl Ensemble {
     pub fn normalise(&mut self) {
         self.leader.normalise();
         self.followers.iter_mut().for_each(|f| f.zookeeper.normalise());
-        self.owners.sort_unstable();
-        self.adrift.sort_by_key(|adrift| adrift.0);
+        self.owners.order();
+        self.adrift.order_by_key(|adrift| adrift.0);
     }
 }
 
