@@ -43,11 +43,23 @@ fn live_marks(view: &View<'_>, client: &ClientView<'_>) -> Vec<&'static str> {
 /// Checks the node of every holder. An unmark does not say which of a client's holders has left, so as many nodes may
 /// fail as holders have left.
 fn each_held_node(view: &View<'_>, check: impl Fn(&ClientView<'_>, Text) -> Result<(), String>) -> Result<(), String> {
-    view.clients().filter(|client| client.is_marked("holds")).try_for_each(|client| {
-        let gone = client.possible_holder_marks().count() - client.holder_marks().count();
-        let nodes = client.possible_holder_marks().filter_map(|mark| client.mark(mark).flatten());
-        nodes.filter_map(|path| check(&client, path).err()).nth(gone).map_or(Ok(()), Err)
-    })
+    for client in view.clients().filter(|client| client.is_marked("holds")) {
+        let (mut marks, mut errors) = (0, Vec::new());
+        for mark in client.possible_holder_marks() {
+            marks += 1;
+            if let Some(Some(path)) = client.mark(mark)
+                && let Err(error) = check(&client, path)
+            {
+                errors.push(error);
+            }
+        }
+        if !errors.is_empty()
+            && let Some(error) = errors.into_iter().nth(marks - client.holder_marks().count())
+        {
+            return Err(error);
+        }
+    }
+    Ok(())
 }
 
 /// Names one of the holders in a client's process.

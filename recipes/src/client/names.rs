@@ -6,16 +6,19 @@
 /// (eleven characters) to `lock--000000001`. These numbers are negative and sort **before** all others, as in every
 /// client that parses them.
 pub fn suffix(name: &str) -> Option<i64> {
-    let at = name.len().checked_sub(10)?;
-    let (before, number) = (name.get(..at)?, name.get(at..)?);
-    let digits = number.strip_prefix('-').unwrap_or(number);
-    if !digits.bytes().all(|byte| byte.is_ascii_digit()) {
-        return None;
+    let (before, number) = name.as_bytes().split_at(name.len().checked_sub(10)?);
+    let (sign, mut digits) = match number {
+        [b'-', digits @ ..] => (-1, digits),
+        digits => (1, digits),
+    };
+    let mut number = 0;
+    while let [digit, rest @ ..] = digits {
+        let b'0'..=b'9' = digit else { return None };
+        (number, digits) = (10 * number + sign * i64::from(*digit - b'0'), rest);
     }
-    let number: i64 = number.parse().ok()?;
     // A hyphen alone may belong to the name; only a number too large to be positive claims it.
-    let too_large = number > i64::from(i32::MAX) && before.ends_with('-');
-    let wrapped = before.ends_with("--") || too_large;
+    let too_large = number > i64::from(i32::MAX) && matches!(before, [.., b'-']);
+    let wrapped = matches!(before, [.., b'-', b'-']) || too_large;
     Some(if wrapped { -number } else { number })
 }
 

@@ -298,12 +298,8 @@ impl<'a> ClientView<'a> {
 
     /// The names of the marks that are set.
     pub fn marks(&self) -> impl Iterator<Item = &'static str> + use<'a> {
-        self.all_marks().filter(|mark| !CANDIDATE_MARKS.contains(mark))
-    }
-
-    /// With those that the checker sets.
-    fn all_marks(&self) -> impl Iterator<Item = &'static str> + use<'a> {
-        self.stands().into_iter().flat_map(|key| key.marks.iter().map(|m| m.0))
+        let all = self.stands().into_iter().flat_map(|key| key.marks.iter().map(|m| m.0));
+        all.filter(|mark| !CANDIDATE_MARKS.contains(mark))
     }
 
     /// How the program ended, if it has.
@@ -322,13 +318,17 @@ impl<'a> ClientView<'a> {
     #[doc(hidden)]
     pub fn holder_marks(&self) -> impl Iterator<Item = &'static str> + use<'a> {
         looks::mark(HOLDER_MARKS[0]);
-        self.all_marks().filter(|mark| HOLDER_MARKS.contains(mark))
+        self.marks_among(&HOLDER_MARKS)
     }
 
     /// The marks that stand for the client's holders, and those of holders that may not have left.
     #[doc(hidden)]
     pub fn possible_holder_marks(&self) -> impl Iterator<Item = &'static str> + use<'a> {
-        self.holder_marks().chain(self.all_marks().filter(|mark| CANDIDATE_MARKS.contains(mark)))
+        self.holder_marks().chain(self.marks_among(&CANDIDATE_MARKS))
+    }
+
+    fn marks_among(&self, names: &'static [&'static str]) -> MarksAmong<'a> {
+        MarksAmong { marks: self.stands().map_or(&[][..], |key| &key.marks).iter(), names }
     }
 
     /// The number of requests since the last event or change of marks, up to 15. This is 0 unless the scenario counts
@@ -405,5 +405,21 @@ impl<'a> ClientView<'a> {
         looks::details();
         let open = (at < self.client.flights.len()).then(|| self.world.call_at(self.client, self.slot, at as u8));
         open.map(|(call, progress)| (call.without_options(), progress))
+    }
+}
+
+/// The marks of a client that have one of the names. Iterator adapters would be compiled in the crate of the property,
+/// which may be unoptimised.
+struct MarksAmong<'a> {
+    marks: std::slice::Iter<'a, (&'static str, Option<Text>)>,
+    names: &'static [&'static str],
+}
+
+impl Iterator for MarksAmong<'_> {
+    type Item = &'static str;
+
+    #[inline(never)]
+    fn next(&mut self) -> Option<&'static str> {
+        self.marks.by_ref().map(|mark| mark.0).find(|mark| self.names.contains(mark))
     }
 }

@@ -7,6 +7,7 @@ use std::ops::RangeInclusive;
 use overtake_base::footprints::Footprints;
 use overtake_base::names::{Id, OwnerId, VisitIds};
 use overtake_base::record::{Ignored, Record};
+use overtake_base::sort::Sort;
 use rustc_hash::FxHasher;
 
 use super::{AnyEvent, AnyExpiring, AnyReply, AnyRequest, AnyServer, Deadline, Kind, RecordNames, Server, in_millis};
@@ -16,6 +17,8 @@ use crate::{StoredValue, Stores};
 const TIMESTAMPS: RangeInclusive<i64> = 10..=24 * 3_600_000;
 
 /// At most one [`Server`] of each kind. Times are milliseconds since 1970.
+///
+/// The methods that a search calls for each state are `#[inline]`, so that they are optimised with the engine.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ServerSet {
     /// Properties borrow these, so they are stored in their released form.
@@ -54,11 +57,13 @@ impl ServerSet {
     }
 
     /// The servers, in a fixed order.
+    #[inline]
     pub fn iter(&self) -> impl Iterator<Item = &dyn AnyServer> {
         self.released.servers().chain(self.others.iter().map(|server| &**server))
     }
 
     /// Like [`iter`](Self::iter), but mutable.
+    #[inline]
     pub fn iter_mut(&mut self) -> impl Iterator<Item = &mut dyn AnyServer> {
         self.released.servers_mut().chain(self.others.iter_mut().map(|server| &mut **server))
     }
@@ -70,6 +75,7 @@ impl ServerSet {
     }
 
     /// The server of this kind, if there is one.
+    #[inline]
     pub fn get(&self, kind: &Kind) -> Option<&dyn AnyServer> {
         self.iter().find(|server| server.kind() == kind)
     }
@@ -83,11 +89,13 @@ impl ServerSet {
     ///
     /// # Panics
     /// If there is none.
+    #[inline]
     pub fn at(&self, kind: &Kind) -> &dyn AnyServer {
         self.get(kind).unwrap_or_else(|| absent(kind))
     }
 
     /// Like [`at`](Self::at), but mutable.
+    #[inline]
     pub fn at_mut(&mut self, kind: &Kind) -> &mut dyn AnyServer {
         self.iter_mut().find(|server| server.kind() == kind).unwrap_or_else(|| absent(kind))
     }
@@ -106,6 +114,7 @@ impl ServerSet {
     }
 
     /// Restores the canonical order of the contents after ids were renamed.
+    #[inline]
     pub fn normalise(&mut self) {
         self.iter_mut().for_each(|server| server.normalise());
     }
@@ -126,6 +135,7 @@ impl ServerSet {
     }
 
     /// The enabled events.
+    #[inline]
     pub fn events(&self) -> Vec<AnyEvent> {
         self.iter().flat_map(|server| server.events()).collect()
     }
@@ -142,18 +152,22 @@ impl ServerSet {
     }
 
     /// Moves the clocks. What is due stays until it [expires](Self::expire).
+    #[inline]
     pub fn set_time(&mut self, now: i64) {
         self.iter_mut().for_each(|server| server.set_time(now));
     }
 
     /// Everything that will expire. Leases come first, because stored hunts depend on the order of steps.
+    #[inline]
     pub fn deadlines(&self) -> Vec<Deadline<AnyExpiring>> {
-        let mut deadlines: Vec<_> = self.iter().flat_map(|server| server.deadlines()).collect();
-        deadlines.sort_by_key(|deadline| !deadline.is_lease);
+        let mut deadlines = Vec::new();
+        self.iter().for_each(|server| deadlines.append(&mut server.deadlines()));
+        deadlines.order_by_key(|deadline| !deadline.is_lease);
         deadlines
     }
 
     /// Those of the [`deadlines`](Self::deadlines) that may be over at this time.
+    #[inline]
     pub fn due(&self, now: i64) -> Vec<Deadline<AnyExpiring>> {
         let mut due = self.deadlines();
         due.retain(|deadline| deadline.earliest <= now);
@@ -174,17 +188,20 @@ impl ServerSet {
     }
 
     /// When the next blocked call times out.
+    #[inline]
     pub fn next_timeout(&self) -> Option<i64> {
         self.iter().filter_map(|server| server.next_timeout()).min()
     }
 
     /// The instants in the near future that the data names, such as the deadline in the value of a lock.
+    #[inline]
     pub fn timestamps(&self, now: i64) -> Vec<i64> {
         let instants = self.iter().flat_map(|server| server.numbers(now + TIMESTAMPS.end())).flat_map(in_millis);
         instants.filter(|at| TIMESTAMPS.contains(&at.saturating_sub(now))).collect()
     }
 
     /// A hash of the data, without its deadlines.
+    #[inline]
     pub fn data_print(&self) -> u64 {
         let mut hasher = FxHasher::default();
         self.iter().for_each(|server| server.hash_data(&mut hasher));
@@ -245,6 +262,7 @@ pub(crate) fn absent(kind: &Kind) -> ! {
 }
 
 impl VisitIds for ServerSet {
+    #[inline]
     fn names(&mut self, visit: &mut dyn FnMut(Id<'_>)) {
         self.iter_mut().for_each(|server| server.names(visit));
     }
