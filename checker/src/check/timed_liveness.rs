@@ -5,7 +5,7 @@
 //! repeating it far beyond the bounds.
 
 use overtake_sim::world::{Engine, Reductions, Step, World};
-use rustc_hash::FxHashSet;
+use rustc_hash::{FxHashMap, FxHashSet};
 
 use super::Options;
 use super::counterexample::{Finding, NoCounterexample, confirm};
@@ -108,10 +108,14 @@ fn last_loop(world: &World, states: &[&[u32]], steps: &[Step]) -> Option<(usize,
             .filter_map(|step| step.client())
             .any(|slot| !moves(slot))
     };
-    let mut pairs = (1..states.len()).rev().flat_map(|end| (0..end).rev().map(move |start| (start, end)));
-    let (start, end) = pairs.find(|&(start, end)| {
-        let has_progress = steps[start..end].iter().any(|step| !step.is_of_clock());
-        prints[start] == prints[end] && has_progress && !starves_somebody(start, end)
-    })?;
-    Some((end, end - start))
+    let mut visits: FxHashMap<u64, Vec<usize>> = FxHashMap::default();
+    prints.iter().enumerate().for_each(|(at, print)| visits.entry(*print).or_default().push(at));
+    (1..states.len()).rev().find_map(|end| {
+        // A loop has a step that is not the clock's.
+        let progress = steps[..end].iter().rposition(|step| !step.is_of_clock())?;
+        let visits = &visits[&prints[end]];
+        let starts = &visits[..visits.partition_point(|start| *start <= progress)];
+        let start = starts.iter().rfind(|start| !starves_somebody(**start, end))?;
+        Some((end, end - start))
+    })
 }
