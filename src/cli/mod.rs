@@ -148,7 +148,7 @@ impl CommandLine {
             self.program = quoted(&program);
         }
         SOURCE.set(Source::Rust);
-        self.scenarios = self.scenarios.into_iter().map(|scenario| scenario.worded_for(Source::Rust)).collect();
+        self.scenarios.iter_mut().for_each(|scenario| scenario.set_wording(Source::Rust));
         let config = config_flag::take(&mut args);
         let parsed = self.command().try_get_matches_from(&args);
         let (cli, matches) = match parsed.and_then(|matches| Ok((Cli::from_arg_matches(&matches)?, matches))) {

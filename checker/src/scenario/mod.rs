@@ -405,6 +405,12 @@ impl Scenario {
         Self { wording, ..self }
     }
 
+    /// Like [`worded_for`](Self::worded_for), but in place.
+    #[doc(hidden)]
+    pub fn set_wording(&mut self, wording: Source) {
+        self.wording = wording;
+    }
+
     pub(crate) fn wording(&self) -> Source {
         self.wording
     }
