@@ -118,7 +118,7 @@ impl Fault {
     #[inline]
     #[doc(hidden)]
     pub fn spend<W: SubAssign + Copy + Into<u64> + TryFrom<u64, Error: Debug>>(self, word: &mut W) {
-        debug_assert!(self.left(*word) > 0, "no {} left", self.name());
+        assert!(self.left(*word) > 0, "no {} left", self.name());
         *word -= W::try_from(1 << self.shift()).expect("the word that the kind is in");
     }
 }

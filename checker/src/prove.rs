@@ -50,7 +50,7 @@ impl Scenario {
     pub fn check_with(&self, options: &Options) -> Checked {
         match told(self, options) {
             Ok(checked) => {
-                if let Some(hint) = slow_build(env!("OPT_LEVEL"), checked.seen.time) {
+                if let Some(hint) = slow_build(overtake_sim::search::OPT_LEVEL, checked.seen.time) {
                     // Tests show what they print only where they fail, and this is for those that pass.
                     let _ = std::io::stderr().write_all(hint.as_bytes());
                 }

@@ -153,3 +153,6 @@ mod tests {
         now_and_then(&is_over, || panic!("it is over"));
     }
 }
+
+/// The optimisation level at which the searches were compiled.
+pub const OPT_LEVEL: &str = env!("OPT_LEVEL");

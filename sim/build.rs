@@ -1,4 +1,4 @@
-//! Tells the crate how it is optimised: a search in a build without optimisation is worth a hint.
+//! Records the optimisation level, so that a slow check can hint at it.
 
 fn main() {
     println!("cargo::rerun-if-changed=build.rs");
