@@ -8,7 +8,7 @@ use std::process::Stdio;
 
 use serde_json::Value;
 
-use super::command_line_common::{Folder, overtake};
+use super::command_line_common::{Folder, Ran, overtake};
 
 const COMMITS: [&str; 3] = ["c26280ee", "95dcd2ce", "9c957376"];
 
@@ -19,21 +19,31 @@ fn fixture(commit: &str, name: &str) -> String {
     std::fs::read_to_string(format!("{}/tests/compat/{commit}/cli/{name}", env!("CARGO_MANIFEST_DIR"))).unwrap()
 }
 
+/// The parser reaches `--help` only if it understands everything before it.
+fn parse(folder: &Folder, words: &str) -> Ran {
+    folder.run(&words.split_whitespace().chain(["--help"]).collect::<Vec<_>>())
+}
+
+/// Tries the flags together, and bisects if they are rejected, as a repeated one is.
+fn assert_accepted(folder: &Folder, command: &str, flags: &[&str]) {
+    let parsed = parse(folder, &format!("{command} {}", flags.join(" ")));
+    if parsed.code != 0 {
+        assert!(flags.len() > 1, "{command}{flags:?}: {}", parsed.err);
+        flags.chunks(flags.len().div_ceil(2)).for_each(|half| assert_accepted(folder, command, half));
+    }
+}
+
 #[test]
 fn every_flag_is_accepted() {
     let folder = Folder::new();
-    // The parser reaches `--help` only if it understands everything before it.
-    let parse = |words: &str| folder.run(&words.split_whitespace().chain(["--help"]).collect::<Vec<_>>());
-    assert_eq!([parse("hunt --no-such-flag").code, parse("hunt --runs many").code], [2, 2]);
+    for bad in ["hunt --no-such-flag", "hunt --runs many", "hunt --clients 2 --no-such-flag --json"] {
+        assert_eq!(parse(&folder, bad).code, 2, "{bad}");
+    }
     for commit in COMMITS {
-        let (flags, mut command) = (fixture(commit, "flags.txt"), "");
-        for line in flags.lines() {
-            if let Some(next) = line.strip_prefix("overtake") {
-                command = next;
-                continue;
-            }
-            let parsed = parse(&format!("{command} {line}"));
-            assert_eq!(parsed.code, 0, "{commit}:{command}{line}: {}", parsed.err);
+        let listing = format!("\n{}", fixture(commit, "flags.txt"));
+        for section in listing.split("\novertake").skip(1) {
+            let (command, flags) = section.split_once('\n').unwrap_or((section, ""));
+            assert_accepted(&folder, command, &flags.lines().collect::<Vec<_>>());
         }
     }
 }

@@ -193,13 +193,14 @@ fn outcomes(engine: Engine, threads: &[Vec<Act>]) -> Option<(BTreeSet<String>, u
     }
 }
 
-/// The outcomes by shuttle's own runner and depth-first search.
+/// The outcomes by shuttle's own runner and depth-first search, unless that takes `OVERTAKE_SHUTTLE_EXECUTIONS`.
 fn by_shuttle_alone(threads: &[Vec<Act>]) -> Option<BTreeSet<String>> {
     let outcomes = Arc::new(Plain::new(BTreeSet::new()));
     let (collected, threads) = (outcomes.clone(), threads.to_vec());
     let mut config = shuttle::Config::new();
     config.failure_persistence = shuttle::FailurePersistence::None;
-    let scheduler = shuttle::scheduler::DfsScheduler::new(Some(MOST as usize), false);
+    let limit = std::env::var("OVERTAKE_SHUTTLE_EXECUTIONS").map_or(2_000, |value| value.parse().unwrap());
+    let scheduler = shuttle::scheduler::DfsScheduler::new(Some(limit), false);
     let executions = shuttle::Runner::new(scheduler, config).run(move || {
         let things = Things::new(threads.len());
         let spawn = |(number, acts): (usize, Vec<Act>)| {
@@ -210,7 +211,7 @@ fn by_shuttle_alone(threads: &[Vec<Act>]) -> Option<BTreeSet<String>> {
         handles.into_iter().for_each(|handle| handle.join().unwrap());
         collected.lock().unwrap().insert(things.outcome());
     });
-    (executions < MOST as usize).then(|| std::mem::take(&mut *outcomes.lock().unwrap()))
+    (executions < limit).then(|| std::mem::take(&mut *outcomes.lock().unwrap()))
 }
 
 proptest! {

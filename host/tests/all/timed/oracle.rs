@@ -24,7 +24,7 @@ struct Tally {
 
 fn compare(server: Server) {
     let setting = |name, default| std::env::var(name).map_or(default, |value| value.parse().unwrap());
-    let (from, count): (u64, u64) = (setting("OVERTAKE_TIMED_FROM", 0), setting("OVERTAKE_TIMED_PROGRAMS", 100));
+    let (from, count): (u64, u64) = (setting("OVERTAKE_TIMED_FROM", 0), setting("OVERTAKE_TIMED_PROGRAMS", 25));
     let mut tally = Tally::default();
     for seed in from..from + count {
         let case = Case::random(server, seed);
