@@ -25,3 +25,8 @@ mod unsupported;
 mod zookeeper_lock;
 mod zookeeper_reference;
 mod zookeeper_watches;
+
+/// The size of a sample: `full` under `OVERTAKE_THOROUGH`, which CI sets.
+fn sample<T>(quick: T, full: T) -> T {
+    if std::env::var_os("OVERTAKE_THOROUGH").is_some() { full } else { quick }
+}

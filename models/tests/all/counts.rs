@@ -25,7 +25,8 @@ const GIVEN_UP: [&str; 4] = [
 #[test]
 fn a_world_does_the_same_whether_programs_are_told_by_memory_by_history_or_by_class() {
     let (mut by_history, mut by_class) = (0, 0);
-    for scenario in small(2_000) {
+    let stride = crate::sample(6, 1);
+    for scenario in small(2_000).step_by(stride) {
         let checked = check(&scenario, &Options::default()).unwrap();
         let plain = size_of(&checked.world).unwrap_or_else(|| panic!("{} is not small", scenario.name()));
         let mut setup = checked.world.setup().clone();
@@ -50,13 +51,14 @@ fn a_world_does_the_same_whether_programs_are_told_by_memory_by_history_or_by_cl
             by_class += 1;
         }
     }
-    assert!(by_history > 100 && by_class > 50, "only {by_history} and {by_class} were compared");
+    assert!(by_history > 100 / stride && by_class > 50 / stride, "only {by_history} and {by_class} were compared");
 }
 
 #[test]
 fn counts_do_not_depend_on_threads() {
     let mut counted = 0;
-    for scenario in small(20_000).step_by(2) {
+    let stride = crate::sample(6, 2);
+    for scenario in small(20_000).step_by(stride) {
         let world = scenario.world().unwrap();
         let count = |threads: usize| {
             let space = WorldSpace::new(&world, Reductions::ALL, &[]).for_threads(threads);
@@ -69,5 +71,5 @@ fn counts_do_not_depend_on_threads() {
         assert_eq!((count(2), count(3)), (one, one), "{}", scenario.name());
         counted += 1;
     }
-    assert!(counted > 50, "only {counted} scenarios are small enough to count again");
+    assert!(counted > 100 / stride, "only {counted} scenarios are small enough to count again");
 }

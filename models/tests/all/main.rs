@@ -30,3 +30,8 @@ use overtake_models::{Scenario, all};
 fn named(name: &str) -> Scenario {
     all().into_iter().find(|s| s.name() == name).unwrap_or_else(|| panic!("no scenario {name:?}"))
 }
+
+/// The size of a sample: `full` under `OVERTAKE_THOROUGH`, which CI sets.
+fn sample<T>(quick: T, full: T) -> T {
+    if std::env::var_os("OVERTAKE_THOROUGH").is_some() { full } else { quick }
+}

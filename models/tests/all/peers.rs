@@ -28,7 +28,7 @@ const COUNTS: [(usize, u8, usize, usize, usize); 9] = [
 
 #[test]
 fn states_transitions_and_depth_are_those_of_the_peers() {
-    for (clients, expiries, states, generated, depth) in COUNTS {
+    for (clients, expiries, states, generated, depth) in COUNTS.into_iter().take(crate::sample(7, COUNTS.len())) {
         for threads in [1, 2] {
             let seen = search(clients, expiries, AS_PEERS, threads);
             assert_eq!(

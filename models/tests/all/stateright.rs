@@ -16,7 +16,7 @@ fn counts(world: &World) -> Option<(usize, usize)> {
 
 #[test]
 fn stateright_sees_the_same_space() {
-    let mut compared = 0;
+    let (mut compared, wanted) = (0, crate::sample(4, 12));
     for scenario in all().into_iter().filter(|s| *s.expected() == Expected::Proved) {
         let model = WorldModel::new(&scenario).unwrap();
         let Some((states, steps)) = counts(model.world) else { continue };
@@ -28,9 +28,9 @@ fn stateright_sees_the_same_space() {
         let dfs = model.checker().spawn_dfs().join();
         assert_eq!((dfs.unique_state_count(), dfs.state_count()), (states, steps + 1), "{name}, depth first");
         compared += 1;
-        if compared == 12 {
+        if compared == wanted {
             break;
         }
     }
-    assert!(compared >= 10, "only {compared} scenarios are small enough");
+    assert!(compared >= wanted.min(10), "only {compared} scenarios are small enough");
 }

@@ -28,7 +28,7 @@ fn a_wait_that_nobody_ends_is_told_with_the_fact_against_it() {
 
 #[test]
 fn every_finding_is_told_in_as_many_sentences_as_it_has_steps() {
-    for scenario in all().iter().filter(|s| *s.expected() != Expected::Proved) {
+    for scenario in all().iter().filter(|s| *s.expected() != Expected::Proved).step_by(crate::sample(4, 1)) {
         let checked = check_for_expected(scenario, &Options::default());
         let Some(finding) = checked.as_ref().ok().and_then(|c| expected_finding(scenario, c)) else { continue };
         let world = &checked.as_ref().expect("just looked at").world;

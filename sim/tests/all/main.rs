@@ -12,3 +12,8 @@ mod stores_names;
 mod surroundings;
 mod worlds;
 mod zookeeper_names;
+
+/// The size of a sample: `full` under `OVERTAKE_THOROUGH`, which CI sets.
+fn sample<T>(quick: T, full: T) -> T {
+    if std::env::var_os("OVERTAKE_THOROUGH").is_some() { full } else { quick }
+}

@@ -262,7 +262,7 @@ fn none(found: Option<String>) {
 #[test]
 fn random_programs_are_seen_alike() {
     let wrong = |judged: &Judged| !matches!(judged, Judged::Same | Judged::TooLarge);
-    let found = search(number("OVERTAKE_PROGRAMS", 2000), false, WHOLE, wrong);
+    let found = search(number("OVERTAKE_PROGRAMS", crate::sample(250, 2000)), false, WHOLE, wrong);
     none(found);
 }
 
@@ -275,7 +275,8 @@ fn looks_into_names_make_no_false_proof() {
     let budget = Budget { disconnects: 1, ..Budget::NONE };
     let judged = judge(&Case { scripts: vec![script], clients: vec![0], budget, tree: true, data: false }, WHOLE);
     assert!(matches!(judged, Judged::Refused(_)), "{judged}");
-    let found = search(number("OVERTAKE_PROGRAMS", 500), true, WHOLE, |judged| matches!(judged, Judged::Differs(_)));
+    let programs = number("OVERTAKE_PROGRAMS", crate::sample(100, 500));
+    let found = search(programs, true, WHOLE, |judged| matches!(judged, Judged::Differs(_)));
     none(found);
 }
 

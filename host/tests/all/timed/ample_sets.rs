@@ -140,7 +140,7 @@ fn outcomes(scenario: &Scenario, reductions: Reductions) -> (BTreeSet<String>, u
 
 #[test]
 fn the_reduction_keeps_every_outcome() {
-    compare("ample sets", 36, &["fewer states"], |seed| {
+    compare("ample sets", crate::sample(9, 36), &["fewer states"], |seed| {
         let (scenario, description) = random(seed);
         let [(reduced, fewer), (full, all)] = [Reductions::ALL, Reductions::EXACT].map(|it| outcomes(&scenario, it));
         let judgement = match () {

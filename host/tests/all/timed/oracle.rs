@@ -24,7 +24,8 @@ struct Tally {
 
 fn compare(server: Server) {
     let setting = |name, default| std::env::var(name).map_or(default, |value| value.parse().unwrap());
-    let (from, count): (u64, u64) = (setting("OVERTAKE_TIMED_FROM", 0), setting("OVERTAKE_TIMED_PROGRAMS", 25));
+    let from: u64 = setting("OVERTAKE_TIMED_FROM", 0);
+    let count = setting("OVERTAKE_TIMED_PROGRAMS", crate::sample(20, 100));
     let mut tally = Tally::default();
     for seed in from..from + count {
         let case = Case::random(server, seed);
@@ -55,7 +56,7 @@ fn compare(server: Server) {
     );
     assert!(missed.is_empty() && false_alarms.is_empty(), "{tally:?}");
     assert!(skipped.len() as u64 <= count / 100, "{tally:?}");
-    assert!(count < 50 || *bugs > count / 10 && *passes > count / 10, "the programs are too similar: {tally:?}");
+    assert!(count < 20 || *bugs > count / 10 && *passes > count / 10, "the programs are too similar: {tally:?}");
 }
 
 #[test]
