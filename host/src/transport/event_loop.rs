@@ -19,7 +19,7 @@ use tokio::time::MissedTickBehavior;
 use super::port::{Line, Lost, Server, Writer};
 use super::socket::Socket;
 
-/// How often an idle server checks its deadlines.
+/// How often a server checks its deadlines while somebody is connected.
 const TICK: Duration = Duration::from_millis(5);
 
 /// A socket that is open; one at the control port has no connection to the server.
@@ -52,10 +52,9 @@ impl Listeners {
                     Ok(client) = clients.accept() => drop(running.accept(client, true)),
                     Ok(person) = control.accept() => drop(running.accept(person, false)),
                     Some((number, bytes)) = received.recv() => running.receive(number, bytes),
-                    _ = tick.tick() => running.flush(),
+                    _ = tick.tick(), if !running.open.is_empty() => running.flush(),
                 }
-                let now = SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |time| time.as_millis() as i64);
-                running.server.set_time(now + running.skipped);
+                running.set_time();
                 while running.work() {}
             }
         })
@@ -92,7 +91,14 @@ async fn read(number: u32, from: OwnedReadHalf, to: UnboundedSender<Received>) {
 }
 
 impl<S: Server> Running<S> {
+    fn set_time(&mut self) {
+        let now = SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |time| time.as_millis() as i64);
+        self.server.set_time(now + self.skipped);
+    }
+
     fn accept(&mut self, (stream, from): (TcpStream, SocketAddr), is_client: bool) -> io::Result<()> {
+        // The clock stands still while nobody is connected.
+        self.set_time();
         stream.set_nodelay(true)?;
         let to = stream.local_addr()?;
         self.opened += 1;

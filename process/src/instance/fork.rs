@@ -1,6 +1,7 @@
 //! Forks the checker, so that a Rust closure runs in a process of its own under the library.
 #![allow(unsafe_code, reason = "the child is forked and loads a library")]
 
+use std::cell::Cell;
 use std::ffi::CString;
 use std::io::{self, Read};
 use std::os::fd::{AsRawFd, BorrowedFd, OwnedFd, RawFd};
@@ -60,9 +61,21 @@ fn servers(launch: &Launch) -> Addresses {
     Addresses(addresses.collect())
 }
 
+/// Occasionally returns free memory to the kernel. A fork costs time for each resident page, and glibc keeps those of
+/// earlier checks.
+fn trim_heap() {
+    const FORKS_PER_TRIM: u32 = 256;
+    thread_local!(static FORKS: Cell<u32> = const { Cell::new(0) });
+    if FORKS.replace((FORKS.get() + 1) % FORKS_PER_TRIM) == 0 {
+        // SAFETY: the call takes no pointer, and releases only free memory.
+        unsafe { libc::malloc_trim(0) };
+    }
+}
+
 /// `streams` become the child's standard input, output and error.
 pub fn spawn(closure: &Closure, launch: &Launch, library: &str, streams: [OwnedFd; 3]) -> io::Result<Child> {
     let (library, servers) = (CString::new(library)?, servers(launch));
+    trim_heap();
     let fork = || {
         if launch.reports_origins {
             overtake_platform::origins::prepare_fork();
