@@ -20,13 +20,10 @@ mod redis_linearizable;
 mod redis_reference;
 mod redis_world;
 mod stored_traces;
-mod timed;
 mod unsupported;
+#[expect(dead_code, reason = "the timed tests use the rest")]
+#[path = "../timed/wire.rs"]
+mod wire;
 mod zookeeper_lock;
 mod zookeeper_reference;
 mod zookeeper_watches;
-
-/// The size of a sample: `full` under `OVERTAKE_THOROUGH`, which CI sets.
-fn sample<T>(quick: T, full: T) -> T {
-    if std::env::var_os("OVERTAKE_THOROUGH").is_some() { full } else { quick }
-}

@@ -7,7 +7,7 @@ use overtake_checker::{Scenario, Verdict, scenario};
 use overtake_models::properties::linearizable;
 use overtake_sim::program::Context;
 
-use crate::timed::wire::Redis;
+use crate::wire::Redis;
 
 const LINEARIZABLE: &str = "calls are linearizable";
 

@@ -4,7 +4,7 @@ use overtake_checker::Property;
 use tokio::time::sleep;
 
 use super::*;
-use crate::timed::wire::ZooKeeper;
+use crate::wire::ZooKeeper;
 
 fn everybody_ends() -> Property {
     Property::eventually("everybody ends", "", |view| view.everybody_is_done()).seen_to_fail()

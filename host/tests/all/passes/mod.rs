@@ -12,7 +12,7 @@ use overtake_checker::finding::stored::{Replayed, replay};
 use overtake_checker::{Checked, Finding, Scenario, Trace, Verdict, scenario};
 use overtake_sim::program::Context;
 
-use crate::timed::wire::Redis;
+use crate::wire::Redis;
 
 const SECOND: Duration = Duration::from_secs(1);
 
