@@ -21,6 +21,8 @@ use super::socket::Socket;
 
 /// How often a server checks its deadlines while somebody is connected.
 const TICK: Duration = Duration::from_millis(5);
+/// The same while nobody is. Periodic work, such as ZooKeeper's sweep of containers, still goes on.
+const IDLE_TICK: Duration = Duration::from_secs(1);
 
 /// A socket that is open; one at the control port has no connection to the server.
 struct Open<C> {
@@ -48,11 +50,11 @@ impl Listeners {
             let mut running = Running { server, open: Vec::new(), opened: 0, sender, lost: Rc::default(), skipped: 0 };
             loop {
                 tokio::select! {
-                    // One that cannot be served now must not end the server for others.
-                    Ok(client) = clients.accept() => drop(running.accept(client, true)),
-                    Ok(person) = control.accept() => drop(running.accept(person, false)),
+                    client = accept(&clients) => drop(running.accept(client, true)),
+                    person = accept(&control) => drop(running.accept(person, false)),
                     Some((number, bytes)) = received.recv() => running.receive(number, bytes),
                     _ = tick.tick(), if !running.open.is_empty() => running.flush(),
+                    () = tokio::time::sleep(IDLE_TICK), if running.open.is_empty() => {}
                 }
                 running.set_time();
                 while running.work() {}
@@ -73,6 +75,16 @@ struct Running<S: Server> {
     lost: Rc<Cell<Option<Lost>>>,
     /// Milliseconds by which the server's clock is ahead.
     skipped: i64,
+}
+
+/// Retries after an error: a client that cannot be served now must not end the server for others.
+async fn accept(listener: &tokio::net::TcpListener) -> (TcpStream, SocketAddr) {
+    loop {
+        match listener.accept().await {
+            Ok(accepted) => return accepted,
+            Err(_) => tokio::time::sleep(TICK).await,
+        }
+    }
 }
 
 async fn read(number: u32, from: OwnedReadHalf, to: UnboundedSender<Received>) {
@@ -97,7 +109,7 @@ impl<S: Server> Running<S> {
     }
 
     fn accept(&mut self, (stream, from): (TcpStream, SocketAddr), is_client: bool) -> io::Result<()> {
-        // The clock stands still while nobody is connected.
+        // The last tick may have been an idle one.
         self.set_time();
         stream.set_nodelay(true)?;
         let to = stream.local_addr()?;
