@@ -193,13 +193,13 @@ fn outcomes(engine: Engine, threads: &[Vec<Act>]) -> Option<(BTreeSet<String>, u
     }
 }
 
-/// The outcomes by shuttle's own runner and depth-first search, unless that takes `OVERTAKE_SHUTTLE_EXECUTIONS`.
+/// The outcomes by shuttle's own runner and depth-first search, unless that takes too many executions.
 fn by_shuttle_alone(threads: &[Vec<Act>]) -> Option<BTreeSet<String>> {
     let outcomes = Arc::new(Plain::new(BTreeSet::new()));
     let (collected, threads) = (outcomes.clone(), threads.to_vec());
     let mut config = shuttle::Config::new();
     config.failure_persistence = shuttle::FailurePersistence::None;
-    let limit = std::env::var("OVERTAKE_SHUTTLE_EXECUTIONS").map_or(2_000, |value| value.parse().unwrap());
+    let limit = if std::env::var_os("OVERTAKE_THOROUGH").is_some() { MOST as usize } else { 2_000 };
     let scheduler = shuttle::scheduler::DfsScheduler::new(Some(limit), false);
     let executions = shuttle::Runner::new(scheduler, config).run(move || {
         let things = Things::new(threads.len());
