@@ -1,6 +1,7 @@
 //! What a scenario must provide for a property to mean anything.
 
 /// A part of a scenario that a property reads. See [`Property::requires`](super::Property::requires).
+// A new variant needs an arm in the checker's `scenario/requirements.rs`, which the compiler does not enforce.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Requirement {
