@@ -1,7 +1,7 @@
 //! The deterministic world: servers, connections, faults, and programs that run in it.
 //!
-//! The searches are compiled here too, so that this is the only large crate that needs optimisation. Use them through
-//! `overtake-checker`.
+//! The searches are compiled here too, so that a check of a model needs no other large crate to be optimised. Use them
+//! through `overtake-checker`.
 mod automaton;
 mod client;
 mod fenced_write;

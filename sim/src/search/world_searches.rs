@@ -1,7 +1,7 @@
 //! The instances of the generic searches for a world.
 //!
 //! Generic code is compiled in the crate that instantiates it. These methods keep the searches in this crate, so that
-//! the checker needs no optimisation.
+//! their speed does not depend on how the checker is optimised.
 
 use super::liveness::is_inevitable;
 use super::shortest::Paths;
