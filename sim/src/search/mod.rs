@@ -133,6 +133,9 @@ impl<'a> Watch<'a> {
     }
 }
 
+/// The optimisation level at which the searches were compiled.
+pub const OPT_LEVEL: &str = env!("OPT_LEVEL");
+
 #[cfg(test)]
 mod tests {
     use std::sync::mpsc::channel;
@@ -153,6 +156,3 @@ mod tests {
         now_and_then(&is_over, || panic!("it is over"));
     }
 }
-
-/// The optimisation level at which the searches were compiled.
-pub const OPT_LEVEL: &str = env!("OPT_LEVEL");
