@@ -271,7 +271,6 @@ impl Text {
     ///
     /// # Panics
     /// If it holds [`HOLES`] sequence numbers already.
-    #[inline]
     pub fn with_seq(self, number: i32) -> Self {
         let t = template(self.template);
         let used = t.seqs;
@@ -295,7 +294,6 @@ impl Text {
     }
 
     /// The parent of a path, `None` for `/` and for a text without a slash.
-    #[inline]
     pub fn parent(self) -> Option<Self> {
         let (parent, _) = template(self.template).parent_and_leaf()?;
         let t = template(parent);
@@ -311,7 +309,6 @@ impl Text {
     }
 
     /// The last component of a path.
-    #[inline]
     pub fn leaf(self) -> Self {
         let t = template(self.template);
         let Some((parent, leaf)) = t.parent_and_leaf() else { return self };
@@ -330,7 +327,6 @@ impl Text {
     }
 
     /// Returns the last sequence number in the text, if any.
-    #[inline]
     pub fn last_seq(self) -> Option<i32> {
         template(self.template).seqs.checked_sub(1).map(|i| self.seq[i])
     }
@@ -355,7 +351,6 @@ impl Text {
     }
 
     /// Writes the pieces with what `seq` and `who` write into the holes.
-    #[inline]
     fn fill(self, out: &mut String, seq: impl Fn(&mut String, i32), who: impl Fn(&mut String, u32, Hole)) {
         let t = template(self.template);
         out.push_str(&t.pieces[0]);
@@ -373,7 +368,6 @@ impl Text {
     }
 
     /// Returns the full text as a program sees it. This equals the output of [`fmt::Display`], but is faster.
-    #[inline]
     pub fn full(self) -> String {
         let (mut out, look) = (String::with_capacity(64), look_of_ids());
         self.fill(
@@ -406,7 +400,6 @@ impl fmt::Debug for Text {
 }
 
 impl VisitIds for Text {
-    #[inline]
     fn names(&mut self, visit: &mut dyn FnMut(Id<'_>)) {
         let t = template(self.template);
         let (mut s, mut w) = (0, 0);

@@ -161,6 +161,7 @@ fn templates() -> &'static Templates {
     TEMPLATES.get_or_init(Default::default)
 }
 
+// The public callers are not `#[inline]`, because an unoptimised crate would then compile slow copies of them.
 #[inline]
 pub(super) fn template(id: u32) -> &'static Template {
     &templates().all[id as usize]

@@ -13,7 +13,7 @@ use crate::names::{GONE, Id, PER_CLIENT, VisitIds, slot_of, who};
 pub const OWN: usize = 0xFFF;
 
 /// The concrete values of a node's ids.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+#[derive(Debug, Default, PartialEq, Eq, Hash)]
 pub struct Bind {
     /// Sequence numbers, ascending except where [`GONE`].
     pub seq: SmallVec<[i32; 4]>,
@@ -21,6 +21,14 @@ pub struct Bind {
     pub zxid: SmallVec<[u32; 2]>,
     /// Slots of foreign owners, in order of appearance.
     pub who: SmallVec<[u16; 2]>,
+}
+
+// `SmallVec::clone` copies one element at a time.
+impl Clone for Bind {
+    fn clone(&self) -> Self {
+        let Self { seq, zxid, who } = self;
+        Self { seq: SmallVec::from_slice(seq), zxid: SmallVec::from_slice(zxid), who: SmallVec::from_slice(who) }
+    }
 }
 
 /// An element of the merged order of old and new ids.

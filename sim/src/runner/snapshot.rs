@@ -12,7 +12,7 @@ use std::sync::LazyLock;
 
 use overtake_platform::allocator::arena::{self, Pointee};
 use overtake_platform::memory::CAN_READ_PADDING;
-use rustc_hash::FxHashSet;
+use rustc_hash::{FxBuildHasher, FxHashSet};
 
 use crate::names::{FIRST_SEQ, OwnerId, parse_id, session_number, slot_of};
 
@@ -48,6 +48,8 @@ pub(crate) struct Known {
     pub owners: Vec<(usize, bool)>,
 }
 
+/// The initial capacity of a walk, which avoids reallocation for most models.
+const TYPICAL_BLOCKS: usize = 48;
 /// The mask that replaces an id.
 const NAME: u64 = 0xF00D_0000_0000_0002;
 overtake_platform::internal_static! {
@@ -74,7 +76,12 @@ pub(crate) fn image(roots: impl Iterator<Item = (u64, usize)>, known: &Known) ->
     if !CAN_READ_PADDING || !arena::is_complete() {
         return None;
     }
-    let mut walk = Walk { seen: FxHashSet::default(), queue: Vec::new(), known, image: Image::default() };
+    let mut walk = Walk {
+        seen: FxHashSet::with_capacity_and_hasher(TYPICAL_BLOCKS, FxBuildHasher),
+        queue: Vec::with_capacity(TYPICAL_BLOCKS),
+        known,
+        image: Image::default(),
+    };
     for (place, root) in roots {
         let value = walk.pointer(root as u64).unwrap_or(root as u64);
         walk.image.words.push((place, value));

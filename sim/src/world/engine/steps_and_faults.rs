@@ -283,6 +283,9 @@ impl Engine<'_> {
         let cid = words[2 + slot];
         let info = self.client(cid);
         let interrupts = info.interrupts && Fault::Interrupt.left(words[0]) > 0;
+        if info.local.is_empty() && info.effects.is_empty() && !interrupts {
+            return 0;
+        }
         let (local, effects) = (info.local.clone(), info.effects.clone());
         let mut forced = effects.len();
         for step in effects {
