@@ -177,8 +177,8 @@ fn slow_build(opt_level: &str, took: Duration) -> Option<String> {
     slow.then(|| {
         format!(
             "overtake: searched for {:.0} s without optimisation. It is many times faster with `opt-level = 2` for \
-             overtake-platform, overtake-base, overtake-sim and overtake-checker, under [profile.dev.package] in the \
-             workspace's Cargo.toml.\n",
+             overtake-platform, overtake-base, overtake-stores, overtake-sim and overtake-checker, under \
+             [profile.dev.package] in the workspace's Cargo.toml.\n",
             took.as_secs_f64()
         )
     })
