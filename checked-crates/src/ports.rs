@@ -32,6 +32,8 @@ async fn sessions_of_zookeeper_expire() {
     let (_, _, gone) = other.get_and_watch_data("/leader").await.unwrap();
     assert_eq!(ask(&format!("expire session {}", owner.session_id())), "ok: 1 expired");
     assert_eq!(gone.changed().await.path, "/leader");
+    // A request in flight on the closed connection fails before the library learns of the expiry.
+    while owner.check_stat("/leader").await == Err(Error::ConnectionLoss) {}
     assert_eq!(owner.check_stat("/leader").await, Err(Error::SessionExpired));
     // A library that comes back in time keeps its session; one that was away for long does not.
     other.create("/leader", b"other", &ephemeral).await.unwrap();
