@@ -5,9 +5,9 @@ use crate::abi::error::EINTR;
 use crate::network::{bindings, names, origin, relay};
 use crate::raw::sys::{self, Fcntl};
 use crate::raw::{Global, UserPtr, context};
-use crate::reserved::{self, CHANNEL, LIFELINE};
+use crate::reserved::{self, CHANNEL};
 use crate::wire::{self, Frame, HEADER_LEN, NEVER, Obstacle, Tag};
-use crate::{children, clock, files, identity, signals, snapshot, threads, timers};
+use crate::{children, clock, files, identity, orphans, signals, snapshot, threads, timers};
 
 /// The number of a system call that only the library has. See [`skips_finalisers`].
 pub const SKIPS_FINALISERS: usize = 0x4F59;
@@ -115,7 +115,7 @@ pub fn greet() {
     let (Frame { words, bytes: ports, .. }, lifeline) = receive();
     let [seed, wall, flags, device, stdout, stderr, id, first_seed, alarm, interval] = words;
     if let Some(lifeline) = lifeline {
-        arm(lifeline);
+        orphans::arm(lifeline);
     }
     identity::start(seed, id as u32);
     clock::start(wall, first_seed);
@@ -126,15 +126,6 @@ pub fn greet() {
     HAS_CONNECTED.with(|it| *it = flags & wire::HAS_CONNECTED != 0);
     IS_CONFINED.with(|it| *it = flags & wire::IS_CONFINED != 0);
     wait_for_turn();
-}
-
-/// Asks the kernel to send `SIGKILL` to the process group when the pipe has no writer.
-fn arm(lifeline: usize) {
-    const O_ASYNC: usize = 0o2_0000;
-    reserved::place(lifeline, LIFELINE);
-    sys::fcntl(LIFELINE, Fcntl::SetOwner, -sys::getpgid() as usize);
-    sys::fcntl(LIFELINE, Fcntl::SetSignal, abi::SIGKILL);
-    sys::fcntl(LIFELINE, Fcntl::SetFlags, O_ASYNC);
 }
 
 /// Reports that every thread is blocked, and waits for the next turn.

@@ -19,6 +19,7 @@ mod files;
 mod futex;
 mod identity;
 mod network;
+mod orphans;
 mod paths;
 mod polling;
 mod processes;

@@ -9,7 +9,7 @@ use overtake_checker::property::no_program_panics;
 use overtake_checker::{Checked, Expected, Options, Property, Scenario, Verdict, check as check_now};
 use serde_json::{Value, json};
 
-use super::args::{Output, Search, size_text, time_text};
+use super::args::Output;
 use super::bounds::Bounds;
 use super::counterexample::{Counterexample, by_the_same_steps};
 use super::exit::{Exit, Failure, Outcome};
@@ -17,6 +17,8 @@ use super::progress::Watcher;
 use super::result::ScenarioResult;
 use super::scenario_source::has_commands;
 use super::screen::{self, counted, field, grouped, odds, paragraph, quoted, say};
+use super::search_flags::Search;
+use super::units::{size_text, time_text};
 use super::{CommandLine, annotations, files, interrupts, junit, verdict, warnings};
 use overtake_checker::check::guarded;
 

@@ -8,12 +8,13 @@ use overtake_checker::check::guarded;
 use overtake_checker::margin::{Dimension, Margin, Probe, margins};
 use serde_json::{Value, json};
 
-use super::args::{Search, time};
 use super::bounds::Bounds;
 use super::exit::{Exit, Failure, Outcome};
 use super::progress::Watcher;
 use super::result::{ScenarioResult, coverage_json};
 use super::screen::{BAD, BUG, GOOD, STRONG, field, paragraph, quoted, say, styled};
+use super::search_flags::Search;
+use super::units::time;
 use super::{CommandLine, counterexample, interrupts};
 
 const TIME_HELP: &str = "Time limit for all searches together; prints the lengths decided by then [default: none]";

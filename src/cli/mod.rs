@@ -29,6 +29,7 @@ mod run;
 mod run_all;
 mod scenario_source;
 mod screen;
+mod search_flags;
 mod serve;
 mod show;
 mod shrink;

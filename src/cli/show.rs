@@ -5,12 +5,13 @@ use overtake_checker::{Finding, Options, Scenario, Verdict};
 use overtake_sim::world::World;
 use serde_json::json;
 
-use super::args::{Output, Search};
+use super::args::Output;
 use super::bounds::Bounds;
 use super::check::watched;
 use super::counterexample::explain;
 use super::exit::{Exit, Failure, Outcome};
 use super::screen::{self, STRONG, paragraph, quoted, say, styled};
+use super::search_flags::Search;
 use super::{CommandLine, interrupts, junit};
 
 pub(super) fn show(

@@ -18,10 +18,10 @@ use serde_json::{Value, json};
 
 use overtake_checker::story::Timeline;
 
-use super::args::Search;
 use super::exit::{Exit, Failure, Outcome};
 use super::run_all::run;
 use super::screen::{self, BAD, counted, say, styled};
+use super::search_flags::Search;
 use super::{CommandLine, files, interrupts};
 use crate::report::render;
 

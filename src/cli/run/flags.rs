@@ -7,12 +7,13 @@ use std::path::{Component, Path, PathBuf};
 use super::config_file;
 use super::config_keys::{DefaultProperty, Definition, Words};
 use super::servers::Servers;
-use crate::cli::args::{Output, Search};
+use crate::cli::args::Output;
 use crate::cli::bounds::{self, Bounds};
 use crate::cli::check::{DefinitionFile, Demands};
 use crate::cli::exit::{Exit, Failure, Outcome};
 use crate::cli::scenario_source::{SOURCE, Source};
 use crate::cli::screen::quoted;
+use crate::cli::search_flags::Search;
 use crate::cli::{CommandLine, check, files};
 use crate::traces::slug;
 

@@ -9,7 +9,7 @@ use overtake_recipes::client::stores::{Field, first_part, list_index};
 use super::super::Value;
 use super::expressions::{self, Number};
 use super::pattern;
-use super::update_operators::NOW;
+use super::update::NOW;
 use overtake_base::names::{Id, Text, VisitIds};
 
 /// A filter with the names in its texts kept apart.

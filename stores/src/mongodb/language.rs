@@ -9,7 +9,7 @@ use super::expressions;
 use super::filter::TYPES;
 use super::limits::MAX_DEPTH;
 use super::pattern::Pattern;
-use super::update_operators::overlap;
+use super::update::overlap;
 
 /// The pseudo-operator that carries an entry of `arrayFilters` among the changes. Its field is `$[name]`.
 #[doc(hidden)]

@@ -33,7 +33,7 @@ mod stamps;
 mod transactions;
 mod ttl;
 mod unique;
-mod update_modifiers;
+mod update;
 mod update_operators;
 mod upsert;
 mod write_many;
@@ -62,7 +62,7 @@ use overtake_base::names::{OwnerId, Text};
 #[doc(hidden)]
 pub use self::filter::same;
 pub use self::filter::{Filter, matches};
-pub use self::update_operators::{Change, NOW};
+pub use self::update::{Change, NOW};
 
 /// A request.
 pub type Request = wire::Request<Text>;

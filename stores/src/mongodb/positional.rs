@@ -7,19 +7,19 @@ use overtake_recipes::client::stores::first_part;
 
 use super::filter::{asked, matches};
 use super::language::{self, ARRAY_FILTER};
-use super::{Change, Filter, Value, update_operators};
+use super::{Change, Filter, Value, update};
 
 const BAD: StoreError = StoreError::BadRequest;
 
 /// The changes with array indexes of this document in place of positional operators.
 pub fn resolve<'a>(changes: &'a [Change], filter: &Filter, document: &Value) -> Result<Cow<'a, [Change]>, StoreError> {
-    if !changes.iter().any(|change| update_operators::field(change).contains(".$")) {
+    if !changes.iter().any(|change| update::field(change).contains(".$")) {
         return Ok(changes.into());
     }
     let mut resolved = Vec::new();
     for change in changes.iter().filter(|change| !matches!(change, Change::Operator(name, ..) if name == ARRAY_FILTER))
     {
-        let (first, rest) = first_part(update_operators::field(change));
+        let (first, rest) = first_part(update::field(change));
         let mut paths = vec![first.to_owned()];
         for part in rest.into_iter().flat_map(|rest| rest.split('.')) {
             let mut longer = Vec::new();
@@ -33,10 +33,10 @@ pub fn resolve<'a>(changes: &'a [Change], filter: &Filter, document: &Value) -> 
             }
             paths = longer;
         }
-        resolved.extend(paths.into_iter().map(|path| update_operators::with_field(change.clone(), path.into())));
+        resolved.extend(paths.into_iter().map(|path| update::with_field(change.clone(), path.into())));
     }
     if !resolved.is_empty() {
-        update_operators::check(&resolved)?;
+        update::check(&resolved)?;
     }
     Ok(resolved.into())
 }
@@ -44,7 +44,7 @@ pub fn resolve<'a>(changes: &'a [Change], filter: &Filter, document: &Value) -> 
 /// The indexes of the elements that `$[]` or `$[name]` selects.
 fn selected(operator: &str, array: Option<&Value>, changes: &[Change]) -> Result<Vec<String>, StoreError> {
     let name = operator.trim_start_matches("$[").trim_end_matches(']');
-    let filter = match changes.iter().find(|change| update_operators::field(change) == operator) {
+    let filter = match changes.iter().find(|change| update::field(change) == operator) {
         Some(Change::Operator(_, _, filter)) => language::filter(filter.clone()).map_err(|_| BAD)?,
         _ if name.is_empty() => Filter::All,
         _ => return Err(BAD),

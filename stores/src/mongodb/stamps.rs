@@ -3,7 +3,7 @@
 use overtake_recipes::StoreError;
 
 use super::filter::matches_at;
-use super::{Change, Documents, Filter, NOW, Value, What, positional, update_operators};
+use super::{Change, Documents, Filter, NOW, Value, What, positional, update};
 use overtake_platform::environment::EPOCH;
 
 fn contains_date(value: &Value, date: i64) -> bool {
@@ -41,15 +41,15 @@ impl Documents {
     ) -> Result<(Value, bool), StoreError> {
         let changes = positional::resolve(changes, filter, old)?;
         let now = self.now();
-        let mut new = update_operators::apply(old, &changes, false, now)?;
+        let mut new = update::apply(old, &changes, false, now)?;
         if contains_date(old, now) {
-            let later = update_operators::apply(old, &changes, false, now + 1)?;
+            let later = update::apply(old, &changes, false, now + 1)?;
             if later != new {
                 self.set_time(now + 1);
                 new = later;
             }
         }
-        let modified = update_operators::is_modified(old, &new, &What::Change(&changes), self.now());
+        let modified = update::is_modified(old, &new, &What::Change(&changes), self.now());
         Ok((new, modified))
     }
 }

@@ -1,103 +1,20 @@
-//! Validates and applies updates and replacements. Implements the basic forms of `$set`, `$unset`, `$push`,
-//! `$addToSet`, `$pull`, `$setOnInsert`, `$currentDate`, `$min` and `$max`. Arithmetic, modifiers such as `$each` and
-//! the remaining operators are in `update_modifiers`.
+//! The update operators, such as `$set`, `$inc` and `$push`, with their modifiers.
 
 use std::cmp::Ordering;
 
 use overtake_recipes::StoreError;
-use overtake_recipes::client::stores::documents as wire;
-use overtake_recipes::client::stores::{Doc, Field, list_index};
+use overtake_recipes::client::stores::list_index;
 
 use super::super::Value;
 use super::expressions::Number;
-use super::filter::{order, same};
-use super::{What, update_modifiers};
-use overtake_base::names::Text;
+use super::filter::{matches, number, order, same};
+use super::update::Change;
+use super::{document_stages, language};
 
-/// An update whose strings track embedded IDs separately.
-pub type Change = wire::Change<Text>;
-
-/// The first moment that `$currentDate` writes. A millisecond passes before a document that already holds the current
-/// time is stamped.
-pub const NOW: i64 = 1_000;
-
-/// The field that a change writes.
-pub fn field(change: &Change) -> &Field {
-    match change {
-        Change::Set(field, _)
-        | Change::Inc(field, _)
-        | Change::Unset(field)
-        | Change::Push(field, _)
-        | Change::AddToSet(field, _)
-        | Change::Pull(field, _)
-        | Change::SetOnInsert(field, _)
-        | Change::CurrentDate(field)
-        | Change::Min(field, _)
-        | Change::Max(field, _)
-        | Change::Operator(_, field, _) => field,
-    }
-}
-
-/// Redirects a change to another field.
-pub fn with_field(mut change: Change, path: Field) -> Change {
-    let (Change::Set(field, _)
-    | Change::Inc(field, _)
-    | Change::Unset(field)
-    | Change::Push(field, _)
-    | Change::AddToSet(field, _)
-    | Change::Pull(field, _)
-    | Change::SetOnInsert(field, _)
-    | Change::CurrentDate(field)
-    | Change::Min(field, _)
-    | Change::Max(field, _)
-    | Change::Operator(_, field, _)) = &mut change;
-    *field = path;
-    change
-}
-
-/// Whether one path equals or contains the other. The empty path denotes the whole document.
-pub fn overlap(a: &str, b: &str) -> bool {
-    let inside = |a: &str, b: &str| {
-        a.strip_prefix(b).is_some_and(|rest| b.is_empty() || rest.is_empty() || rest.starts_with('.'))
-    };
-    inside(a, b) || inside(b, a)
-}
-
-/// The paths that a change writes. The last one receives the new value.
-fn paths(change: &Change) -> Vec<Field> {
-    let mut paths = vec![field(change).clone()];
-    if let Change::Operator(name, _, Value::Text(to)) = change
-        && name == "$rename"
-    {
-        paths.push(to.full().into());
-    }
-    paths
-}
-
-/// Checks that the update is not empty and has no conflicting paths.
-pub fn check(changes: &[Change]) -> Result<(), StoreError> {
-    let twice = |(i, change): (usize, &Change)| {
-        let written = paths(change);
-        changes[..i].iter().flat_map(paths).any(|other| written.iter().any(|path| overlap(&other, path)))
-    };
-    // Stages run sequentially, so they cannot conflict.
-    if is_pipeline(changes) {
-        return Ok(());
-    }
-    let bad = changes.is_empty() || changes.iter().enumerate().any(twice);
-    if bad { Err(StoreError::BadRequest) } else { Ok(()) }
-}
-
-/// Checks that a replacement is a document without operators.
-pub fn check_replacement(document: &Value) -> Result<&Doc<Text>, StoreError> {
-    match document {
-        Value::Doc(doc) if !doc.fields().any(|field| field.starts_with('$')) => Ok(doc),
-        _ => Err(StoreError::BadRequest),
-    }
-}
+type Result<T = ()> = std::result::Result<T, StoreError>;
 
 /// Returns the value at a path, creating it as null if it is missing.
-pub(super) fn place<'a>(document: &'a mut Value, path: &str) -> Result<&'a mut Value, StoreError> {
+fn place<'a>(document: &'a mut Value, path: &str) -> Result<&'a mut Value> {
     document.place(path).ok_or(StoreError::BadRequest)
 }
 
@@ -105,7 +22,7 @@ pub(super) fn place<'a>(document: &'a mut Value, path: &str) -> Result<&'a mut V
 ///
 /// # Errors
 /// If the path cannot be traversed.
-pub(super) fn there<'a>(document: &'a Value, path: &str) -> Result<Option<&'a Value>, StoreError> {
+fn there<'a>(document: &'a Value, path: &str) -> Result<Option<&'a Value>> {
     let mut at = document;
     for part in path.split('.') {
         let next = match at {
@@ -120,7 +37,7 @@ pub(super) fn there<'a>(document: &'a Value, path: &str) -> Result<Option<&'a Va
 }
 
 /// Returns the array at a path, creating it if it is missing.
-pub(super) fn list<'a>(document: &'a mut Value, path: &str) -> Result<&'a mut Vec<Value>, StoreError> {
+fn list<'a>(document: &'a mut Value, path: &str) -> Result<&'a mut Vec<Value>> {
     let missing = document.at(path).is_none();
     let place = place(document, path)?;
     if missing {
@@ -136,11 +53,12 @@ pub(super) fn add(list: &mut Vec<Value>, value: &Value) {
     }
 }
 
-fn one(document: &mut Value, change: &Change, inserting: bool, now: i64) -> Result<(), StoreError> {
+/// Applies one operator.
+pub(super) fn apply(document: &mut Value, change: &Change, inserting: bool, now: i64) -> Result {
     match change {
         Change::Set(field, value) => *place(document, field)? = value.clone(),
         Change::Inc(field, by) => {
-            update_modifiers::calculate(document, "$inc", field, Number::Int(*by))?;
+            calculate(document, "$inc", field, Number::Int(*by))?;
         }
         Change::Unset(field) => drop(document.remove(field)),
         Change::Push(field, value) => list(document, field)?.push(value.clone()),
@@ -151,7 +69,7 @@ fn one(document: &mut Value, change: &Change, inserting: bool, now: i64) -> Resu
         Change::Pull(..) => {}
         Change::SetOnInsert(field, value) if inserting => *place(document, field)? = value.clone(),
         Change::SetOnInsert(..) => {}
-        Change::Operator(name, field, value) => update_modifiers::apply(document, name, field, value, now)?,
+        Change::Operator(name, field, value) => apply_named(document, name, field, value, now)?,
         Change::CurrentDate(field) => *place(document, field)? = Value::Date(now),
         Change::Min(field, value) | Change::Max(field, value) => {
             let wanted = if matches!(change, Change::Min(..)) { Ordering::Less } else { Ordering::Greater };
@@ -163,61 +81,86 @@ fn one(document: &mut Value, change: &Change, inserting: bool, now: i64) -> Resu
     Ok(())
 }
 
-/// Applies changes sorted by field, which determines the order of new fields. Stages may drop `_id`.
-fn made(document: &Value, changes: &[Change], inserting: bool, now: i64) -> Result<Value, StoreError> {
-    let mut changed = document.clone();
-    let mut changes: Vec<&Change> = changes.iter().collect();
-    // Stages have no fields, and keep their order.
-    changes.sort_by_key(|change| paths(change).pop());
-    for change in &changes {
-        one(&mut changed, change, inserting, now)?;
-    }
-    Ok(changed)
-}
-
-fn is_pipeline(changes: &[Change]) -> bool {
-    changes.first().is_some_and(|change| field(change).is_empty())
-}
-
-/// Returns the updated document.
-pub fn apply(document: &Value, changes: &[Change], inserting: bool, now: i64) -> Result<Value, StoreError> {
-    let mut changed = made(document, changes, inserting, now)?;
-    if let (true, Some(id), Value::Doc(doc)) = (is_pipeline(changes), document.at("_id"), &mut changed)
-        && !doc.contains("_id")
-    {
-        doc.insert_first("_id", id.clone());
-    }
-    let kept = |id: Option<&Value>| inserting && id.is_none() || id == changed.at("_id");
-    if kept(document.at("_id")) { Ok(changed) } else { Err(StoreError::BadRequest) }
-}
-
-/// Builds the replacement document, preserving the given `_id`.
-pub fn replace(id: Option<Value>, by: &Value) -> Result<Value, StoreError> {
-    let mut new = check_replacement(by)?.clone();
-    if let Some(id) = id
-        && new.insert_first("_id", id.clone()).is_some_and(|named| named != id)
-    {
-        return Err(StoreError::BadRequest);
-    }
-    Ok(Value::Doc(new))
-}
-
-/// Whether the server reports the document as modified. MongoDB 8 also counts three no-ops: a replacement without
-/// `_id`, unsetting an array element that is already null, and pushing elements where `$slice` restores the array.
-pub fn is_modified(old: &Value, new: &Value, what: &What<'_>, now: i64) -> bool {
-    let always_counts = |change: &Change| match change {
-        Change::Unset(field) => field.rsplit_once('.').is_some_and(|(list, _)| {
-            old.at(list).is_some_and(|list| list.as_list().is_some()) && old.at(field) == Some(&Value::Null)
-        }),
-        Change::Operator(name, _, value) if name == "$push" => !update_modifiers::each(value).is_empty(),
-        _ => false,
+/// Applies `$inc` or `$mul`. A missing field counts as zero.
+fn calculate(document: &mut Value, name: &str, field: &str, by: Number) -> Result {
+    let result = match document.at(field) {
+        // The product is a zero of the multiplier's type.
+        None if name == "$mul" => Number::Int(0).with(by, name),
+        None => Some(by),
+        Some(present) => number(present).ok_or(StoreError::NotANumber)?.with(by, name),
     };
-    let is_anew = |by: &Value| by.at("_id").is_none() && by.as_doc().is_some_and(|doc| doc.iter().next().is_some());
-    old != new
-        || match what {
-            What::Replace(by) => is_anew(by),
-            What::Delete => true,
-            What::Change(stages) if is_pipeline(stages) => made(old, stages, false, now).is_ok_and(|by| is_anew(&by)),
-            What::Change(changes) => changes.iter().any(always_counts),
+    *place(document, field)? = result.ok_or(StoreError::BadRequest)?.into();
+    Ok(())
+}
+
+/// Whether the path traverses an array.
+fn in_list(document: &Value, path: &str) -> bool {
+    let above = path.match_indices('.').map(|(end, _)| &path[..end]);
+    above.filter_map(|above| document.at(above)).any(|value| value.as_list().is_some())
+}
+
+/// Returns the elements of `$each`, or the value itself if it has no `$each`.
+pub(super) fn each(value: &Value) -> &[Value] {
+    value.at("$each").and_then(Value::as_list).unwrap_or(std::slice::from_ref(value))
+}
+
+/// Applies the named update operator.
+fn apply_named(document: &mut Value, name: &str, field: &str, value: &Value, now: i64) -> Result {
+    let number_of = |value: &Value| value.as_int().ok_or(StoreError::BadRequest);
+    match name {
+        "$inc" | "$mul" => calculate(document, name, field, number(value).ok_or(StoreError::BadRequest)?)?,
+        "$rename" => {
+            let to = value.as_text().ok_or(StoreError::BadRequest)?.full();
+            if in_list(document, field) || there(document, field)?.is_some() && in_list(document, &to) {
+                return Err(StoreError::BadRequest);
+            }
+            if there(document, field)?.is_some() {
+                let value = document.remove(field).expect("it is there");
+                *place(document, &to)? = value;
+            }
         }
+        "$push" => {
+            let list = list(document, field)?;
+            let at = value.at("$position").map(number_of).transpose()?.unwrap_or(list.len() as i64);
+            let at = if at < 0 { (list.len() as i64 + at).max(0) } else { at.min(list.len() as i64) };
+            list.splice(at as usize..at as usize, each(value).iter().cloned());
+            match value.at("$slice").map(number_of).transpose()? {
+                Some(first @ 0..) => list.truncate(first as usize),
+                Some(last) => drop(list.drain(..list.len().saturating_sub(last.unsigned_abs() as usize))),
+                None => {}
+            }
+        }
+        "$addToSet" => {
+            let list = list(document, field)?;
+            each(value).iter().for_each(|value| add(list, value));
+        }
+        "$pull" | "$pullAll" | "$pop" if there(document, field)?.is_none() => {}
+        "$pull" => {
+            let first = value.as_doc().and_then(|doc| doc.fields().next()).map_or("", |field| field.as_ref());
+            let of_value = first.starts_with('$') && !matches!(first, "$and" | "$or" | "$nor");
+            // Operators match the element as if it were a field's value; field names match embedded documents.
+            let under_field = |value: &Value| Value::Doc([("it".into(), value.clone())].into_iter().collect());
+            let filter = if of_value { under_field(value) } else { value.clone() };
+            let filter = language::filter(filter).map_err(|_| StoreError::BadRequest)?;
+            list(document, field)?.retain(|element| match of_value {
+                true => !matches(&filter, &under_field(element)),
+                false => element.as_doc().is_none() || !matches(&filter, element),
+            });
+        }
+        "$pullAll" => {
+            let gone = value.as_list().ok_or(StoreError::BadRequest)?;
+            list(document, field)?.retain(|element| !gone.iter().any(|value| same(value, element)));
+        }
+        "$pop" => {
+            let list = list(document, field)?;
+            match number_of(value)? {
+                1 => drop(list.pop()),
+                -1 if !list.is_empty() => drop(list.remove(0)),
+                -1 => {}
+                _ => return Err(StoreError::BadRequest),
+            }
+        }
+        stage => *document = document_stages::stage(document, stage, value, now)?,
+    }
+    Ok(())
 }

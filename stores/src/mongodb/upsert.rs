@@ -5,7 +5,7 @@ use overtake_recipes::client::stores::{Doc, Field};
 
 use super::super::Value;
 use super::filter::{Filter, equalities};
-use super::update_operators::{self, overlap};
+use super::update::{self, overlap};
 use super::{Index, What, positional};
 
 /// The document that is made: the filter's equalities, then the changes; or the replacement with the filter's `_id`. Of
@@ -17,19 +17,19 @@ pub(super) fn document(filter: &Filter, what: &What<'_>, now: i64) -> Result<Val
         What::Replace(by) => {
             let mut ids = fields.into_iter().filter(|(field, _)| overlap(field, "_id"));
             match (ids.next(), ids.next()) {
-                (None, _) => update_operators::replace(None, by),
-                (Some((field, id)), None) if field == "_id" => update_operators::replace(Some(id), by),
+                (None, _) => update::replace(None, by),
+                (Some((field, id)), None) if field == "_id" => update::replace(Some(id), by),
                 _ => Err(StoreError::BadRequest),
             }
         }
         What::Change(changes) => {
-            let set = |(field, value)| update_operators::Change::Set(field, value);
+            let set = |(field, value)| update::Change::Set(field, value);
             let fields: Vec<_> = fields.into_iter().map(set).collect();
             if !fields.is_empty() {
-                update_operators::check(&fields)?;
+                update::check(&fields)?;
             }
-            let of_filter = update_operators::apply(&Value::Doc(Doc::new()), &fields, true, now)?;
-            update_operators::apply(&of_filter, &positional::resolve(changes, &Filter::All, &of_filter)?, true, now)
+            let of_filter = update::apply(&Value::Doc(Doc::new()), &fields, true, now)?;
+            update::apply(&of_filter, &positional::resolve(changes, &Filter::All, &of_filter)?, true, now)
         }
     }
 }
@@ -44,7 +44,7 @@ pub(super) fn starts_over(index: &Index, filter: &Filter, what: &What<'_>) -> bo
     let kept = match what {
         What::Delete => true,
         What::Change(changes) => {
-            let touches = |change| indexed.iter().any(|field| overlap(field, update_operators::field(change)));
+            let touches = |change| indexed.iter().any(|field| overlap(field, update::field(change)));
             !changes.iter().any(touches)
         }
         What::Replace(by) => fields.iter().all(|(field, value)| {

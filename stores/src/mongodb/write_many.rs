@@ -4,7 +4,7 @@ use overtake_recipes::StoreError;
 use overtake_recipes::client::stores::documents::{Op, UpdateResult};
 use rustc_hash::FxHashSet;
 
-use super::update_operators;
+use super::update;
 use super::{At, Change, Command, Documents, Filter, Halt, Request, Response, Step, Value};
 use overtake_base::names::OwnerId;
 
@@ -18,7 +18,7 @@ impl Documents {
         at: Option<&At>,
     ) -> Result<Step, Halt> {
         if let Some(changes) = changes {
-            update_operators::check(changes)?;
+            update::check(changes)?;
         }
         let nothing = (Vec::new(), 0, 0);
         let (mut passed, mut matched, mut modified) = match at {

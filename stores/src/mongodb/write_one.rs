@@ -5,7 +5,7 @@ use overtake_recipes::client::stores::documents::{Op, Returning, Sort, UpdateRes
 
 use super::index::{Index, sort};
 use super::replica::Entry;
-use super::update_operators;
+use super::update;
 use super::{Answered, At, Command, Documents, Filter, Halt, Response, Step, Value, What, Write, limits, upsert};
 use overtake_base::names::OwnerId;
 
@@ -25,15 +25,15 @@ impl<'a> One<'a> {
         let plain = |filter, what, upsert| Self { filter, sort: None, what, upsert, returning: None };
         Ok(match op {
             Op::UpdateOne(filter, changes, upsert) => {
-                update_operators::check(changes)?;
+                update::check(changes)?;
                 plain(filter, What::Change(changes), *upsert)
             }
             Op::Replace(filter, document, upsert) | Op::LegacyUpdate(filter, document, upsert) => {
-                update_operators::check_replacement(document)?;
+                update::check_replacement(document)?;
                 plain(filter, What::Replace(document), *upsert)
             }
             Op::FindAndModify(filter, sort, changes, returning, upsert) => {
-                update_operators::check(changes)?;
+                update::check(changes)?;
                 let what = What::Change(changes);
                 Self { filter, sort: sort.as_ref(), what, upsert: *upsert, returning: Some(*returning) }
             }
@@ -173,8 +173,8 @@ impl Documents {
                 (Some(new), modified)
             }
             What::Replace(by) => {
-                let new = update_operators::replace(old.at("_id").cloned(), by)?;
-                let modified = update_operators::is_modified(&old, &new, &one.what, self.now());
+                let new = update::replace(old.at("_id").cloned(), by)?;
+                let modified = update::is_modified(&old, &new, &one.what, self.now());
                 (Some(new), modified)
             }
             What::Delete => (None, true),
@@ -201,7 +201,7 @@ impl Documents {
         request: &Command<'_>,
         new: &Value,
     ) -> Result<Step, Halt> {
-        update_operators::check_replacement(new)?;
+        update::check_replacement(new)?;
         self.looks(me.1, request.collection, &Filter::In("_id".into(), Vec::new()));
         let document = self.identified(request.collection, new.clone());
         let id = id_of(&document);

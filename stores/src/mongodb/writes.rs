@@ -5,7 +5,7 @@ use overtake_recipes::client::stores::documents::{Change, Filter, Op};
 
 use super::filter::asked;
 use super::options::Command;
-use super::update_operators::{field, overlap};
+use super::update::{field, overlap};
 use super::{Request, Response};
 use crate::Value;
 use crate::server::Writes;

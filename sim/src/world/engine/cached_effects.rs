@@ -3,7 +3,6 @@
 use overtake_recipes::SessionState;
 use smallvec::SmallVec;
 
-use super::super::Fault::{Crash, Disconnect, Election, Expiry, Interrupt, Resync};
 use super::super::ServerState;
 use super::super::client::ClientState;
 use super::super::connection::{Frame, Link};
@@ -96,42 +95,6 @@ impl Engine<'_> {
         let info = self.client(cid);
         (info.deliver, info.deliver_silent) = (to, moved.silent);
         (to, moved.silent)
-    }
-
-    /// Whether the oldest frame of the client may be delivered before anything else happens: nobody outside can tell,
-    /// nothing of the client's own competes with it, and no fault can take it off the wire or would miss the client
-    /// afterwards.
-    #[inline]
-    pub(super) fn may_go_first(&mut self, cid: u32, slot: usize, zid: u32, budget: (u32, u64)) -> bool {
-        let before = self.hot_client(cid);
-        if !before.incoming
-            || before.calls
-            || before.has_further
-            || [Disconnect, Crash, Election, Resync].iter().any(|fault| fault.left_in(budget) > 0)
-        {
-            return false;
-        }
-        let info = self.client(cid);
-        if !info.only_deliveries || info.interrupts && Interrupt.left_in(budget) > 0 {
-            return false;
-        }
-        if self.world.setup.calls_are_steps {
-            // Where a client learns of its expiry at once, the news clears the wire.
-            let alive = (self.hot_service(zid).alive >> (4 * slot)) as u8 & 15 == before.session;
-            if Expiry.left_in(budget) > 0 || before.session != 0 && !alive {
-                return false;
-            }
-        }
-        let (to, silent) = self.delivered(cid);
-        if !silent {
-            return false;
-        }
-        let after = self.hot_client(to);
-        // A client that is over is spared by expiry. Whether it is over and how it is connected is what properties look at, and one
-        // whose connection changes treats what it has sent differently.
-        (Expiry.left_in(budget) == 0 || !after.over)
-            && !after.has_further
-            && (before.over, before.session, before.link) == (after.over, after.session, after.link)
     }
 
     /// The resource takes or refuses a write, or its answer reaches the client, or (as is usual) both at once.

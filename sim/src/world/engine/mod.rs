@@ -6,6 +6,7 @@
 mod ample_sets;
 mod cached_effects;
 mod call_recording;
+mod canonical_states;
 mod further_connections;
 mod overtaking;
 mod partial_order;

@@ -1,74 +1,91 @@
 //! Partial-order reduction by eager delivery: a reply or event that is invisible and independent of other steps is
-//! delivered immediately. The resulting state is then canonicalised with `symmetry_and_renumbering`.
+//! delivered immediately. Worlds with a clock use `ample_sets`.
 
-use super::super::symmetry_and_renumbering::{AS_THEY_ARE, Masks, highest_is_dense, is_dense};
 use super::{Engine, Words};
+use crate::world::Fault::{Crash, Disconnect, Election, Expiry, Interrupt, Resync, Timeout};
 
 impl Engine<'_> {
-    /// Applies the enabled reductions in order: eager delivery, renumbering and symmetry.
-    #[inline(always)]
-    pub(in crate::world) fn settle(&mut self, next: &mut Words, n: usize) {
-        if self.delivers_eagerly || self.reductions.symmetry || self.reductions.renumber && !self.names_follow_service {
-            self.reduce(next, n);
+    /// Delivers every reply and event that may go first.
+    #[inline]
+    pub(super) fn deliver_eagerly(&mut self, next: &mut Words, n: usize) {
+        let faults = if self.stores { self.world.services.get(next[1]).faults } else { 0 };
+        let budget = (next[0], faults);
+        let mut slot = 0;
+        while slot < n - 2 {
+            let cid = next[2 + slot];
+            if self.may_go_first(cid, slot, next[1], budget) {
+                next[2 + slot] = self.delivered(cid).0;
+            } else if self.stores && self.answer_may_go_first(cid, budget) {
+                next[2 + slot] = self.answered(cid, 0).0;
+            } else {
+                slot += 1;
+            }
         }
     }
 
-    fn reduce(&mut self, next: &mut Words, n: usize) {
-        if self.delivers_eagerly {
-            let faults = if self.stores { self.world.services.get(next[1]).faults } else { 0 };
-            let budget = (next[0], faults);
-            let mut slot = 0;
-            while slot < n - 2 {
-                let cid = next[2 + slot];
-                if self.may_go_first(cid, slot, next[1], budget) {
-                    next[2 + slot] = self.delivered(cid).0;
-                } else if self.stores && self.answer_may_go_first(cid, budget) {
-                    next[2 + slot] = self.answered(cid, 0).0;
-                } else {
-                    slot += 1;
-                }
+    /// Whether the delivery of the client's oldest frame is invisible, and independent of the client's other steps and
+    /// of every remaining fault.
+    #[inline]
+    fn may_go_first(&mut self, cid: u32, slot: usize, zid: u32, budget: (u32, u64)) -> bool {
+        let before = self.hot_client(cid);
+        if !before.incoming
+            || before.calls
+            || before.has_further
+            || [Disconnect, Crash, Election, Resync].iter().any(|fault| fault.left_in(budget) > 0)
+        {
+            return false;
+        }
+        let info = self.client(cid);
+        if !info.only_deliveries || info.interrupts && Interrupt.left_in(budget) > 0 {
+            return false;
+        }
+        if self.world.setup.calls_are_steps {
+            // Where a client learns of its expiry at once, the news clears the wire.
+            let alive = (self.hot_service(zid).alive >> (4 * slot)) as u8 & 15 == before.session;
+            if Expiry.left_in(budget) > 0 || before.session != 0 && !alive {
+                return false;
             }
         }
-        if self.reductions.renumber && !self.names_follow_service {
-            let service = self.hot_service(next[1]).seq;
-            let mut all = service;
-            for &cid in &next[2..n] {
-                all |= self.hot_client(cid).seq;
-            }
-            let seq = match self.reductions.forget_gone {
-                _ if self.literal => AS_THEY_ARE,
-                true => service,
-                false => all,
-            };
-            let zxid = if self.world.setup.zxids { self.zxids(next, n) } else { 0 };
-            if !(is_dense(seq) && is_dense(zxid) && all & !seq == 0) {
-                self.renumber(next, n, Masks { seq, zxid });
-            }
+        let (to, silent) = self.delivered(cid);
+        if !silent {
+            return false;
         }
-        if self.reductions.symmetry {
-            self.sort_clients(next, n);
-        }
+        let after = self.hot_client(to);
+        // The session of a finished client does not expire. Properties can read the end and the connection, and a
+        // change of the connection affects the requests in flight.
+        (Expiry.left_in(budget) == 0 || !after.over)
+            && !after.has_further
+            && (before.over, before.session, before.link) == (after.over, after.session, after.link)
     }
 
-    fn zxids(&mut self, next: &Words, n: usize) -> u64 {
-        let service = self.service(next[1]).zxid;
-        let clients = &next[2..n];
-        clients.iter().fold(service, |all, &cid| all | self.client(cid).zxid)
+    /// Like [`may_go_first`](Self::may_go_first), for the only reply of a store that is in flight to the client.
+    fn answer_may_go_first(&mut self, cid: u32, budget: (u32, u64)) -> bool {
+        if !self.is_answer_undisturbed(cid, budget) {
+            return false;
+        }
+        // Anything else that the program waits for may come before it.
+        let key = self.world.clients.get(cid).key(&self.world.automaton);
+        if key.is_none_or(|key| key.ops.len() != 1) {
+            return false;
+        }
+        let (to, silent) = self.answered(cid, 0);
+        silent && self.stays_as_connected(cid, to)
     }
 
-    fn renumber(&mut self, next: &mut Words, n: usize, keep: Masks) {
-        let zxids = keep.zxid != 0;
-        let seq = self.hot_service(next[1]).seq;
-        let zxid = if zxids { self.service(next[1]).zxid } else { 0 };
-        if !(highest_is_dense(seq, keep.seq) && highest_is_dense(zxid, keep.zxid)) {
-            next[1] = self.rename_service(next[1], keep);
-        }
-        for word in &mut next[2..n] {
-            let seq = self.hot_client(*word).seq;
-            let zxid = if zxids { self.client(*word).zxid } else { 0 };
-            if !(highest_is_dense(seq, keep.seq) && highest_is_dense(zxid, keep.zxid)) {
-                *word = self.rename_client(*word, keep);
-            }
-        }
+    /// Whether the client still runs after an answer, with the same ZooKeeper connection. Properties can read both.
+    pub(super) fn stays_as_connected(&mut self, before: u32, after: u32) -> bool {
+        let (before, after) = (self.hot_client(before), self.hot_client(after));
+        !after.over && !after.has_further && (before.session, before.link) == (after.session, after.link)
+    }
+
+    /// Whether an answer is all that the client has in flight, and neither a fault nor a new hash ring can precede it.
+    fn is_answer_undisturbed(&mut self, cid: u32, budget: (u32, u64)) -> bool {
+        let hot = self.hot_client(cid);
+        hot.one_answer
+            && !hot.incoming
+            && !hot.outgoing
+            && !hot.has_further
+            && [Timeout, Crash, Disconnect, Election, Resync, Expiry].iter().all(|fault| fault.left_in(budget) == 0)
+            && !self.world.setup.stores.iter().any(|server| server.ring_changes())
     }
 }

@@ -3,7 +3,7 @@
 use super::summaries::{HotClient, HotService};
 use super::{Engine, UNKNOWN, Words, client_key};
 use crate::names::{OwnerId, slot_of};
-use crate::world::Fault::{self, Crash, Disconnect, Election, Expiry, Resync, Timeout};
+use crate::world::Fault;
 use crate::world::client::{CRASHED, CallStatus, ClientState};
 use crate::world::step::{Step, StepKind};
 use crate::world::store_effects::caller;
@@ -77,38 +77,6 @@ impl Engine<'_> {
         let to = world.clients.intern(client);
         self.answers.insert(key, to << 1 | u32::from(moved.silent));
         (to, moved.silent)
-    }
-
-    /// Whether the only answer on its way to the client may reach it before anything else happens: nobody outside can tell,
-    /// nothing of the client's own competes with it, and no fault can take it off its way.
-    pub(super) fn answer_may_go_first(&mut self, cid: u32, budget: (u32, u64)) -> bool {
-        if !self.is_answer_undisturbed(cid, budget) {
-            return false;
-        }
-        // Anything else that the program waits for may come before it.
-        let key = self.world.clients.get(cid).key(&self.world.automaton);
-        if key.is_none_or(|key| key.ops.len() != 1) {
-            return false;
-        }
-        let (to, silent) = self.answered(cid, 0);
-        silent && self.stays_as_connected(cid, to)
-    }
-
-    /// Whether the client still runs after an answer, with the same ZooKeeper connection. Properties can read both.
-    pub(super) fn stays_as_connected(&mut self, before: u32, after: u32) -> bool {
-        let (before, after) = (self.hot_client(before), self.hot_client(after));
-        !after.over && !after.has_further && (before.session, before.link) == (after.session, after.link)
-    }
-
-    /// Whether an answer is all that the client has in flight, and neither a fault nor a new hash ring can precede it.
-    fn is_answer_undisturbed(&mut self, cid: u32, budget: (u32, u64)) -> bool {
-        let hot = self.hot_client(cid);
-        hot.one_answer
-            && !hot.incoming
-            && !hot.outgoing
-            && !hot.has_further
-            && [Timeout, Crash, Disconnect, Election, Resync, Expiry].iter().all(|fault| fault.left_in(budget) == 0)
-            && !self.world.setup.stores.iter().any(|server| server.ring_changes())
     }
 
     /// What may become of the calls of a client; answers how many of the steps are more than faults.
