@@ -21,10 +21,8 @@ impl Unsupported {
         Self { server, what: what.into(), help: "express it in another way, or keep it out of the checked code" }
     }
 
-    /// Redis Sentinel or Redis Cluster.
-    pub fn redis_topology(what: impl Into<String>) -> Self {
-        let help = "for the check, connect with the library's client for a single server, to `redis://localhost:6379`";
-        Self { help, ..Self::new("Redis", what) }
+    pub(crate) fn with_help(self, help: &'static str) -> Self {
+        Self { help, ..self }
     }
 
     /// Ends the running check as not checkable, whatever errors the scenario tolerates.

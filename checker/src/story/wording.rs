@@ -1,17 +1,26 @@
 //! Rewords step texts for display. Traces keep the original texts, because a replay matches them.
 
-use overtake_sim::stores::redis::wording::commands_of_script;
+use overtake_sim::stores::server::Wording;
 use overtake_sim::world::View;
 
-/// Shortens each reply to Redis's `INFO` to its first heading. Some libraries send that command on every connection.
+#[cfg(feature = "host")]
+fn wordings() -> impl Iterator<Item = Wording> {
+    overtake_host::registry::entries().map(|entry| entry.endpoint().wording)
+}
+
+#[cfg(not(feature = "host"))]
+fn wordings() -> impl Iterator<Item = Wording> {
+    std::iter::empty()
+}
+
+/// Whether a command with this name is known to only read.
+pub(super) fn only_reads(name: &str) -> bool {
+    wordings().any(|wording| (wording.only_reads)(name))
+}
+
+/// Shortens the long, uninformative replies in the text of a step.
 pub(super) fn without_info(text: &str) -> String {
-    const START: &str = "\"# Server";
-    let mut parts = text.split(START);
-    let first = parts.next().unwrap_or_default().to_owned();
-    parts.fold(first, |text, part| match part.strip_prefix("\\r\\n").and_then(|it| it.split_once('"')) {
-        Some((_, rest)) => format!("{text}{START}…\"{rest}"),
-        None => format!("{text}{START}{part}"),
-    })
+    wordings().fold(text.into(), |text, wording| (wording.abridge)(text))
 }
 
 /// Describes the reordering of a process in terms of threads instead of tasks.
@@ -24,22 +33,10 @@ pub(super) fn of_client(view: &View<'_>, slot: usize, text: &str) -> String {
     }
 }
 
-/// A call of production code in the terms of its protocol: memcached's `ADD` for the models' `PUT`, and the commands of
-/// a script for its hash.
+/// A call of production code in the terms of its protocol.
 pub(super) fn as_sent(view: &View<'_>, call: &str) -> String {
     if !view.world().has_clock() {
         return call.into();
     }
-    if let Some(rest) = call.strip_prefix("PUT ") {
-        return format!("ADD {rest}");
-    }
-    let mut parts = call.split("EVALSHA ");
-    let first = parts.next().unwrap_or_default().to_owned();
-    parts.fold(first, |text, part| {
-        let script = part.split_once('…').and_then(|(hash, rest)| Some((commands_of_script(hash)?, rest)));
-        match script {
-            Some((commands, rest)) => format!("{text}EVALSHA script({}){rest}", commands.join(", ")),
-            None => format!("{text}EVALSHA {part}"),
-        }
-    })
+    wordings().fold(call.into(), |call, wording| (wording.as_sent)(call))
 }

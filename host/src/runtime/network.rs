@@ -2,18 +2,13 @@
 
 use std::collections::BTreeMap;
 use std::net::TcpStream;
-use std::ops::RangeInclusive;
 
 use overtake_platform::{Refusal, panics};
 use overtake_sim::program::Context;
-use overtake_sim::stores::unsupported::Unsupported;
 
 use crate::registry;
 use crate::transport::peer::{Acceptor, Incoming, Peer};
 use crate::transport::socket::Socket;
-
-/// The ports of the first few instances of Redis Sentinel.
-const SENTINEL_PORTS: RangeInclusive<u16> = 26379..=26383;
 
 #[derive(Clone, Copy)]
 struct Route {
@@ -60,9 +55,7 @@ impl Network {
     /// The refusal for a port that leads to no server, if it is known to need more than another flag.
     #[doc(hidden)]
     pub fn refusal_of_port(port: u16) -> Option<Refusal> {
-        let sentinel =
-            || Unsupported::redis_topology(format!("Redis Sentinel, whose port {port} the client has tried"));
-        SENTINEL_PORTS.contains(&port).then(|| sentinel().refusal())
+        registry::entries().find_map(|entry| (entry.endpoint().wording.refusal_of_port)(port))
     }
 
     /// Ends the check if the client, which has just failed, could never have used one of its servers.

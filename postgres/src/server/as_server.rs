@@ -7,7 +7,7 @@ use overtake_base::fault::Fault;
 use overtake_base::names::{Data, Id, OwnerId, VisitIds};
 use overtake_base::record::{Record, Sequence};
 use overtake_platform::Refusal;
-use overtake_stores::server::{Deadline, Endpoint, Kind, Profile, RecordNames, Served, Server, Writes};
+use overtake_stores::server::{Deadline, Endpoint, Kind, Profile, RecordNames, Served, Server, Wording, Writes};
 
 use super::calls::Begun;
 use super::{Connection, Postgres};
@@ -42,6 +42,7 @@ pub static KIND: Kind = Kind {
             ("PGSSLMODE", "disable"),
         ],
         instances: None,
+        wording: Wording::PLAIN,
     }),
     create: Some(|| Box::new(Postgres::default())),
 };

@@ -1,7 +1,7 @@
 //! ZooKeeper's entry in the registry of servers.
 
 use overtake_base::fault::Fault;
-use overtake_stores::server::{Endpoint, Kind, Profile};
+use overtake_stores::server::{Endpoint, Kind, Profile, Wording};
 
 /// Sessions, watches and ordered replies are part of the engine, so ZooKeeper has no `Server`.
 pub static KIND: Kind = Kind {
@@ -20,6 +20,7 @@ pub static KIND: Kind = Kind {
         first_variable: None,
         settings: &[],
         instances: None,
+        wording: Wording::PLAIN,
     }),
     create: None,
 };

@@ -17,7 +17,7 @@ use crate::Value;
 use crate::locks::Locks;
 use crate::seized::Seized;
 use crate::server::{
-    Deadline, Endpoint, Features, Kind, Profile, RecordNames, Served, Server, Writes, numbers_in_value,
+    Deadline, Endpoint, Features, Kind, Profile, RecordNames, Served, Server, Wording, Writes, numbers_in_value,
 };
 use crate::value::{shape, short, take_texts};
 
@@ -38,9 +38,15 @@ pub static KIND: Kind = Kind {
         first_variable: None,
         settings: &[],
         instances: Some("nodes"),
+        wording: Wording { as_sent, ..Wording::PLAIN },
     }),
     create: Some(|| Box::new(HashTable::default())),
 };
+
+/// The `PUT` of models is memcached's `ADD`.
+fn as_sent(call: String) -> String {
+    call.strip_prefix("PUT ").map(|rest| format!("ADD {rest}")).unwrap_or(call)
+}
 
 impl HashTable {
     /// Says which node is meant, if there are several.

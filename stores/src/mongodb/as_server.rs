@@ -13,7 +13,7 @@ use super::options::Command;
 use super::ttl::TTL_MONITOR_PERIOD;
 use super::{Documents, Inner, Progress, Request, Response, describe, writes};
 use crate::Value;
-use crate::server::{Deadline, Endpoint, Kind, Profile, RecordNames, Served, Server, Writes};
+use crate::server::{Deadline, Endpoint, Kind, Profile, RecordNames, Served, Server, Wording, Writes};
 use crate::value::{shape, short};
 
 #[doc(hidden)]
@@ -33,6 +33,7 @@ pub static KIND: Kind = Kind {
         first_variable: None,
         settings: &[],
         instances: None,
+        wording: Wording::PLAIN,
     }),
     create: Some(|| Box::new(Documents::default())),
 };

@@ -33,6 +33,7 @@ pub static KIND: Kind = Kind {
         first_variable: Some("REDIS_URL"),
         settings: &[],
         instances: Some("independent servers"),
+        wording: super::wording::WORDING,
     }),
     create: Some(|| Box::new(vec![Redis::default()])),
 };

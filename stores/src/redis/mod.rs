@@ -34,8 +34,7 @@ mod transient;
 mod turn;
 mod unsupported;
 mod value;
-#[doc(hidden)]
-pub mod wording;
+mod wording;
 mod writes;
 
 use std::collections::{BTreeMap, BTreeSet};

@@ -1,9 +1,16 @@
 //! Records commands and options that are not simulated, so that a check ends even if the client ignores the error.
 
+use std::ops::RangeInclusive;
+
+use overtake_platform::Refusal;
+
 use super::turn::{Stop, Turn, error, is};
 use super::{Redis, command_table};
 use crate::unsupported::Unsupported;
 use overtake_base::names::Data;
+
+/// The ports of the first few instances of Redis Sentinel.
+const SENTINEL_PORTS: RangeInclusive<u16> = 26379..=26383;
 
 /// `CLIENT` subcommands that libraries try during their handshake, expecting older servers to reject them.
 const PROBES: [&str; 2] = ["SETINFO", "MAINT_NOTIFICATIONS"];
@@ -43,7 +50,18 @@ fn topology(command: &[Data]) -> Option<Unsupported> {
         "CLUSTER" | "READONLY" | "READWRITE" | "ASKING" => "Cluster",
         _ => return None,
     };
-    Some(Unsupported::redis_topology(format!("Redis {topology}, whose command {name} the client has sent")))
+    Some(other_topology(format!("Redis {topology}, whose command {name} the client has sent")))
+}
+
+/// The refusal for a client that looks for Redis Sentinel at this port.
+pub fn refusal_of_port(port: u16) -> Option<Refusal> {
+    let sentinel = || other_topology(format!("Redis Sentinel, whose port {port} the client has tried"));
+    SENTINEL_PORTS.contains(&port).then(|| sentinel().refusal())
+}
+
+fn other_topology(what: String) -> Unsupported {
+    let help = "for the check, connect with the library's client for a single server, to `redis://localhost:6379`";
+    Unsupported::new("Redis", what).with_help(help)
 }
 
 impl Redis {

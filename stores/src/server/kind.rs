@@ -6,7 +6,7 @@ use overtake_base::fault::Fault;
 use overtake_platform::Refusal;
 use overtake_platform::refusal::Cause;
 
-use super::AnyServer;
+use super::{AnyServer, Wording};
 
 /// A kind of server. Each is a `static`, and is identified by its address.
 #[derive(Debug)]
@@ -68,6 +68,8 @@ pub struct Endpoint {
     pub settings: &'static [(&'static str, &'static str)],
     /// What several of them are called, if a scenario can have several.
     pub instances: Option<&'static str>,
+    /// How messages show its protocol.
+    pub wording: Wording,
 }
 
 impl PartialEq for Kind {

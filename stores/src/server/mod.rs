@@ -15,6 +15,7 @@ mod data;
 mod kind;
 mod messages;
 mod set;
+mod wording;
 
 use std::fmt::Debug;
 use std::hash::{Hash, Hasher};
@@ -35,6 +36,7 @@ pub use self::kind::{Endpoint, Kind, Profile};
 pub use self::messages::{AnyEvent, AnyExpiring, AnyProgress, AnyReply, AnyRequest};
 pub use self::set::ServerSet;
 pub(crate) use self::set::absent;
+pub use self::wording::Wording;
 use crate::StoredValue;
 use crate::seized::Seized;
 

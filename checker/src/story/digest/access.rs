@@ -2,10 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use overtake_sim::stores::redis::wording::only_reads;
-
 use super::rows::{Kind, Row};
 use crate::output::values::{readable, split};
+use crate::story::wording::only_reads;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Mode {
@@ -191,6 +190,7 @@ mod tests {
         assert_eq!(mode("SET a 1 NX", "nil", true), Some(Mode::Use));
         assert_eq!(mode("SET a 1", "OK, QUEUED, nil", true), Some(Mode::Use));
         assert_eq!(mode("UPDATE t SET a = 1", "UPDATE 0", true), Some(Mode::Use));
+        #[cfg(feature = "host")]
         assert_eq!(mode("HGETALL a", "OK, QUEUED, [{}]", true), Some(Mode::Read));
     }
 }

@@ -9,7 +9,7 @@ use overtake_host::peer::{Acceptor, Incoming};
 use overtake_host::sequential::{self, Exchange};
 use overtake_sim::names::{Id, OwnerId, Text, VisitIds};
 use overtake_sim::program::Context;
-use overtake_sim::stores::server::{Endpoint, Kind, Profile, RecordNames, Served, Server, Writes};
+use overtake_sim::stores::server::{Endpoint, Kind, Profile, RecordNames, Served, Server, Wording, Writes};
 use overtake_sim::world::{Fault, Life, Record, Shape};
 
 pub static KIND: Kind = Kind {
@@ -28,6 +28,7 @@ pub static KIND: Kind = Kind {
         first_variable: None,
         settings: &[],
         instances: None,
+        wording: Wording::PLAIN,
     }),
     create: Some(|| Box::new(Tally::intern(Backend::default()))),
 };
