@@ -261,10 +261,7 @@ impl CommandLine {
     /// The command that runs a subcommand on a scenario, to which the bounds have been applied.
     fn command_for(&self, subcommand: &str, scenario: &Scenario, bounds: &Bounds) -> String {
         let mut words = vec![self.program.clone(), subcommand.into(), quoted(scenario.name())];
-        let bounds_of_scenario = names::typed_bounds(scenario).into_iter();
-        // The interrupts of production code are its pauses.
-        let is_paused = scenario.has_clock();
-        words.extend(bounds_of_scenario.map(|it| if is_paused { it.replace("--interrupts", "--pauses") } else { it }));
+        words.extend(names::suggested_bounds(scenario));
         words.extend(bounds.zeros());
         words.join(" ")
     }

@@ -2,6 +2,7 @@
 
 use overtake_checker::finding::former;
 use overtake_models::Scenario;
+use overtake_sim::world::Fault;
 
 use super::exit::{Failure, Outcome};
 use super::screen::quoted;
@@ -61,9 +62,20 @@ fn near(names: &[&str], wanted: &str) -> String {
 
 /// The flags for a scenario's non-zero bounds.
 pub(super) fn typed_bounds(scenario: &Scenario) -> Vec<String> {
-    let mut typed = vec![format!("--clients {}", scenario.size())];
-    let faults = overtake_checker::check::named_faults(scenario.budget());
-    typed.extend(faults.iter().map(|(kind, n)| format!("--{kind} {n}")));
+    bounds_with(scenario, Fault::name)
+}
+
+/// Like [`typed_bounds`], for a command that is shown to the user. The interrupts of production code are its pauses.
+pub(super) fn suggested_bounds(scenario: &Scenario) -> Vec<String> {
+    bounds_with(
+        scenario,
+        |fault| if fault == Fault::Interrupt && scenario.has_clock() { "pauses" } else { fault.name() },
+    )
+}
+
+fn bounds_with(scenario: &Scenario, flag: impl Fn(Fault) -> &'static str) -> Vec<String> {
+    let (mut typed, budget) = (vec![format!("--clients {}", scenario.size())], scenario.budget());
+    typed.extend(budget.iter().filter(|(_, n)| *n > 0).map(|(fault, n)| format!("--{} {n}", flag(fault))));
     typed.extend(scenario.time_flags());
     typed
 }
