@@ -49,8 +49,7 @@ pub fn report_to(descriptor: i32) {
     DESCRIPTOR.store(descriptor, Ordering::Relaxed);
 }
 
-/// Waits for the backtrace that another thread may be printing, and loads the debug information for the next one. A
-/// child that is forked during a backtrace inherits its lock, and cannot report origins.
+/// Loads the debug information, so that no forked child has to.
 pub fn prepare_fork() {
     current();
 }

@@ -106,6 +106,11 @@ async fn ask(line: &str) -> std::io::Result<u8> {
     }
 }
 
+/// Takes and releases the lock on `tracing`'s subscribers, which [`run`] needs.
+pub fn take_tracing_lock() {
+    drop(Dispatch::new(Events(drop)));
+}
+
 /// Runs the code, reports its outcome and ends the process. A panic on any thread or task ends it at once.
 pub fn run(code: Code, servers: Addresses, system: System) -> ! {
     std::panic::set_hook(Box::new(move |panic| {

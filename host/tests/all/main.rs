@@ -6,6 +6,7 @@ mod bad_input;
 mod confined;
 mod final_data;
 mod in_processes;
+mod inherited_locks;
 mod machine;
 mod memcached_reference;
 mod memcached_world;

@@ -1,21 +1,18 @@
 //! Computes something in a forked child, which cannot affect its parent.
 #![allow(unsafe_code, reason = "the child is forked, and replaces descriptors that it does not own")]
 
-use std::io::{PipeReader, PipeWriter, Read, Write};
+use std::cell::Cell;
+use std::io::{PipeWriter, Write};
 use std::os::fd::{AsRawFd, RawFd};
 use std::os::unix::net::UnixStream;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use super::{ChildFailed, IS_CHILD};
+use super::{ChildFailed, IS_CHILD, read_unless_deadlocked};
 use crate::allocator::arena;
 use crate::panics;
 
 /// The child hangs on any lock that another thread held at the fork, so another attempt may succeed.
 const MAX_ATTEMPTS: usize = 8;
-/// How often the parent looks at a silent child.
-const TICK_MILLIS: libc::c_int = 50;
-/// A child whose threads all sleep for so many ticks is deadlocked.
-const MAX_IDLE_TICKS: u32 = 4;
 /// The CPU time for one run of a client.
 const MAX_SECONDS_PER_RUN: u8 = 20;
 
@@ -31,10 +28,25 @@ pub unsafe fn become_child() {
     IS_CHILD.store(true, Ordering::Relaxed);
 }
 
+/// Occasionally returns free memory to the kernel. A fork costs time for each resident page, and glibc keeps those of
+/// earlier checks.
+pub fn trim_heap() {
+    const FORKS_PER_TRIM: u32 = 256;
+    thread_local!(static FORKS: Cell<u32> = const { Cell::new(0) });
+    if FORKS.replace((FORKS.get() + 1) % FORKS_PER_TRIM) == 0 {
+        #[cfg(glibc)]
+        // SAFETY: the call takes no pointer, and releases only free memory.
+        unsafe {
+            libc::malloc_trim(0)
+        };
+    }
+}
+
 /// Runs `work` in a child process, and returns its result.
 ///
 /// The value of `lock` is held from before the fork until the child has let go of the parent's connections.
 pub fn in_child<G>(lock: impl Fn() -> G, work: impl Fn() -> Vec<u8>) -> Result<Vec<u8>, ChildFailed> {
+    trim_heap();
     for _ in 0..MAX_ATTEMPTS {
         let (mut reader, writer) = std::io::pipe().map_err(|_| ChildFailed)?;
         let (locks, allocator) = (lock(), arena::lock_for_fork());
@@ -52,11 +64,12 @@ pub fn in_child<G>(lock: impl Fn() -> G, work: impl Fn() -> Vec<u8>) -> Result<V
         }
         drop(writer);
         let child = Child(Some(child).filter(|id| *id > 0).ok_or(ChildFailed)?);
-        let is_detached = child.read(&mut reader, 1).is_some();
+        let mut read = |len| read_unless_deadlocked(child.0, &mut reader, len).ok();
+        let is_detached = read(1).is_some();
         drop(locks);
-        let len = is_detached.then(|| child.read(&mut reader, size_of::<usize>())).flatten();
+        let len = is_detached.then(|| read(size_of::<usize>())).flatten();
         let len = len.and_then(|bytes| bytes.try_into().ok()).map(usize::from_ne_bytes);
-        if let Some(result) = len.and_then(|len| child.read(&mut reader, len)) {
+        if let Some(result) = len.and_then(read) {
             return Ok(result);
         }
     }
@@ -110,36 +123,6 @@ fn detach(own: RawFd) -> std::io::Result<()> {
 
 /// A child that is killed when dropped.
 struct Child(libc::pid_t);
-
-impl Child {
-    /// Reads so many bytes, unless the child ends or deadlocks first.
-    fn read(&self, reader: &mut PipeReader, len: usize) -> Option<Vec<u8>> {
-        let (mut bytes, mut filled) = (vec![0; len], 0);
-        let (mut idle_ticks, mut last) = (0, None);
-        while filled < len && idle_ticks < MAX_IDLE_TICKS {
-            let mut entry = libc::pollfd { fd: reader.as_raw_fd(), events: libc::POLLIN, revents: 0 };
-            // SAFETY: there is one entry.
-            if unsafe { libc::poll(&raw mut entry, 1, TICK_MILLIS) } > 0 {
-                filled += reader.read(&mut bytes[filled..]).ok().filter(|read| *read > 0)?;
-                continue;
-            }
-            let now = self.at_rest();
-            idle_ticks = if now.is_some() && now == last { idle_ticks + 1 } else { 0 };
-            last = now;
-        }
-        (filled == len).then_some(bytes)
-    }
-
-    /// The state of each thread with its counts of context switches; `None` unless all sleep or have ended.
-    fn at_rest(&self) -> Option<Vec<String>> {
-        let state = |thread: std::fs::DirEntry| {
-            let status = std::fs::read_to_string(thread.path().join("status")).ok()?;
-            let rests = ["State:\tS", "State:\tZ"].iter().any(|state| status.contains(state));
-            rests.then(|| status.lines().filter(|line| line.contains("ctxt_switches")).collect())
-        };
-        std::fs::read_dir(format!("/proc/{}/task", self.0)).ok()?.flatten().map(state).collect()
-    }
-}
 
 impl Drop for Child {
     fn drop(&mut self) {

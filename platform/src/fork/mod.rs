@@ -5,6 +5,8 @@
 
 #[cfg(elf)]
 mod child;
+#[cfg(target_os = "linux")]
+mod deadlock;
 #[cfg(not(elf))]
 mod portable;
 
@@ -12,11 +14,13 @@ use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Mutex, PoisonError, RwLock};
 
 #[cfg(elf)]
-pub use child::{become_child, in_child};
+pub use child::{become_child, in_child, trim_heap};
 #[cfg(elf)]
 pub(crate) use child::{extend_deadline, is_disposable};
+#[cfg(target_os = "linux")]
+pub use deadlock::{Silence, read_unless_deadlocked};
 #[cfg(not(elf))]
-pub use portable::{become_child, in_child};
+pub use portable::{become_child, in_child, trim_heap};
 
 internal_static! {
     static CLIENTS: RwLock<()> = RwLock::new(());

@@ -13,3 +13,6 @@ pub unsafe fn become_child() {}
 pub fn in_child<G>(_: impl Fn() -> G, _: impl Fn() -> Vec<u8>) -> Result<Vec<u8>, ChildFailed> {
     Err(ChildFailed)
 }
+
+/// Does nothing.
+pub fn trim_heap() {}

@@ -1,23 +1,25 @@
 //! Forks the checker, so that a Rust closure runs in a process of its own under the library.
 #![allow(unsafe_code, reason = "the child is forked and loads a library")]
 
-use std::cell::Cell;
 use std::ffi::CString;
-use std::io::{self, Read};
+use std::io::{self, PipeWriter, Read};
 use std::os::fd::{AsRawFd, BorrowedFd, OwnedFd, RawFd};
 use std::os::unix::net::UnixStream;
 
 use overtake_host::forked::{self, System};
 use overtake_host::registry;
+use overtake_platform::Refusal;
 use overtake_platform::allocator::fixed_heap;
-use overtake_platform::fork::become_child;
+use overtake_platform::fork::{become_child, trim_heap};
 use overtake_platform::statics::ledger;
 use overtake_sim::program::machine::{Addresses, Code};
+use overtake_sim::runner::Allowance;
 use rustix::io::fcntl_dupfd_cloexec;
 use rustix::process::Pid;
 
 use super::child::Child;
 use super::start::Launch;
+use super::{inherited_locks, refusals};
 use crate::Closure;
 use crate::wire::IS_NEWEST_FIRST;
 
@@ -25,6 +27,10 @@ use crate::wire::IS_NEWEST_FIRST;
 const STACK_SIZE: usize = 16 << 20;
 /// The library reserves descriptors just above this.
 const MAX_STAND_IN: RawFd = 760;
+/// A child that has inherited a held lock is replaced. Noticing that takes a quarter of a second.
+const MAX_FORKS: usize = 240;
+/// Ends a child that spins on such a lock, or whose parent has died meanwhile.
+const MAX_SECONDS_FOR_LOCKS: u32 = 60;
 
 fn write(stream: RawFd, mut bytes: &[u8]) {
     // SAFETY: the child's standard streams stay open.
@@ -61,62 +67,83 @@ fn servers(launch: &Launch) -> Addresses {
     Addresses(addresses.collect())
 }
 
-/// Occasionally returns free memory to the kernel. A fork costs time for each resident page, and glibc keeps those of
-/// earlier checks.
-fn trim_heap() {
-    const FORKS_PER_TRIM: u32 = 256;
-    thread_local!(static FORKS: Cell<u32> = const { Cell::new(0) });
-    if FORKS.replace((FORKS.get() + 1) % FORKS_PER_TRIM) == 0 {
-        // SAFETY: the call takes no pointer, and releases only free memory.
-        unsafe { libc::malloc_trim(0) };
-    }
+/// All that the child reads. It borrows nothing, because in the child glibc reuses or unmaps the other threads' stacks.
+struct Job {
+    closure: Closure,
+    launch: Launch,
+    library: CString,
+    streams: [OwnedFd; 3],
 }
 
 /// `streams` become the child's standard input, output and error.
-pub fn spawn(closure: &Closure, launch: &Launch, library: &str, streams: [OwnedFd; 3]) -> io::Result<Child> {
-    let (library, servers) = (CString::new(library)?, servers(launch));
+pub fn spawn(closure: &Closure, launch: &Launch, library: &str, streams: [OwnedFd; 3]) -> Result<Child, Refusal> {
+    let failed = |error: io::Error| refusals::system("start a client", &error);
+    let library = CString::new(library).map_err(|error| failed(error.into()))?;
+    let job = Job { closure: closure.clone(), launch: launch.clone(), library, streams };
+    let allowance = Allowance::current();
     trim_heap();
-    let fork = || {
-        if launch.reports_origins {
-            overtake_platform::origins::prepare_fork();
-        }
-        let ((mut detached, writer), locks) = (io::pipe()?, ledger::lock_for_fork());
-        // SAFETY: the parent is unaffected. POSIX allows the child only async-signal-safe calls, and this one relies on
-        // glibc instead, which resets the locks of `malloc` and the loader. No hosted client runs during the fork. Data
-        // that another thread was changing stays behind that thread's lock, so the child blocks instead of reading it.
-        // The parent waits without a limit only for `isolate`, which takes no lock. `Patience` reports a later hang
-        // before the greeting, and a hang after it differs from the replay that verifies the run.
-        match unsafe { libc::fork() } {
-            0 => {
-                // SAFETY: this is the child, and it exits when the closure ends.
-                unsafe { become_child() };
-                drop(locks);
-                let sockets = isolate(&streams);
-                ledger::reset_all();
-                attach(&library, &sockets);
-                if launch.reports_origins {
-                    overtake_platform::origins::report_to(crate::wire::ORIGIN_DESCRIPTOR as i32);
-                }
-                // What `isolate` allocates depends on the parent's descriptors.
-                fixed_heap::start(launch.seed);
-                let code: Code = Box::new({
-                    let closure = closure.code.clone();
-                    move |ctx| closure(ctx)
-                });
-                forked::run(code, servers, System { print, log, is_reordered, exit: || exit_with(0) })
+    let attempts = move || {
+        for _ in 0..MAX_FORKS {
+            if let Some(child) = fork(&job).map_err(failed)? {
+                return Ok(child);
             }
-            id => {
-                let child = Pid::from_raw(id.max(0)).map(Child::adopt).ok_or_else(io::Error::last_os_error)?;
-                // The child keeps the connections of hosted clients open until it closes this pipe with them.
-                drop(writer);
-                detached.read_to_end(&mut Vec::new()).map(|_| child)
+            if allowance.is_over() {
+                return Err(Allowance::refusal());
             }
         }
+        Err(refusals::fork_hangs())
     };
     // A new thread has fresh thread-locals, and the hooks for clients in this process ignore it.
-    std::thread::scope(|scope| {
-        std::thread::Builder::new().stack_size(STACK_SIZE).spawn_scoped(scope, fork)?.join().expect("it does not panic")
-    })
+    let thread = std::thread::Builder::new().stack_size(STACK_SIZE).spawn(attempts).map_err(failed)?;
+    thread.join().expect("it does not panic")
+}
+
+/// Returns `None` if the child has inherited a held lock.
+fn fork(job: &Job) -> io::Result<Option<Child>> {
+    if job.launch.reports_origins {
+        overtake_platform::origins::prepare_fork();
+    }
+    let servers = servers(&job.launch);
+    let ((mut detached, writer), locks) = (io::pipe()?, ledger::lock_for_fork());
+    // SAFETY: the parent is unaffected. POSIX allows the child only async-signal-safe calls, and this one relies on
+    // glibc instead, which resets the locks of `malloc` and the loader. No hosted client runs during the fork. Data
+    // that another thread was changing stays behind that thread's lock, so the child blocks instead of reading it.
+    // The parent waits without a limit only for `isolate`, which takes no lock. An alarm ends a hang before that, and
+    // `Patience` reports one between that and the greeting.
+    let id = unsafe { libc::fork() };
+    if id == 0 {
+        // SAFETY: this is the child, and it exits when the closure ends.
+        unsafe { become_child() };
+        drop(locks);
+        run_child(job, servers, &writer);
+    }
+    let child = Pid::from_raw(id.max(0)).map(Child::adopt).ok_or_else(io::Error::last_os_error)?;
+    drop(writer);
+    // Dropping a child kills it.
+    let child = Some(child).filter(|child| !inherited_locks::is_blocked(child.id(), &mut detached));
+    // The child keeps the connections of hosted clients open until it closes this pipe with them.
+    detached.read_to_end(&mut Vec::new()).map(|_| child)
+}
+
+fn run_child(Job { closure, launch, library, streams }: &Job, servers: Addresses, parent: &PipeWriter) -> ! {
+    // SAFETY: the call takes no pointer.
+    let set_alarm = |seconds| unsafe { libc::alarm(seconds) };
+    set_alarm(MAX_SECONDS_FOR_LOCKS);
+    if inherited_locks::take_each(parent, launch.reports_origins).is_err() {
+        exit_with(127);
+    }
+    set_alarm(0);
+    let sockets = isolate(streams);
+    ledger::reset_all();
+    attach(library, &sockets);
+    if launch.reports_origins {
+        overtake_platform::origins::report_to(crate::wire::ORIGIN_DESCRIPTOR as i32);
+    }
+    // What `isolate` allocates depends on the parent's descriptors.
+    fixed_heap::start(launch.seed);
+    let closure = closure.code.clone();
+    let code: Code = Box::new(move |ctx| closure(ctx));
+    forked::run(code, servers, System { print, log, is_reordered, exit: || exit_with(0) })
 }
 
 /// Leaves the child with only these descriptors. Returns the numbers of the sockets that need a stand-in.

@@ -7,6 +7,7 @@ mod executable;
 mod fork;
 mod gauge;
 mod hooks;
+mod inherited_locks;
 pub mod paths;
 mod patience;
 mod probe;

@@ -143,7 +143,7 @@ pub fn start(command: &Command, launch: &Launch) -> Result<Started, Refusal> {
     let failed = |error: io::Error| refusals::system("start a client", &error);
     let (library, streams, channel, lineage, unwelcomed) = prepare().map_err(failed)?;
     let child = match &command.closure {
-        Some(closure) => fork::spawn(closure, launch, &library, streams).map_err(failed)?,
+        Some(closure) => fork::spawn(closure, launch, &library, streams)?,
         None => execute(command, &lineage, &library, streams)?,
     };
     Ok(Started { child, channel, lineage, unwelcomed })
