@@ -16,6 +16,7 @@ fn main() {
     let mut rustc = Command::new(variable("RUSTC"));
     rustc.args(["gate/lib.rs", "--edition=2024", "--crate-name=overtake_gate", "--crate-type=cdylib"]);
     rustc.args(["--target", &variable("TARGET"), "-Copt-level=2", "-Cpanic=abort", "-Cstrip=symbols"]);
+    rustc.arg("-Ccodegen-units=1");
     rustc.args(env::var("RUSTC_LINKER").map(|linker| format!("-Clinker={linker}")));
     assert!(rustc.arg("-o").arg(output).status().expect("rustc runs").success(), "the gate does not compile");
 }

@@ -29,6 +29,7 @@ fn compile(source: &str, output: &str, flags: &[&str]) {
     rustc.args([source, "--edition=2024"]);
     rustc.arg(format!("--crate-name=overtake_{}", output.trim_end_matches(".so").replace('-', "_"))).args(flags);
     rustc.args(["--target", &variable("TARGET"), "-Copt-level=2", "-Cpanic=abort", "-Cstrip=symbols"]);
+    rustc.arg("-Ccodegen-units=1");
     rustc.args(env::var("RUSTC_LINKER").map(|linker| format!("-Clinker={linker}")));
     rustc.arg("-o").arg(PathBuf::from(variable("OUT_DIR")).join(output));
     assert!(rustc.status().expect("rustc runs").success(), "{source} does not compile");
