@@ -21,8 +21,16 @@ use super::{GONE, Id, OwnerId, PER_CLIENT, VisitIds, slot_of};
 /// let data = Data::from("stock");
 /// assert_eq!(&data[..2], b"st");
 /// ```
-#[derive(Clone, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Data(SmallVec<[u8; 40]>);
+
+/// A derived implementation would copy byte by byte, and be compiled in each unoptimised crate that calls it.
+impl Clone for Data {
+    #[inline(never)]
+    fn clone(&self) -> Self {
+        Self(SmallVec::from_slice(self))
+    }
+}
 
 /// A name and its kind.
 #[derive(Clone, Copy)]

@@ -11,7 +11,7 @@ use overtake_recipes::StoreError;
 
 use super::connection::Connection;
 use super::records::{contents, place, record_name, records};
-use super::{Ask, Inner, Item, Progress, Redis, Request, Response, Seized, list};
+use super::{Ask, DATABASES, Inner, Item, Progress, Redis, Request, Response, Seized, list};
 use crate::StoredValue;
 use crate::server::{Deadline, Endpoint, Features, Kind, Profile, RecordNames, Served, Server, Writes, absent};
 use crate::shared_map::SharedMap;
@@ -42,7 +42,7 @@ pub static KIND: Kind = Kind {
 type Key = (u8, u8, Data);
 
 fn databases(servers: &[Redis]) -> impl Iterator<Item = &SharedMap<Data, Item>> {
-    servers.iter().flat_map(|redis| &redis.databases)
+    servers.iter().flat_map(Redis::used_databases)
 }
 
 impl Server for Vec<Redis> {
@@ -221,14 +221,17 @@ impl Server for Vec<Redis> {
     }
 
     fn deadlines(&self) -> Vec<Deadline<Key>> {
-        let deadlines = self.iter().zip(0..).flat_map(|(redis, server)| {
-            redis.active_items().filter_map(move |(database, key, item)| {
+        let mut deadlines = Vec::new();
+        for (server, redis) in self.iter().enumerate() {
+            for (database, key, item) in redis.active_items() {
+                let Some(last) = item.deadline else { continue };
                 // A key lives through the last millisecond of its TTL.
-                let deadline = Deadline::at(item.deadline?.saturating_add(1), (server, database as u8, key.clone()));
-                Some(Deadline { holder: item.holder.filter(|it| *it != OwnerId::MAX), is_lease: true, ..deadline })
-            })
-        });
-        deadlines.collect()
+                let deadline = Deadline::at(last.saturating_add(1), (server as u8, database as u8, key.clone()));
+                let holder = item.holder.filter(|it| *it != OwnerId::MAX);
+                deadlines.push(Deadline { holder, is_lease: true, ..deadline });
+            }
+        }
+        deadlines
     }
 
     fn expire(&mut self, (server, database, key): &Key) {
@@ -272,8 +275,10 @@ impl Server for Vec<Redis> {
     }
 
     fn hash_data(&self, mut hasher: &mut dyn Hasher) {
-        for (at, items) in databases(self).enumerate().filter(|(_, items)| !items.is_empty()) {
-            (at, items.summary().data_print).hash(&mut hasher);
+        for (server, redis) in self.iter().enumerate() {
+            for (database, items) in redis.used_databases().iter().enumerate().filter(|(_, items)| !items.is_empty()) {
+                (server * DATABASES + database, items.summary().data_print).hash(&mut hasher);
+            }
         }
     }
 

@@ -1,13 +1,14 @@
 //! The commands that the server knows.
 
-use std::collections::HashMap;
 use std::sync::LazyLock;
+
+use rustc_hash::FxHashMap;
 
 use super::turn::{Done, Spec, error};
 use super::{admin, bits, client, connection, expiry, hashes, keys, lists, pubsub, sets, sorted, stream, strings};
 use overtake_base::names::Data;
 
-static ALL: LazyLock<HashMap<&str, &Spec>> = LazyLock::new(|| {
+static ALL: LazyLock<FxHashMap<&str, &Spec>> = LazyLock::new(|| {
     let of_keys = [keys::COMMANDS, expiry::COMMANDS, strings::COMMANDS, bits::COMMANDS, hashes::COMMANDS];
     let others =
         [client::COMMANDS, lists::COMMANDS, sets::COMMANDS, connection::COMMANDS, pubsub::COMMANDS, admin::COMMANDS];

@@ -52,6 +52,7 @@ pub use self::value::{Item, Value};
 use super::Value as Stored;
 use super::locks::Locks;
 pub use super::seized::Seized;
+use crate::shared_map::SharedMap;
 use overtake_base::names::{Data, OwnerId, Text};
 use overtake_base::time::Rng;
 use overtake_base::{access_log as looks, glob};
@@ -184,14 +185,25 @@ impl Redis {
 
     /// Returns all keys with their values and database numbers.
     pub fn items(&self) -> impl Iterator<Item = (usize, &Data, &Item)> {
-        let databases = self.databases.iter().enumerate();
+        let databases = self.used_databases().iter().enumerate();
         databases.flat_map(|(db, items)| items.iter().map(move |(key, item)| (db, key, item)))
     }
 
     /// Those of the [items](Self::items) that have a deadline or unacknowledged entries.
     fn active_items(&self) -> impl Iterator<Item = (usize, &Data, &Item)> {
-        let databases = self.databases.iter().enumerate();
+        let databases = self.used_databases().iter().enumerate();
         databases.flat_map(|(db, items)| items.active().into_iter().map(move |(key, item)| (db, key, item)))
+    }
+
+    /// The databases up to the last one that has a key. Most clients use only the first of the sixteen.
+    fn used_databases(&self) -> &[SharedMap<Data, Item>] {
+        let mut used = self.databases.as_slice();
+        while let [earlier @ .., last] = used
+            && last.is_empty()
+        {
+            used = earlier;
+        }
+        used
     }
 
     /// The time on its clock, in milliseconds since 1970.

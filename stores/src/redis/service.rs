@@ -290,7 +290,8 @@ impl VisitIds for Progress {
 
 impl VisitIds for Redis {
     fn names(&mut self, visit: &mut dyn FnMut(Id<'_>)) {
-        self.databases.iter_mut().for_each(|items| items.names(visit));
+        let used = self.used_databases().len();
+        self.databases[..used].iter_mut().for_each(|items| items.names(visit));
         self.transient.deadlines = None;
         self.replica.names(visit);
         self.connections.names(visit);

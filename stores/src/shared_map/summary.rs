@@ -202,6 +202,9 @@ impl<K: Clone + Ord + Hash + VisitIds, V: Stored<K>> VisitIds for SharedMap<K, V
 impl<K: Clone + Ord + Hash + VisitIds, V: Stored<K>> Hash for SharedMap<K, V> {
     fn hash<H: Hasher>(&self, hasher: &mut H) {
         self.len().hash(hasher);
+        if self.is_empty() {
+            return;
+        }
         if self.is_large() {
             return self.summary().print.hash(hasher);
         }

@@ -15,7 +15,7 @@ pub(super) struct Walk<'a, K, V>(Vec<Part<'a, K, V>>);
 
 impl<'a, K, V> Walk<'a, K, V> {
     pub fn new(map: &'a SharedMap<K, V>) -> Self {
-        Self(map.0.as_deref().map(Part::Tree).into_iter().collect())
+        Self(if let Some(node) = &map.0 { vec![Part::Tree(node)] } else { Vec::new() })
     }
 
     pub fn from_key(mut map: &'a SharedMap<K, V>, key: &K) -> Self
@@ -95,8 +95,10 @@ pub(super) fn unshared<'a, K: Ord, V>(
 
 impl<K: Eq, V: Stored<K>> PartialEq for SharedMap<K, V> {
     fn eq(&self, other: &Self) -> bool {
-        if self.len() != other.len() {
-            return false;
+        match (&self.0, &other.0) {
+            (None, None) => return true,
+            (Some(own), Some(theirs)) if own.len == theirs.len => {}
+            _ => return false,
         }
         let (mut own, mut theirs) = (Walk::new(self), Walk::new(other));
         while let [Some(a), Some(b)] = own.align(&mut theirs) {
