@@ -91,6 +91,10 @@ impl Form {
 #[doc(hidden)]
 pub fn parse_id(text: &[u8]) -> Option<(u32, Form, usize)> {
     let (head, rest) = text.split_at_checked(8)?;
+    // Every form and look has the version digit of a UUID.
+    if !matches!(rest, [b'-', _, _, _, _, b'-', b'4', ..] | [_, _, _, _, b'4', ..]) {
+        return None;
+    }
     // The first digit behind the number tells the look, but for the second.
     let digit = char::from(*rest.iter().find(|byte| **byte != b'-')?).to_digit(16)?;
     let looks = [if digit == 0 { 0 } else { LOOKS - digit as usize }, 1];

@@ -350,11 +350,11 @@ pub enum Pointee {
     Block(usize, usize),
 }
 
-/// Whether the address is in the arena or on the current run's stack.
+/// Returns a test for whether an address is in the arena or on the current run's stack.
 #[inline]
-pub fn is_of_runs(address: usize) -> bool {
-    let (low, high) = STACK.get();
-    address.wrapping_sub(BASE.load(Relaxed)) < CHUNK * CHUNKS || (low..high).contains(&address)
+pub fn run_addresses() -> impl Fn(usize) -> bool {
+    let ((low, high), base) = (STACK.get(), BASE.load(Relaxed));
+    move |address| (address.wrapping_sub(base) < CHUNK * CHUNKS) | (address.wrapping_sub(low) < high.wrapping_sub(low))
 }
 
 /// The offset of the address in its chunk, tagged so that it is unlikely to equal ordinary data.
@@ -374,7 +374,7 @@ pub fn pointee(address: usize) -> Pointee {
         let variables = OWNER.with(|owner| std::ptr::from_ref(owner) as usize);
         return match address.abs_diff(variables) < TLS_RADIUS {
             true => gone(0xF001, variables),
-            false if is_of_runs(address) => gone(0xF002, STACK.get().0),
+            false if run_addresses()(address) => gone(0xF002, STACK.get().0),
             false => Pointee::Unknown,
         };
     };
@@ -416,7 +416,7 @@ mod tests {
         let high = reserve().unwrap() >> 32 << 32;
         assert_eq!(high, PREFERRED_ADDRESS >> 32 << 32);
         for low in [3, 100_000_000, 999_999_999, 1_800_000_000, 3_456_700_000] {
-            assert!(!is_of_runs(high | low), "{low}");
+            assert!(!run_addresses()(high | low), "{low}");
         }
     }
 }

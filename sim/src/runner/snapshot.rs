@@ -62,6 +62,11 @@ fn mix(a: u64, b: u64) -> u64 {
     (wide >> 64) as u64 ^ wide as u64
 }
 
+/// An id has at least ten digits, so it covers an aligned half-word.
+fn are_digits(half: u32) -> bool {
+    half & 0xF0F0_F0F0 == 0x3030_3030
+}
+
 struct Walk<'a> {
     /// The visited blocks.
     seen: FxHashSet<usize>,
@@ -114,15 +119,17 @@ impl Walk<'_> {
 
     /// Extracts unaligned pointers, which come from packed structs or are left by moved values.
     fn unaligned_pointers(&mut self, place: u64, words: &mut [u64]) {
+        let is_of_runs = arena::run_addresses();
         for i in 0..words.len() {
-            // Most words are zero or small, and every candidate that starts in them is null.
-            if words[i] >> 8 == 0 && words.get(i + 1).is_none_or(|next| *next == 0) {
+            // Most words are zero or small, and hardly any of the others starts a pointer.
+            let pair = u128::from(words[i]) | u128::from(words.get(i + 1).copied().unwrap_or(0)) << 64;
+            if pair >> 8 == 0 || !(1..8).any(|bytes| is_of_runs((pair >> (8 * bytes)) as usize)) {
                 continue;
             }
             for shift in (8..64).step_by(8) {
                 let next = words.get(i + 1).copied().unwrap_or(0);
                 let word = words[i] >> shift | next << (64 - shift);
-                if !arena::is_of_runs(word as usize) {
+                if !is_of_runs(word as usize) {
                     continue;
                 }
                 let here = mix(place, 1 << 33 | (8 * i as u64 + shift / 8));
@@ -138,7 +145,10 @@ impl Walk<'_> {
 
     fn read(&mut self, place: u64, size: usize, words: &mut [u64]) {
         self.image.words.push((place, size as u64));
-        self.texts(place, words);
+        // Most blocks have no digits, and this loop is vectorised.
+        if words.iter().fold(false, |any, word| any | are_digits(*word as u32) | are_digits((*word >> 32) as u32)) {
+            self.texts(place, words);
+        }
         self.unaligned_pointers(place, words);
         for (i, &word) in words.iter().enumerate() {
             if word == 0 {
@@ -181,11 +191,9 @@ impl Walk<'_> {
 
     /// Extracts and masks the ids in a block's strings.
     fn texts(&mut self, place: u64, words: &mut [u64]) {
-        // An id has at least ten digits, so it covers an aligned half-word.
-        let digits = |half: u32| half & 0xF0F0_F0F0 == 0x3030_3030;
         let mut done = 0;
         for i in 0..words.len() * 2 {
-            if i * 4 < done || !digits((words[i / 2] >> (32 * (i % 2))) as u32) {
+            if !are_digits((words[i / 2] >> (32 * (i % 2))) as u32) || i * 4 < done {
                 continue;
             }
             let byte = |at: usize| (words[at / 8] >> (8 * (at % 8))) as u8;
