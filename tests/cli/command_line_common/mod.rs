@@ -50,7 +50,8 @@ pub fn overtake(folder: &Folder) -> Command {
 }
 
 pub fn in_folder(mut command: Command, folder: &Folder) -> Command {
-    command.current_dir(folder.path());
+    // Many clients panic on purpose, and resolving their backtraces is expensive.
+    command.current_dir(folder.path()).env_remove("RUST_BACKTRACE");
     command
 }
 
