@@ -33,7 +33,11 @@ async fn sessions_of_zookeeper_expire() {
     assert_eq!(ask(&format!("expire session {}", owner.session_id())), "ok: 1 expired");
     assert_eq!(gone.changed().await.path, "/leader");
     // A request in flight on the closed connection fails before the library learns of the expiry.
-    while owner.check_stat("/leader").await == Err(Error::ConnectionLoss) {}
+    for _ in 0..100 {
+        if owner.check_stat("/leader").await != Err(Error::ConnectionLoss) {
+            break;
+        }
+    }
     assert_eq!(owner.check_stat("/leader").await, Err(Error::SessionExpired));
     // A library that comes back in time keeps its session; one that was away for long does not.
     other.create("/leader", b"other", &ephemeral).await.unwrap();
