@@ -44,6 +44,16 @@ const FIRST: [usize; SMALL + LARGE + 1] = {
     }
     first
 };
+/// For each size class and the unused strips after them, 2⁴⁰ divided by the block size and rounded up. Multiplying by
+/// it divides every offset in the class exactly (Granlund and Montgomery, 1994).
+const RECIPROCALS: [u64; SMALL + LARGE + 1] = {
+    let (mut reciprocals, mut class) = ([0; SMALL + LARGE + 1], 0);
+    while class <= SMALL + LARGE {
+        reciprocals[class] = (1u64 << 40).div_ceil(size_of(class) as u64);
+        class += 1;
+    }
+    reciprocals
+};
 
 /// On whose behalf the current thread allocates.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -126,7 +136,7 @@ impl Slot {
         }
         let (half, strip) = (offset % CHUNK / HALF, offset % HALF / STRIP);
         let class = if strip < SMALL { strip } else { SMALL + (strip - SMALL) / 8 };
-        let number = (offset % HALF - start_of(class)) / size_of(class.min(SMALL + LARGE));
+        let number = (((offset % HALF - start_of(class)) as u64 * RECIPROCALS[class]) >> 40) as usize;
         Some(Self { chunk: offset / CHUNK, half, class, number })
     }
 
@@ -138,7 +148,7 @@ impl Slot {
 
     #[inline]
     fn entry(self) -> Option<&'static AtomicU32> {
-        (self.class < SMALL + LARGE && self.number < capacity(self.class))
+        (self.class < SMALL + LARGE && FIRST[self.class] + self.number < FIRST[self.class + 1])
             .then(|| &TABLES[self.chunk][self.half][FIRST[self.class] + self.number])
     }
 
@@ -410,6 +420,15 @@ pub(crate) fn lock_for_fork() -> impl Sized {
 #[cfg(all(test, target_os = "linux", target_arch = "x86_64", not(miri)))]
 mod tests {
     use super::*;
+
+    #[test]
+    fn every_address_is_in_its_slot() {
+        let base = reserve().unwrap();
+        for address in base..base + HALF {
+            let slot = Slot::at(address).unwrap();
+            assert!(address - slot.address() < size_of(slot.class), "{slot:?}");
+        }
+    }
 
     #[test]
     fn number_in_a_stale_pointer_is_no_address() {
