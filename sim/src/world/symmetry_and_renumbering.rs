@@ -3,7 +3,6 @@
 
 use std::hash::{BuildHasher, Hash};
 
-use overtake_base::sort::Sort;
 use overtake_platform::Refusal;
 use rustc_hash::FxBuildHasher;
 use smallvec::SmallVec;
@@ -88,9 +87,6 @@ fn permute(value: &mut impl VisitIds, to: &[u8]) {
         }
     });
 }
-
-/// A client's sort key: group, state hash, hash of its view of the service, and slot.
-type Place = (u8, u64, u64, u8);
 
 impl Engine<'_> {
     /// Hashes the client's references to each `foreign` slot, in ascending slot order.
@@ -201,49 +197,42 @@ impl Engine<'_> {
     /// Sorts the clients of each group and updates all references to them.
     pub(super) fn sort_clients(&mut self, next: &mut Words, n: usize) {
         let clients = n - 2;
-        let mut order: [Place; MOST_CLIENTS] = Default::default();
-        let order = &mut order[..clients];
-        order.iter_mut().zip(&self.service(next[1]).views).for_each(|(place, view)| place.2 = *view);
-        let (mut foreign, mut mentioned) = (0, [0u64; MOST_CLIENTS]);
-        for (slot, place) in order.iter_mut().enumerate() {
-            let group = self.groups[slot];
+        // A client's sort key is the hash of its state, and then that of how the rest of the world sees it.
+        let (mut states, mut views) = ([0u64; MOST_CLIENTS], [0u64; MOST_CLIENTS]);
+        views.iter_mut().zip(&self.service(next[1]).views).for_each(|(own, view)| *own = *view);
+        let (mut foreign, of_service) = (0, views);
+        for slot in 0..clients {
             let info = self.client(next[2 + slot]);
-            *place = (group, info.sort_key, place.2, slot as u8);
+            states[slot] = info.sort_key;
             foreign |= info.foreign;
+            // Otherwise identical clients may differ in which clients refer to them.
             let mut others = info.foreign;
             for said in &info.mentions {
-                let sum = &mut mentioned[others.trailing_zeros() as usize];
-                *sum = sum.wrapping_add(FxBuildHasher.hash_one((said, place.1, place.2)));
+                let view = &mut views[others.trailing_zeros() as usize];
+                *view = view.wrapping_add(FxBuildHasher.hash_one((said, states[slot], of_service[slot])));
                 others &= others - 1;
             }
         }
-        // Otherwise identical clients may differ in which clients refer to them.
-        order.iter_mut().zip(mentioned).for_each(|(place, sum)| place.2 = place.2.wrapping_add(sum));
         if let Some(clock) = self.world.clock(next) {
             let hashes = || clock.clients.iter().map(|client| FxBuildHasher.hash_one(client)).collect();
-            let views = self.clock_views.entry(next[self.width]).or_insert_with(hashes);
-            order.iter_mut().zip(views).for_each(|(place, view)| place.2 = place.2.wrapping_add(*view));
+            let of_clock = self.clock_views.entry(next[self.width]).or_insert_with(hashes);
+            views.iter_mut().zip(of_clock).for_each(|(own, view)| *own = own.wrapping_add(*view));
         }
-        let key = |place: &Place| (place.0, place.1, place.2);
-        if order.is_sorted_by(|a, b| key(a) < key(b)) {
-            return;
-        }
-        order.order_by_key(key);
-        let mut slots = [0; MOST_CLIENTS];
-        slots.iter_mut().zip(&*order).for_each(|(slot, place)| *slot = place.3);
+        let key = |slot: usize| (self.groups[slot], u128::from(states[slot]) << 64 | u128::from(views[slot]));
+        let (slots, has_ties) = sorted_slots(clients, key);
         let mut ties: SmallVec<[(usize, usize); 2]> = SmallVec::new();
-        let mut from = 0;
-        for at in 1..=clients {
-            if at == clients || key(&order[from]) != key(&order[at]) {
-                if at - from > 1 {
-                    ties.push((from, at));
+        if has_ties {
+            let mut from = 0;
+            for equal in slots[..clients].chunk_by(|a, b| key((*a).into()) == key((*b).into())) {
+                if equal.len() > 1 {
+                    ties.push((from, from + equal.len()));
                 }
-                from = at;
+                from += equal.len();
             }
         }
         let foreign = foreign != 0;
         self.arrange(next, &slots[..clients], foreign);
-        if !ties.is_empty() {
+        if has_ties {
             self.break_ties(next, clients, &ties, foreign);
         }
     }
@@ -365,6 +354,28 @@ impl Engine<'_> {
         });
         *next = least;
     }
+}
+
+/// The slots in the stable order of their groups and hashes, and whether two have equal keys.
+///
+/// This is an enumeration sort, which has no branch on a key. A processor cannot predict a comparison of hashes.
+#[inline]
+fn sorted_slots(clients: usize, key: impl Fn(usize) -> (u8, u128)) -> ([u8; MOST_CLIENTS], bool) {
+    let (mut ranks, mut has_ties) = ([0u8; MOST_CLIENTS], false);
+    for later in 1..clients {
+        let ((group, hash), mut own_rank) = (key(later), 0);
+        for (earlier, rank) in ranks[..later].iter_mut().enumerate() {
+            let (other_group, other_hash) = key(earlier);
+            let is_less = (group < other_group) | (group == other_group) & (hash < other_hash);
+            has_ties |= (group == other_group) & (hash == other_hash);
+            *rank += u8::from(is_less);
+            own_rank += u8::from(!is_less);
+        }
+        ranks[later] = own_rank;
+    }
+    let mut slots = [0; MOST_CLIENTS];
+    (0..clients).for_each(|slot| slots[usize::from(ranks[slot])] = slot as u8);
+    (slots, has_ties)
 }
 
 /// The maximum number of permutations compared: six tied clients. Beyond it an orbit may have several representatives,
