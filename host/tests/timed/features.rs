@@ -33,8 +33,9 @@ pub fn breaks(scenario: Scenario) -> Finding {
 
 #[track_caller]
 pub fn holds(scenario: Scenario) -> Coverage {
-    scenario.prove();
-    scenario.check().coverage.unwrap()
+    let checked = scenario.check();
+    assert!(matches!(checked.verdict, Verdict::Proved), "{:?}", checked.verdict);
+    checked.coverage.unwrap()
 }
 
 pub async fn works(host: &Context) {
