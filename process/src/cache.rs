@@ -11,11 +11,11 @@ use std::time::{Duration, Instant};
 use overtake_platform::Refusal;
 use overtake_sim::runner::{Allowance, ProcessSetup, Purpose};
 
-use crate::contention::{Contention, Run};
 use crate::instance::{Instance, Launch, Limits, reap_dying, refusals};
 use crate::parking::{self, Share};
 use crate::rehearsals::Rehearsals;
 use crate::running::Running;
+use crate::shared_files::{Contention, Run};
 use crate::turn::{Reaction, Rest, Turn};
 use crate::{Command, Role};
 

@@ -7,8 +7,6 @@
 #[cfg(supported)]
 mod cache;
 #[cfg(supported)]
-mod contention;
-#[cfg(supported)]
 mod driver;
 #[cfg(supported)]
 mod end;
@@ -29,6 +27,8 @@ mod rehearsals;
 mod replica_set;
 #[cfg(supported)]
 mod running;
+#[cfg(supported)]
+mod shared_files;
 #[cfg(supported)]
 mod steps;
 #[cfg(supported)]

@@ -1,21 +1,21 @@
 //! A running server, and how it is brought into a state.
 
+mod audit;
 mod catalog;
-mod census;
 mod clock;
+mod locks;
 mod merge;
 mod pool;
 mod step;
-mod straight;
 mod tables;
 
 use std::sync::Arc;
 
+pub use self::audit::Recorded;
+use self::audit::differs;
 pub use self::catalog::{Catalog, Column, Table, lines};
 use self::merge::Representatives;
 use self::pool::Pool;
-pub use self::straight::Recorded;
-use self::straight::differs;
 use self::tables::Tables;
 use crate::Result;
 use crate::cluster::Cluster;
@@ -137,7 +137,7 @@ impl Database {
             missing.by_ref().take(count).try_for_each(|(startup, script)| self.rebuild(startup, script))?;
             let listeners = Vec::from_iter((0..self.backends.len()).filter(|_| image.has_listeners));
             let sent = self.apply(entry.seat as usize, entry.input.as_ref(), &listeners)?;
-            straight::compare(entry, &sent.output)?;
+            audit::compare(entry, &sent.output)?;
         }
         missing.try_for_each(|(startup, script)| self.rebuild(startup, script))
     }

@@ -2,7 +2,7 @@
 
 use overtake_platform::Refusal;
 
-use super::census::{Census, blockers};
+use super::locks::{Census, blockers};
 use super::merge::Holder;
 use super::tables::{SCHEMA_CHANGE, Version};
 use super::{Database, Sent};

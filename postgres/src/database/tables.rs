@@ -6,8 +6,8 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use super::catalog::{Catalog, copy, sequence_query};
-use super::census::Census;
 use super::clock::Clock;
+use super::locks::Census;
 use crate::Result;
 use crate::cluster::Cluster;
 use crate::cluster::connection::Connection;

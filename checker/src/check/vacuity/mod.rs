@@ -1,12 +1,12 @@
 //! Vacuity detection: finds properties that could not have failed, and faults that were never injected.
 
-mod kinds;
+mod messages;
 mod properties;
 
 use overtake_sim::program::{NodeId, Outcome, ProgramState};
 use overtake_sim::world::{Fault, World};
 
-pub(crate) use self::kinds::Vacuity;
+pub(crate) use self::messages::Vacuity;
 use crate::scenario::Scenario;
 use crate::search::Seen;
 use crate::search::space::WorldSpace;

@@ -7,7 +7,7 @@ use overtake_sim::program::HOLDER_MARKS;
 use overtake_sim::world::looks::Named;
 use overtake_sim::world::{ClientSetup, Imagined, View, World};
 
-use super::kinds::{Untested, Vacuity};
+use super::messages::{Untested, Vacuity};
 use super::{client_states, ever_sets};
 use crate::property::final_data::Judges;
 use crate::property::{Guard, Kind, Property, unused_requirement};

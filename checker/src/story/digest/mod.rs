@@ -7,7 +7,7 @@
 mod access;
 mod cause;
 mod cells;
-mod reason;
+mod headline;
 mod rows;
 mod selection;
 mod table;
@@ -38,8 +38,8 @@ impl Digest {
     pub fn new(world: &World, taken: &[Taken], cycle: usize, because: &str, origins: &Origins) -> Self {
         let moments = moments(world, taken);
         let rows = rows::rows(&moments, cycle, origins);
-        let headline = reason::headline(world, &moments, because);
-        let accesses = access::accesses(&rows, reason::about_data(&headline));
+        let headline = headline::headline(world, &moments, because);
+        let accesses = access::accesses(&rows, headline::about_data(&headline));
         let end = moments.last().map_or_else(|| world.view(world.initial()), |moment| moment.after);
         let cause = cause::cause(&headline, &end, &rows, &accesses);
         let shown = selection::select(&rows, &accesses, &cause.rows());

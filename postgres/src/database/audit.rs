@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use overtake_platform::Refusal;
 use overtake_platform::refusal::Cause;
 
-use super::census::Census;
+use super::locks::Census;
 use super::{Database, lines};
 use crate::cluster::backend::Input;
 use crate::digest::Bytes;
