@@ -45,7 +45,7 @@ const FIRST: [usize; SMALL + LARGE + 1] = {
     first
 };
 /// For each size class and the unused strips after them, 2⁴⁰ divided by the block size and rounded up. Multiplying by
-/// it divides every offset in the class exactly (Granlund and Montgomery, 1994).
+/// it divides every offset in the class exactly, because an offset times the block size is below 2⁴⁰.
 const RECIPROCALS: [u64; SMALL + LARGE + 1] = {
     let (mut reciprocals, mut class) = ([0; SMALL + LARGE + 1], 0);
     while class <= SMALL + LARGE {

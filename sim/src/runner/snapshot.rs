@@ -145,7 +145,7 @@ impl Walk<'_> {
 
     fn read(&mut self, place: u64, size: usize, words: &mut [u64]) {
         self.image.words.push((place, size as u64));
-        // Most blocks have no digits, and this loop is vectorised.
+        // Most blocks have no digits, and this test has no branch on a word.
         if words.iter().fold(false, |any, word| any | are_digits(*word as u32) | are_digits((*word >> 32) as u32)) {
             self.texts(place, words);
         }
