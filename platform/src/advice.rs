@@ -1,4 +1,5 @@
-//! Names a setting in a message as the user would write it: as a builder method, a flag or a key of `overtake.toml`.
+//! Names a setting in a message as the user would write it: as a builder method, a flag, a key of `overtake.toml` or an
+//! option of a package.
 //!
 //! A [`Setting`] becomes text only through a [`Source`], when the message is built. Finished messages contain users'
 //! text, and are never rewritten.
@@ -20,6 +21,10 @@ pub enum Source {
     Flags,
     /// The keys of `overtake.toml`.
     File,
+    /// The keywords of the Python package.
+    Python,
+    /// The options of the Node package.
+    Node,
 }
 
 /// A setting of a scenario that can also be written without Rust. The words of a name may be separated by dashes,
@@ -89,6 +94,16 @@ impl Source {
         matches!(self, Self::Library | Self::Rust)
     }
 
+    /// Whether the clients are functions, for which a package has written the commands.
+    pub fn is_package(self) -> bool {
+        matches!(self, Self::Python | Self::Node)
+    }
+
+    /// Whether the scenario was read from an `overtake.toml`, whoever has written that.
+    pub fn is_in_file(self) -> bool {
+        self == Self::File || self.is_package()
+    }
+
     /// Chooses between two phrases that differ in more than the name of a setting.
     pub fn pick<T>(self, in_rust: T, otherwise: T) -> T {
         if self.is_rust() { in_rust } else { otherwise }
@@ -100,6 +115,12 @@ impl Source {
         let (method, key) = (setting.method(), setting.key());
         let is_switch = matches!(setting, Server(_) | Switch(_) | Strict | Spared);
         match (self, setting) {
+            (Self::Python | Self::Node, Without(property)) => self.set(setting, format!("{property:?}")),
+            (Self::Python | Self::Node, Check) => self.assign("invariant", "…"),
+            (Self::Python | Self::Node, Ignore) => self.set(setting, "[\"PATTERN\"]"),
+            (Self::Python, Server(_) | Switch(_)) => self.set(setting, "True"),
+            (Self::Node, Server(_) | Switch(_)) => self.set(setting, "true"),
+            (Self::Python | Self::Node, _) if !is_switch => self.set(setting, "…"),
             (Self::File, Without(property)) => format!("`{key} = [\"{property}\"]`"),
             (_, Without(property)) => format!("`--{key} {property}`"),
             (Self::Library | Self::Rust, _) => format!("`.{method}({})`", if is_switch { "" } else { "…" }),
@@ -109,25 +130,47 @@ impl Source {
             (Self::File, Check) => format!("`{key} = \"CMD\"`"),
             (_, Spared) | (Self::File, Server(_) | Switch(_)) => format!("`{key} = true`"),
             (_, Strict) | (Self::Flags, _) => format!("`--{key}`"),
-            (Self::File, _) => format!("`{key}`"),
+            _ => format!("`{key}`"),
         }
     }
 
-    /// The setting in backticks, with a number as its value.
+    /// The setting in backticks, with this value.
     pub fn set(self, setting: Setting, value: impl Display) -> String {
-        let (method, key) = (setting.method(), setting.key());
-        match self {
-            Self::Library | Self::Rust if setting == Setting::Clients => format!("`.{method}({value}, …)`"),
-            Self::Library | Self::Rust => format!("`.{method}({value})`"),
-            Self::Flags => format!("`--{key} {value}`"),
-            Self::File => format!("`{key} = {value}`"),
+        match (self.is_rust(), setting) {
+            (true, Setting::Clients) => self.assign(&setting.method(), format!("{value}, …")),
+            (true, _) => self.assign(&setting.method(), value),
+            (false, _) => self.assign(&setting.key(), value),
         }
     }
 
-    /// The flag for a limit of the search, and its field if the user's code sets the limits.
+    /// How the user sets this limit of the search.
     pub fn limit(self, name: &str) -> String {
-        if self == Self::Library { format!("--{name} (`Limits::{name}`)") } else { format!("--{name}") }
+        match self {
+            Self::Library => format!("--{name} (`Limits::{name}`)"),
+            Self::Python | Self::Node => self.assign(name, "…"),
+            Self::Rust | Self::Flags | Self::File => format!("--{name}"),
+        }
     }
+
+    fn assign(self, name: &str, value: impl Display) -> String {
+        match self {
+            Self::Library | Self::Rust => format!("`.{name}({value})`"),
+            Self::Flags => format!("`--{name} {value}`"),
+            Self::File => format!("`{name} = {value}`"),
+            Self::Python => format!("`{}={value}`", name.replace('-', "_")),
+            Self::Node => format!("`{}: {value}`", camel_case(name)),
+        }
+    }
+}
+
+fn camel_case(key: &str) -> String {
+    let mut words = key.split('-');
+    let mut name = words.next().unwrap_or_default().to_owned();
+    for mut letters in words.map(str::chars) {
+        name.extend(letters.next().map(|first| first.to_ascii_uppercase()));
+        name.extend(letters);
+    }
+    name
 }
 
 /// For the released fields and functions whose help is a `&'static str`. Each distinct text is leaked once, so it must
@@ -175,6 +218,25 @@ mod tests {
         ] {
             assert_eq!(SOURCES.map(|source| source.set(setting, 2)), expected);
         }
+    }
+
+    #[test]
+    fn a_package_has_the_syntax_of_its_language() {
+        let packages = [Source::Python, Source::Node];
+        for (setting, expected) in [
+            (Time("longest_work"), ["`longest_work=…`", "`longestWork: …`"]),
+            (Depth, ["`client_depth=…`", "`clientDepth: …`"]),
+            (Server("mongodb"), ["`mongodb=True`", "`mongodb: true`"]),
+            (Switch("may-fail"), ["`may_fail=True`", "`mayFail: true`"]),
+            (Ignore, ["`ignore=[\"PATTERN\"]`", "`ignore: [\"PATTERN\"]`"]),
+            (Check, ["`invariant=…`", "`invariant: …`"]),
+            (Without("ends"), ["`without=\"ends\"`", "`without: \"ends\"`"]),
+            (Strict, ["`--strict`"; 2]),
+        ] {
+            assert_eq!(packages.map(|source| source.name(setting)), expected);
+        }
+        assert_eq!(packages.map(|source| source.set(Fault("node losses"), 2)), ["`node_losses=2`", "`nodeLosses: 2`"]);
+        assert_eq!(packages.map(|source| source.limit("time")), ["`time=…`", "`time: …`"]);
     }
 
     #[test]

@@ -40,6 +40,7 @@ use std::ffi::OsString;
 use std::path::PathBuf;
 use std::sync::Arc;
 
+use overtake_platform::advice::Source;
 use overtake_sim::program::machine::Ends;
 use overtake_sim::program::{Context, Program};
 
@@ -60,6 +61,8 @@ pub struct Command {
     pub memory: usize,
     /// What it is for.
     pub role: Role,
+    /// Where the user has defined its scenario, which decides the terms of a refusal.
+    pub source: Source,
     /// If set, the checker is forked and runs this instead of a program.
     closure: Option<Closure>,
 }
@@ -85,7 +88,7 @@ pub fn forked(program: &Program) -> Program {
     let _ = overtake_platform::self_test::for_hosted();
     overtake_platform::self_test::reorders_tasks();
     let closure = Closure { code: Arc::new(code), is_confined: !program.asks_for_processes() };
-    Command { closure: Some(closure), ..Command::new([program.name()]) }.into_program()
+    Command { closure: Some(closure), source: Source::Rust, ..Command::new([program.name()]) }.into_program()
 }
 
 /// The part that a command has in its scenario.
@@ -110,13 +113,24 @@ impl Command {
             environment: Vec::new(),
             memory: 2 << 30,
             role: Role::Client,
+            source: Source::Flags,
             closure: None,
+        }
+    }
+
+    /// What messages call it. The user of a package has never seen the command line.
+    fn name(&self) -> String {
+        match (self.source.is_package(), &self.role) {
+            (true, Role::Client) => "the client".into(),
+            (true, Role::Setup(_)) => "the setup".into(),
+            (true, Role::Check(_)) => "the invariant".into(),
+            (false, _) => self.words.iter().map(|word| word.to_string_lossy()).collect::<Vec<_>>().join(" "),
         }
     }
 
     /// The program whose clients run this command. Nothing is started before a check needs it.
     pub fn into_program(self) -> Program {
-        let name = self.words.iter().map(|word| word.to_string_lossy()).collect::<Vec<_>>().join(" ");
+        let name = self.name();
         #[cfg(supported)]
         {
             let cache = cache::Cache::new(self);

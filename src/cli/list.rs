@@ -7,7 +7,7 @@ use overtake_threads::checker::Program;
 use serde_json::{Value, json};
 
 use super::exit::{Exit, Failure, Outcome};
-use super::scenario_source::{SOURCE, Source};
+use super::scenario_source::SOURCE;
 use super::screen::{BUG, FAINT, GOOD, STRONG, paragraph, say, styled};
 use super::{CommandLine, threads};
 
@@ -34,7 +34,7 @@ pub(super) fn print(scenarios: &[&Scenario], programs: &[&Program], json: bool) 
     }
     let tell = |name: &str, bounds: &str, expected: &Expected, about: &str| {
         let style = if *expected == Expected::Proved { GOOD } else { BUG };
-        let holds = SOURCE.get() == Source::File && *expected == Expected::Proved;
+        let holds = SOURCE.get().is_in_file() && *expected == Expected::Proved;
         let expected = if holds { "holds".into() } else { expected.to_string() };
         let bounds = styled(FAINT, format!("({bounds})"));
         let head = format!("{}  {} {bounds}", styled(STRONG, name), styled(style, expected));

@@ -15,7 +15,7 @@ use super::args::Cli;
 use super::exit::{Exit, Failure, Outcome};
 use super::progress::Watcher;
 use super::result::ScenarioResult;
-use super::scenario_source::{SOURCE, Source};
+use super::scenario_source::SOURCE;
 use super::screen::{BAD, BUG, FAINT, GOOD, STRONG, Table, counted, grouped, paragraph, quoted, say, seconds, styled};
 use super::snapshots::PICTURES;
 use super::{CommandLine, annotations, interrupts, junit, threads, warnings};
@@ -157,8 +157,7 @@ fn by_subject(scenarios: &[Scenario], results: &[Option<ScenarioResult>]) -> Tab
             (BAD, if surprises > 0 { format!("← {surprises} not as expected") } else { String::new() }),
         ]
     });
-    let [passed, failed] =
-        if SOURCE.get() == Source::File { ["hold", "falsified"] } else { ["proved", "mutants caught"] };
+    let [passed, failed] = if SOURCE.get().is_in_file() { ["hold", "falsified"] } else { ["proved", "mutants caught"] };
     Table { head: vec!["subject", passed, failed, "states", ""], right: &[1, 2, 3], rows: rows.collect() }
 }
 
@@ -200,7 +199,7 @@ pub(super) fn summary(
     let count = |word| results.iter().filter(|result| result.word() == word).count();
     let (proved, holds, falsified) = (count("proved"), count("holds"), count("falsified"));
     // A pass on commands always reads "holds".
-    let mut counts = Vec::from_iter((SOURCE.get() != Source::File).then(|| format!("{proved} proved")));
+    let mut counts = Vec::from_iter((!SOURCE.get().is_in_file()).then(|| format!("{proved} proved")));
     counts.push(format!("{falsified} falsified"));
     for (number, what) in
         [(holds, "hold within bounds"), (results.len() - proved - holds - falsified, "undecided"), (not_run, "not run")]

@@ -32,11 +32,11 @@ pub(super) fn lead(result: &ScenarioResult, about: &str) -> Outcome<()> {
 
 fn expectation(result: &ScenarioResult) -> String {
     let source = SOURCE.get();
-    // Commands can only be expected to hold, and `run` states no expectation at all.
+    // Commands can only be expected to hold, and `run` and the packages state no expectation at all.
     let expects_a_pass = source == Source::File && result.expected == Expected::Proved.to_string();
     let expected = if expects_a_pass { "holds" } else { &result.expected };
     match &result.unexpected {
-        _ if source == Source::Flags => String::new(),
+        _ if source == Source::Flags || source.is_package() => String::new(),
         None => " (as expected)".into(),
         Some(_) if !result.other_bounds.is_empty() => format!(" (expected with its own bounds: {expected})"),
         Some(_) => format!(" (expected: {expected})"),

@@ -115,10 +115,14 @@ impl Leniency {
             Self::Output if has_closures => "declare what the caller is told with `host.result(…)`".into(),
             Self::Output => {
                 let without = source.name(Setting::Without("output"));
-                format!("print `overtake: result TEXT` for what the caller is told, or use {without} for a mere log")
+                let declare = if source.is_package() { "return" } else { "print `overtake: result TEXT` for" };
+                format!("{declare} what the caller is told, or use {without} for a mere log")
             }
             Self::LeftOut if has_closures => {
                 "fix the lost write, or call `host.mark(\"skipped\")` in a client that gives up".into()
+            }
+            Self::LeftOut if source.is_package() => {
+                "fix the lost write, or call `skip()` in a client that rightly gives up".into()
             }
             Self::LeftOut => {
                 "fix the lost write, or print `overtake: mark skipped` in a client that rightly gives up".into()

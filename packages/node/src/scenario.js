@@ -92,7 +92,7 @@ function scenarioText(plan, { name, config, job, place, mayOmit }) {
     env: Object.keys(env).length > 0 ? env : undefined,
   });
   const clients = clientTables(plan, command, mayOmit).map((keys) => tomlTable("scenario.client", keys));
-  return [scenario, ...clients].join("\n");
+  return ['package = "node"\n', scenario, ...clients].join("\n");
 }
 
 module.exports = { scenarioText };

@@ -11,7 +11,6 @@ const files = require("./files.js");
 const { fingerprintOf, hashesOf } = require("./fingerprint.js");
 const { flags } = require("./options.js");
 const { scenarioText } = require("./scenario.js");
-const { inOwnTerms } = require("./wording.js");
 
 /** @type {import("./types.js").Runner} */
 const runner = "__vitest_worker__" in globalThis ? require("./runners/vitest.js") : require("./runners/node-test.js");
@@ -108,8 +107,7 @@ async function search(plan, { place, modules }, earlier, signal) {
   }
   if (options.save) files.save(options.save, scenarioText(plan, { name, config: options.save, job, place, mayOmit }));
 
-  const { exit, report } = ended;
-  const text = options.json ? ended.text : inOwnTerms(ended.text, options.oneProcess);
+  const { exit, report, text } = ended;
   if (exit === 0) return { text, report, traces: tracesIn(report) };
   const message = typeof exit === "number" ? text : `the binary was killed by ${exit}\n${text}`;
   throw new (ERRORS[`${exit}`] ?? OvertakeError)(message, { report, traces: tracesIn(report) });

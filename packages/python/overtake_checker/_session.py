@@ -9,7 +9,6 @@ from pathlib import Path
 from typing import Any
 
 from . import _binary, _flags, _folder
-from ._advice import reworded
 from ._job import A_CALL_SKIPS, JOB, REFUSAL, RETURNED_NONE, SKIPPED
 from ._options import SearchFlags
 from ._scenario import CONFIG, Scenario
@@ -93,7 +92,6 @@ class Session:
             raise KeyboardInterrupt
         if (folder / REFUSAL).exists():
             return NotCheckable((folder / REFUSAL).read_text(encoding="utf-8"))
-        text = text if self.options.get("json") else reworded(text, bool(self.options.get("one_process")))
         if code in _BAD_INPUT:
             raise ValueError(text.removeprefix("error: "))
         if code not in _VERDICTS:

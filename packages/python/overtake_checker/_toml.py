@@ -6,7 +6,8 @@ from collections.abc import Mapping, Sequence
 
 def document(scenario: Mapping[str, object], clients: Sequence[Mapping[str, object]]) -> str:
     """A file with one scenario."""
-    return "\n".join([_table("scenario", scenario), *(_table("scenario.client", client) for client in clients)])
+    tables = [_table("scenario", scenario), *(_table("scenario.client", client) for client in clients)]
+    return "\n".join(['package = "python"\n', *tables])
 
 
 def _table(name: str, keys: Mapping[str, object]) -> str:

@@ -10,7 +10,6 @@ import pytest
 import shop
 
 from overtake_checker import NotCheckable, Options, _binary, _flags, call
-from overtake_checker._advice import reworded
 
 
 def test_every_flag_of_run_is_a_keyword():
@@ -33,14 +32,6 @@ def test_keywords_become_keys_and_flags():
         "redis": 2,
         "without": ["keys"],
     }
-
-
-def test_advice_names_keywords():
-    advice = "add `--key-expiries 1`, `--may-fail`, `--without serial` or `--check`; not `--real`"
-    expected = 'add `key_expiries=1`, `may_fail=True`, `without="serial"` or `invariant=…`; not `--real`'
-    assert reworded(advice) == expected
-    advice = 'print `overtake: result\n  TEXT` for what it says, or use `may-fail = true` or `without = ["output"]`'
-    assert reworded(advice) == 'return what it says, or use `may_fail=True` or `without=["output"]`'
 
 
 def generator():

@@ -70,6 +70,16 @@ def test_an_exception_is_a_failure_with_the_users_frames_only(overtake):
     assert "overtake_checker/" not in raised.value.text
 
 
+def test_advice_names_keywords_and_leaves_the_users_text_alone(overtake):
+    def fail():
+        shop.db.incr("n")
+        raise ValueError("`--crashes 1`")
+
+    with pytest.raises(Violation, match="`may_fail=True`") as raised:
+        overtake.check(fail, redis=True)
+    assert "ValueError: `--crashes 1`" in raised.value.text
+
+
 def test_a_success_is_not_matched_with_a_failure(overtake):
     with pytest.raises(Violation, match="both clients returned '<succeeded>'"):
         overtake.check(shop.sell_the_last, args=[shop.sold_out], may_fail=True, redis=True)

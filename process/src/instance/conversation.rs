@@ -124,7 +124,7 @@ impl Instance {
                 Tag::Refused => {
                     let obstacle = Obstacle::from_word(words[0]).expect("both sides are built together");
                     let subject = String::from_utf8_lossy(&bytes);
-                    return Err(refusals::obstacle(obstacle, &subject, words[1] as u16, self.progress.is_closure));
+                    return Err(refusals::obstacle(obstacle, &subject, words[1] as u16, self.progress.source));
                 }
                 Tag::Welcome | Tag::Resume | Tag::Copy | Tag::Copied => {
                     return Err(Refusal::internal(format!("a client sent the frame {tag:?}")));
@@ -174,7 +174,7 @@ impl Progress {
         }
         let first = self.hosts.entry(port).or_insert_with(|| host.into());
         match refusals::server_at(port).filter(|(entry, _)| first != host && entry.endpoint().instances.is_some()) {
-            Some((entry, _)) => Err(refusals::two_hosts([first, host], port, entry, self.is_closure)),
+            Some((entry, _)) => Err(refusals::two_hosts([first, host], port, entry, self.source)),
             None => Ok(()),
         }
     }

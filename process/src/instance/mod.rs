@@ -21,6 +21,7 @@ use std::os::fd::{AsFd, OwnedFd};
 use std::sync::{Arc, PoisonError};
 
 use overtake_platform::Refusal;
+use overtake_platform::advice::Source;
 use overtake_sim::runner::Allowance;
 use rustix::event::{PollFd, PollFlags, poll};
 use rustix::process::Pid;
@@ -81,7 +82,7 @@ struct Progress {
     cannot_be_copied: bool,
     /// It is no setup or check, whose files count as the user's.
     is_client: bool,
-    is_closure: bool,
+    source: Source,
 }
 
 pub struct Instance {
@@ -121,11 +122,11 @@ impl Instance {
         let namespace = channel.inode().map_err(|error| refusals::system("start a client", &error))?;
         let processes = vec![Process { id: child.id(), entry: 0, channel, exit: None, state: State::default() }];
         let table = Table::new(child.id(), launch.seed_of(1));
-        let (is_client, is_closure) = (command.role == Role::Client, command.closure.is_some());
+        let (is_client, source) = (command.role == Role::Client, command.source);
         Ok(Self {
             child,
             processes,
-            progress: Progress { table, is_client, is_closure, ..Progress::default() },
+            progress: Progress { table, is_client, source, ..Progress::default() },
             namespace,
             lineage: lineage.into(),
             unwelcomed: Some(unwelcomed),

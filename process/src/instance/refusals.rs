@@ -11,11 +11,11 @@ use overtake_platform::refusal::Cause;
 use crate::wire::{MIN_DESCRIPTORS, Obstacle};
 
 /// The refusal for what the library has reported.
-pub fn obstacle(obstacle: Obstacle, subject: &str, port: u16, is_closure: bool) -> Refusal {
+pub fn obstacle(obstacle: Obstacle, subject: &str, port: u16, source: Source) -> Refusal {
     let unsupported = |what: &str, help| Refusal::unsupported(format!("{what} is not supported in a process"), help);
     let for_locks = "keep the lock on a server, as with `SET key token NX`, or give each process a file of its own";
     match obstacle {
-        Obstacle::Port => closed_port(subject, port, is_closure),
+        Obstacle::Port => closed_port(subject, port, source),
         Obstacle::RemoteAddress => {
             unreachable(subject, "address a simulated server as `localhost`, and replace any other service with a stub")
         }
@@ -54,7 +54,6 @@ pub fn obstacle(obstacle: Obstacle, subject: &str, port: u16, is_closure: bool) 
             "keep shared state on a server, or create the object with `IPC_PRIVATE`",
         ),
         Obstacle::Stop => {
-            let source = if is_closure { Source::Rust } else { Source::Flags };
             let help = format!("let the search pause clients, with {}", source.set(Setting::Fault("pauses"), 1));
             Refusal::unsupported("a signal that stops a process is not supported", help)
         }
@@ -91,29 +90,26 @@ fn cluster_at(port: u16) -> Option<&'static Entry> {
     registry::entries().find(|entry| port.checked_sub(entry.endpoint().default_port).is_some_and(|it| it < MAX_MEMBERS))
 }
 
-/// How a scenario gets so many servers of a kind. A command does not know where its scenario was written.
-fn adding(entry: &Entry, count: usize, is_closure: bool) -> String {
-    let name = |source: Source| match count {
-        1 => source.name(Setting::Server(entry.kind.name)),
-        _ => source.set(Setting::ServerCount(entry.kind.name), count),
-    };
-    match (is_closure, count) {
+/// How a scenario gets so many servers of a kind.
+fn adding(entry: &Entry, count: usize, source: Source) -> String {
+    match (source.is_rust(), count) {
         (true, 1) => entry.kind.builder.trim_end_matches(',').into(),
         (true, _) => format!("{count} servers in the scenario"),
-        (false, _) => format!("{} (in a file, {})", name(Source::Flags), name(Source::File)),
+        (false, 1) => source.name(Setting::Server(entry.kind.name)),
+        (false, _) => source.set(Setting::ServerCount(entry.kind.name), count),
     }
 }
 
-pub fn closed_port(host: &str, port: u16, is_closure: bool) -> Refusal {
+pub fn closed_port(host: &str, port: u16, source: Source) -> Refusal {
     if let Some(refusal) = overtake_host::Network::refusal_of_port(port) {
         return refusal;
     }
     let help = match (server_at(port), cluster_at(port)) {
-        (Some((entry, 1)), _) => format!("add {} with {}", entry.kind.title, adding(entry, 1, is_closure)),
+        (Some((entry, 1)), _) => format!("add {} with {}", entry.kind.title, adding(entry, 1, source)),
         (Some((entry, count)), _) => format!(
             "add {} with {}; if this is a port for TLS, connect to port {} without it",
             entry.kind.title,
-            adding(entry, count, is_closure),
+            adding(entry, count, source),
             entry.endpoint().default_port
         ),
         (None, Some(entry)) => format!(
@@ -131,14 +127,14 @@ pub fn closed_port(host: &str, port: u16, is_closure: bool) -> Refusal {
 }
 
 /// Two servers would silently become one.
-pub fn two_hosts([first, second]: [&str; 2], port: u16, entry: &Entry, is_closure: bool) -> Refusal {
+pub fn two_hosts([first, second]: [&str; 2], port: u16, entry: &Entry, source: Source) -> Refusal {
     let (title, usual) = (entry.kind.title, entry.endpoint().default_port);
     Refusal::unsupported(
         format!("the client uses port {port} of both {first} and {second}, which would be the same {title}"),
         format!(
             "use one name for one server; for two, use the ports {usual} and {} and {}",
             usual + 1,
-            adding(entry, 2, is_closure)
+            adding(entry, 2, source)
         ),
     )
 }

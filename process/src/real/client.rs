@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, VecDeque};
 
 use crate::replica_set;
 use overtake_platform::Refusal;
+use overtake_platform::advice::Source;
 use overtake_sim::names::OwnerId;
 use overtake_sim::stores::mongodb;
 use overtake_sim::stores::server::AnyRequest;
@@ -183,7 +184,8 @@ impl Client {
                     database.abandon(self.life, Some(*id));
                 }
                 (Event::Open(id, port), _) => {
-                    let unreachable = || refusals::closed_port("localhost", *port, false);
+                    let source = self.command.as_ref().map_or(Source::Rust, |command| command.source);
+                    let unreachable = || refusals::closed_port("localhost", *port, source);
                     let link = stage.servers.behind(*port).ok_or_else(unreachable)?.link();
                     let state = State::Open(*id);
                     let command = self.command.as_ref().filter(|_| link.address.kind.simulated() == &mongodb::KIND);

@@ -14,7 +14,16 @@ use crate::cli::scenario_source::{SOURCE, Source};
 #[derive(Deserialize, Serialize)]
 #[serde(deny_unknown_fields)]
 struct Config {
+    package: Option<Package>,
     scenario: Vec<Definition>,
+}
+
+/// The package that has written a file. Advice names its options instead of the file's keys.
+#[derive(Deserialize, Serialize)]
+#[serde(rename_all = "kebab-case")]
+enum Package {
+    Python,
+    Node,
 }
 
 /// Reads UTF-8, or the UTF-16 that Windows PowerShell writes.
@@ -35,13 +44,17 @@ fn read(path: &Path) -> Outcome<String> {
 
 /// The scenarios of a file. No command runs until one of them is checked.
 pub fn load(path: &Path, memory: usize) -> Outcome<Vec<Scenario>> {
-    SOURCE.set(Source::File);
     let text = read(path)?;
     if text.parse::<toml::Table>().is_ok_and(|table| table.get("scenario").is_some_and(toml::Value::is_table)) {
         return Err(Failure::bad_input(format!("{}: write `[[scenario]]`, with double brackets", path.display())));
     }
     let config: Config = toml::from_str(&text)
         .map_err(|error| Failure::bad_input(format!("{}: {}", path.display(), error.to_string().trim_end())))?;
+    SOURCE.set(match config.package {
+        Some(Package::Python) => Source::Python,
+        Some(Package::Node) => Source::Node,
+        None => Source::File,
+    });
     if config.scenario.is_empty() {
         return Err(Failure::bad_input(format!("{}: there is no `[[scenario]]`", path.display())));
     }
@@ -58,6 +71,6 @@ pub fn load(path: &Path, memory: usize) -> Outcome<Vec<Scenario>> {
 
 /// The text of a file with one scenario.
 pub fn text(definition: &Definition) -> Outcome<String> {
-    toml::to_string(&Config { scenario: vec![definition.clone()] })
+    toml::to_string(&Config { package: None, scenario: vec![definition.clone()] })
         .map_err(|error| Failure::bad_input(format!("the scenario cannot be written as TOML: {error}")))
 }

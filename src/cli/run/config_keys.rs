@@ -13,7 +13,7 @@ use super::locks::nobody_takes_anothers_lock;
 use super::servers::Servers;
 use crate::cli::bounds::Bounds;
 use crate::cli::exit::{Failure, Outcome};
-use crate::cli::scenario_source::COMMANDS;
+use crate::cli::scenario_source::{COMMANDS, SOURCE};
 
 /// The number of clients if none is given.
 const DEFAULT_CLIENTS: usize = 2;
@@ -199,6 +199,7 @@ impl Definition {
             command.environment = self.env.clone().into_iter().chain(own.clone()).collect();
             command.memory = memory / 2;
             command.role = role;
+            command.source = SOURCE.get();
             Ok(command.into_program())
         };
         let scenario = scenario(&self.name).about(self.about.clone().unwrap_or_default()).subject(COMMANDS);

@@ -35,6 +35,32 @@ fn a_file_names_keys() {
     expect_without_rust(&folder.run(&["list"]), 0, &["count holds"]);
 }
 
+#[test]
+fn the_file_of_a_package_names_its_options() {
+    for (package, advice) in [("python", "`invariant=…`"), ("node", "`invariant: …`")] {
+        let count = scenario("count", "command = './client racy'");
+        let folder = with_config(&format!("package = '{package}'\n{count}"));
+        let found = folder.run(&["check", "count"]);
+        expect_without_rust(&found, 1, &[advice, "call `skip()`"]);
+        assert!(!found.out.contains("expected"), "{found:?}");
+        expect_without_rust(&folder.run(&["list"]), 0, &["count holds"]);
+        // A trace does not depend on the terms of its advice.
+        folder.write("overtake.toml", &count);
+        expect(&folder.run(&["replay", &finding(&folder, ".trace")]), 0, &[]);
+    }
+    expect(&with_config("package = 'perl'").run(&["list"]), 5, &["perl", "`python` or `node`"]);
+}
+
+#[test]
+fn a_refusal_names_the_missing_server_in_the_terms_of_the_file() {
+    let count =
+        "[[scenario]]\nname = 'count'\nmemcached = true\ncommand = 'bash -c \"exec 3<>/dev/tcp/127.0.0.1/6379\"'";
+    for (head, texts) in [("", ["`redis = true`", "bash"]), ("package = 'python'", ["`redis=True`", "\"the client\""])]
+    {
+        expect_without_rust(&with_config(&format!("{head}\n{count}")).run(&["check", "count"]), 6, &texts);
+    }
+}
+
 #[track_caller]
 fn names_without_rust(text: &str, advice: &str) {
     assert!(text.contains(advice) && !text.contains("`.") && !text.contains("Limits::"), "{text}");

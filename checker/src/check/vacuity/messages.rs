@@ -72,7 +72,8 @@ impl Vacuity {
                 Diagnostic::new("vacuous property", format!("{name:?} {evidence}"), help)
             }
             Self::UnusedFault { singular, plural } => {
-                let mut ways = [source, Source::Flags].map(|source| source.set(Setting::Fault(plural), 0)).to_vec();
+                let overriding = if source.is_package() { source } else { Source::Flags };
+                let mut ways = [source, overriding].map(|source| source.set(Setting::Fault(plural), 0)).to_vec();
                 ways.dedup();
                 Diagnostic::new(
                     "fault never injected",

@@ -31,11 +31,11 @@ pub(super) fn violation(
     let name =
         |setting, method| source.pick(format!("{} (`.{method}`)", Source::Flags.name(setting)), source.name(setting));
     let (ignore, check) = (name(Setting::Ignore, "ignoring"), name(Setting::Check, "final_check"));
+    let skip = if source.is_package() { "call `skip()`" } else { "set the mark \"skipped\"" };
+    let is_one_process = setup.clients.len() == 1 && setup.programs[0].has_stand_ins();
     let nearest = match order {
         [] => "that in which no client runs".into(),
-        [_] if setup.clients.len() == 1 && setup.programs[0].has_stand_ins() => {
-            "that of its calls one after another".into()
-        }
+        [_] if is_one_process => "that of its calls one after another".into(),
         [client] => format!("{client} alone"),
         clients => clients.join(", then "),
     };
@@ -43,12 +43,14 @@ pub(super) fn violation(
         return format!(
             "no serial order leaves this data; the nearest is {nearest}:{}\
              {ADVICE}leave data out with {ignore},\n\
-             set the mark \"skipped\" in a client that gives up,\n\
+             {skip} in a client that gives up,\n\
              or state what must hold with {check}",
             differences(comparison)
         );
     };
-    let named: Vec<_> = declared.iter().map(|(slot, texts)| (setup.clients[*slot].name.as_str(), &texts[..])).collect();
+    // To the user of a package, each call is a client.
+    let who = |slot: usize| if is_one_process && source.is_package() { "the calls" } else { &setup.clients[slot].name };
+    let named: Vec<_> = declared.iter().map(|(slot, texts)| (who(*slot), &texts[..])).collect();
     let returned = results::describe(&named, setup.clients.len());
     if !comparison.has_other_results {
         return format!(
@@ -67,7 +69,7 @@ pub(super) fn violation(
         "{returned}; no serial order does\n\
          the nearest is {nearest}, which returns {serial}{data}\
          {ADVICE_ON_RESULTS}and its write one step: a conditional write, a transaction or a lock;\n\
-         only a client that rightly gives up without doing anything should set the mark \"skipped\""
+         only a client that rightly gives up without doing anything should {skip}"
     )
 }
 

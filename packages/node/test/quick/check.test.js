@@ -36,6 +36,14 @@ test("an invariant that returns false is violated", async () => {
   await assert.rejects(check(add, { redis: true, invariant }), violation(/returned\s+false/));
 });
 
+test("advice names the options, and leaves the user's text alone", async () => {
+  async function fail() {
+    await add();
+    throw new Error("`crashes = 1`");
+  }
+  await assert.rejects(check(fail, { redis: true }), violation(/Error: `crashes = 1`.*`mayFail:\s+true`/s));
+});
+
 test("results show what the data does not", async () => {
   async function claim() {
     if (await redis("get", "owner")) return new Map([["won", false]]);

@@ -6,7 +6,6 @@ const source = path.dirname(require.resolve("overtake-checker"));
 const { Conversation } = require(`${source}/client/conversation.js`);
 const { orders } = require(`${source}/orders.js`);
 const { resultText, sorted } = require(`${source}/value-text.js`);
-const { inOwnTerms } = require(`${source}/wording.js`);
 
 class ObjectId {
   #hex;
@@ -81,11 +80,6 @@ test("generated ids do not decide the order of results", () => {
   const [first, second] = [`${"f".repeat(24)} n=1`, `${"0".repeat(24)} n=2`];
   assert.deepEqual(sorted([second, first]), [first, second]);
   assert.deepEqual(sorted(["Ab-cD_efGh n=2", "zk3x9qwv1p n=1"]), ["zk3x9qwv1p n=1", "Ab-cD_efGh n=2"]);
-});
-
-test("advice names the options of this package", () => {
-  const advice = 'use `key-expiries = 1` or `check = "CMD"`, or set the mark\n"skipped" if `x = 1`';
-  assert.equal(inOwnTerms(advice), "use `keyExpiries: 1` or an `invariant`, or call `skip()` if `x = 1`");
 });
 
 test("identical calls have one serial order", () => {
