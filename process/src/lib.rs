@@ -53,6 +53,8 @@ pub const IS_SUPPORTED: bool = cfg!(supported);
 pub struct Command {
     /// The program and its arguments.
     pub words: Vec<OsString>,
+    /// What messages call it instead of those.
+    pub name: Option<String>,
     /// The working directory.
     pub directory: PathBuf,
     /// Variables that are added to the checker's own environment.
@@ -109,6 +111,7 @@ impl Command {
         let words = words.into_iter().map(Into::into).collect();
         Self {
             words,
+            name: None,
             directory: ".".into(),
             environment: Vec::new(),
             memory: 2 << 30,
@@ -118,19 +121,10 @@ impl Command {
         }
     }
 
-    /// What messages call it. The user of a package has never seen the command line.
-    fn name(&self) -> String {
-        match (self.source.is_package(), &self.role) {
-            (true, Role::Client) => "the client".into(),
-            (true, Role::Setup(_)) => "the setup".into(),
-            (true, Role::Check(_)) => "the invariant".into(),
-            (false, _) => self.words.iter().map(|word| word.to_string_lossy()).collect::<Vec<_>>().join(" "),
-        }
-    }
-
     /// The program whose clients run this command. Nothing is started before a check needs it.
     pub fn into_program(self) -> Program {
-        let name = self.name();
+        let line = || self.words.iter().map(|word| word.to_string_lossy()).collect::<Vec<_>>().join(" ");
+        let name = self.name.clone().unwrap_or_else(line);
         #[cfg(supported)]
         {
             let cache = cache::Cache::new(self);

@@ -2,11 +2,11 @@
 
 use clap::{Arg, ArgMatches, Args, FromArgMatches};
 use overtake_checker::scenario::time_flags::TimeFlag;
-use overtake_checker::{Diagnostic, Scenario};
+use overtake_checker::{Diagnostic, Scenario, Setting};
 use overtake_sim::world::{Budget, Fault};
 
 use super::exit::{Exit, Failure, Outcome};
-use super::scenario_source::SOURCE;
+use super::scenario_source::{SOURCE, Source};
 use crate::traces::with_clients;
 
 /// The heading of these flags in `--help`.
@@ -112,6 +112,8 @@ impl<const PAUSES: bool> Bounds<PAUSES> {
     /// The scenario with these bounds, and with messages in the terms of the current [`SOURCE`].
     pub fn apply(&self, scenario: &Scenario) -> Outcome<Scenario> {
         let mut scenario = scenario.clone().worded_for(SOURCE.get());
+        // Flags can override the bounds of any scenario, but the user of a package types none.
+        let source = if SOURCE.get().is_package() { SOURCE.get() } else { Source::Flags };
         if let Some(clients) = self.clients {
             scenario = with_clients(scenario, clients).map_err(Failure::bad_input)?;
         }
@@ -121,8 +123,9 @@ impl<const PAUSES: bool> Bounds<PAUSES> {
                 return Err(only_production(flag.name(), &scenario, help));
             }
             if count > Budget::MOST.into() {
-                let evidence = format!("`--{} {count}` is too many: the flag takes 0 to {}", flag.name(), Budget::MOST);
-                let help = format!("allow fewer, starting with `--{} 1`", flag.name());
+                let [given, one] = [count, 1].map(|count| source.set(Setting::Fault(flag.name()), count));
+                let evidence = format!("{given} is too many: it takes 0 to {}", Budget::MOST);
+                let help = format!("allow fewer, starting with {one}");
                 return Err(Failure::bad_input(Diagnostic::new("invalid scenario", evidence, help).to_string()));
             }
             scenario = flag.apply(scenario, count as u8);
@@ -131,7 +134,8 @@ impl<const PAUSES: bool> Bounds<PAUSES> {
             if !scenario.has_clock() {
                 return Err(only_production(flag.name, &scenario, &format!("remove `--{}`", flag.name)));
             }
-            let invalid = |why| Failure::new(Exit::Usage, format!("invalid value for `--{}`: {why}", flag.name));
+            let setting = source.name(Setting::Time(flag.name));
+            let invalid = |why| Failure::new(Exit::Usage, format!("invalid value for {setting}: {why}"));
             scenario = flag.apply(scenario, value).map_err(invalid)?;
         }
         scenario.faults_can_strike().map_err(Failure::bad_input)?;

@@ -71,13 +71,12 @@ def test_an_exception_is_a_failure_with_the_users_frames_only(overtake):
 
 
 def test_advice_names_keywords_and_leaves_the_users_text_alone(overtake):
-    def fail():
-        shop.db.incr("n")
-        raise ValueError("`--crashes 1`")
+    def append():
+        shop.db.set("flags", (shop.db.get("flags") or b"") + b"`--zxids`")
 
-    with pytest.raises(Violation, match="`may_fail=True`") as raised:
-        overtake.check(fail, redis=True)
-    assert "ValueError: `--crashes 1`" in raised.value.text
+    with pytest.raises(Violation, match="`invariant=…`") as raised:
+        overtake.check(append, redis=True)
+    assert 'flags is "`--zxids`"' in raised.value.text
 
 
 def test_a_success_is_not_matched_with_a_failure(overtake):

@@ -193,23 +193,26 @@ impl Definition {
             return Err(Failure::bad_input("the name is empty; give one by which `check` and traces can refer to it"));
         }
         let groups = self.groups()?;
-        let program = |words: &Words, own: &BTreeMap<String, String>, role: Role| -> Outcome<Program> {
+        let program = |name: &str, words: &Words, own: &BTreeMap<String, String>, role: Role| -> Outcome<Program> {
             let mut command = Command::new(words.split()?);
             command.directory = self.directory.as_ref().map_or_else(|| base.into(), |directory| base.join(directory));
             command.environment = self.env.clone().into_iter().chain(own.clone()).collect();
             command.memory = memory / 2;
             command.role = role;
             command.source = SOURCE.get();
+            // The user of a package has never seen the command line.
+            command.name = command.source.is_package().then(|| name.into());
             Ok(command.into_program())
         };
         let scenario = scenario(&self.name).about(self.about.clone().unwrap_or_default()).subject(COMMANDS);
         let scenario = self.servers.apply(scenario)?;
         let mut scenario = if self.zxids { scenario.zxids() } else { scenario };
         for group in &groups {
-            let client = |words| program(words, &group.env, Role::Client);
+            let name = group.name.as_deref().unwrap_or("client");
+            let client = |words| program(name, words, &group.env, Role::Client);
             let stand_ins = group.serial.iter().map(client).collect::<Outcome<_>>()?;
             let (program, count) = (client(&group.command)?.with_stand_ins(stand_ins), group.count.unwrap_or(1));
-            scenario = scenario.clients_running(count, program).named(group.name.as_deref().unwrap_or("client"));
+            scenario = scenario.clients_running(count, program).named(name);
             if group.may_fail.unwrap_or(self.may_fail) {
                 scenario = scenario.may_fail();
             }
@@ -222,10 +225,12 @@ impl Definition {
         }
         scenario = self.with_properties(scenario);
         if let Some(setup) = &self.setup {
-            scenario = scenario.setup_running(program(setup, &BTreeMap::new(), Role::Setup(self.name.clone()))?);
+            let setup = program("the setup", setup, &BTreeMap::new(), Role::Setup(self.name.clone()))?;
+            scenario = scenario.setup_running(setup);
         }
         if let Some(check) = &self.check {
-            scenario = scenario.final_check_running(program(check, &BTreeMap::new(), Role::Check(self.name.clone()))?);
+            let check = program("the invariant", check, &BTreeMap::new(), Role::Check(self.name.clone()))?;
+            scenario = scenario.final_check_running(check);
         }
         if let Some(expected) = &self.violates {
             let names: Vec<_> = scenario.all_properties().iter().map(|property| property.name).collect();

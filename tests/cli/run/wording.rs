@@ -52,10 +52,29 @@ fn the_file_of_a_package_names_its_options() {
 }
 
 #[test]
+fn a_package_names_its_option_with_a_bad_value() {
+    for (key, text) in [("crashes = 999", "`crashes: 999` is too many"), ("clock-skew = 'x'", "`clockSkew: …`")] {
+        let count = scenario("count", &format!("command = './client racy'\n{key}"));
+        expect(&with_config(&format!("package = 'node'\n{count}")).run(&["list"]), 5, &[text]);
+    }
+}
+
+#[test]
+fn a_trace_of_calls_in_one_process_replays_in_other_terms() {
+    let client = |result| format!("['sh', '-c', './client atomic; echo overtake: result {result}']");
+    let calls = scenario("calls", &format!("clients = 1\ncommand = {}\nserial = [{}]", client("a"), client("b")));
+    let folder = with_config(&calls);
+    expect(&folder.run(&["check", "calls"]), 1, &["client 1 returned 'a'"]);
+    folder.write("overtake.toml", &format!("package = 'python'\n{calls}"));
+    expect(&folder.run(&["replay", &finding(&folder, ".trace")]), 0, &["the calls returned 'a'"]);
+}
+
+#[test]
 fn a_refusal_names_the_missing_server_in_the_terms_of_the_file() {
     let count =
         "[[scenario]]\nname = 'count'\nmemcached = true\ncommand = 'bash -c \"exec 3<>/dev/tcp/127.0.0.1/6379\"'";
-    for (head, texts) in [("", ["`redis = true`", "bash"]), ("package = 'python'", ["`redis=True`", "\"the client\""])]
+    for (head, texts) in
+        [("", ["`redis = true`", "bash"]), ("package = 'python'", ["`redis=True`", "checking \"client\""])]
     {
         expect_without_rust(&with_config(&format!("{head}\n{count}")).run(&["check", "count"]), 6, &texts);
     }

@@ -20,6 +20,9 @@ pub(super) const ADVICE: &str = "\nif that is intended, ";
 /// The same for a violation by results.
 pub(super) const ADVICE_ON_RESULTS: &str = "\nmake the read that decides a result ";
 
+/// The name of the only client, if a package runs several calls in it.
+const THE_CALLS: &str = "the calls";
+
 /// `declared` has the results of the run by slot, and `order` the clients of the nearest serial order.
 pub(super) fn violation(
     setup: &Setup,
@@ -48,8 +51,7 @@ pub(super) fn violation(
             differences(comparison)
         );
     };
-    // To the user of a package, each call is a client.
-    let who = |slot: usize| if is_one_process && source.is_package() { "the calls" } else { &setup.clients[slot].name };
+    let who = |slot: usize| if is_one_process && source.is_package() { THE_CALLS } else { &setup.clients[slot].name };
     let named: Vec<_> = declared.iter().map(|(slot, texts)| (who(*slot), &texts[..])).collect();
     let returned = results::describe(&named, setup.clients.len());
     if !comparison.has_other_results {
@@ -81,6 +83,11 @@ fn is_long(value: &str) -> bool {
 fn shown(values: &[String]) -> String {
     let values: Vec<_> = values.iter().map(|value| clipped(value, MAX_SHOWN)).collect();
     if values.is_empty() { "absent".into() } else { values.join(" and ") }
+}
+
+/// A reason without the name of the only client, which depends on the [`Source`].
+pub(super) fn without_subject(reason: &str) -> &str {
+    [THE_CALLS, "client 1"].iter().find_map(|name| reason.strip_prefix(name)).unwrap_or(reason)
 }
 
 /// Two reasons without the values of each record that either has cut. Releases cut long values in different places.

@@ -88,7 +88,11 @@ pub(crate) fn split_advice(because: &str) -> (&str, Option<&str>) {
 /// The parts of two texts of a violation of this property that must agree if the reason is the same.
 pub(crate) fn comparable(property: &str, texts: [&str; 2]) -> [String; 2] {
     let [left, right] = texts.map(|text| split_advice(text).0);
-    if property == SERIALIZABLE { explain::without_cut_values(left, right) } else { [left.into(), right.into()] }
+    if property == SERIALIZABLE {
+        explain::without_cut_values(explain::without_subject(left), explain::without_subject(right))
+    } else {
+        [left.into(), right.into()]
+    }
 }
 
 /// The comparison with serial orders, without this leniency.

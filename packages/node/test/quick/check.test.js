@@ -37,11 +37,8 @@ test("an invariant that returns false is violated", async () => {
 });
 
 test("advice names the options, and leaves the user's text alone", async () => {
-  async function fail() {
-    await add();
-    throw new Error("`crashes = 1`");
-  }
-  await assert.rejects(check(fail, { redis: true }), violation(/Error: `crashes = 1`.*`mayFail:\s+true`/s));
+  const append = async () => void (await redis("set", "keys", ((await redis("get", "keys")) ?? "") + "`crashes = 1`"));
+  await assert.rejects(check(append, { redis: true }), violation(/keys is "`crashes = 1`".*`invariant:\s+…`/s));
 });
 
 test("results show what the data does not", async () => {

@@ -84,7 +84,7 @@ fn a_host_name_leads_to_the_simulated_servers() {
 
 #[test]
 fn the_help_for_a_port_names_its_server() {
-    expect(&run("", "call localhost:2181"), 6, &[OUTSIDE, "add ZooKeeper with `--zookeeper`", "`zookeeper = true`"]);
+    expect(&run("", "call localhost:2181"), 6, &[OUTSIDE, "add ZooKeeper with `--zookeeper`"]);
     expect(&run("--mongodb", "call localhost:27018"), 6, &["MongoDB is one server, on port 27017"]);
     expect(&run("", "call localhost:6381"), 6, &["add Redis with `--redis 3`"]);
 }
