@@ -162,7 +162,10 @@ impl Bounds {
             if let Some(flag) = Self::time_flags().find(|flag| flag.name == key) {
                 bounds.times.push((flag, value));
             } else if let Some(flag) = Self::flags().find(|flag| flag.name() == key) {
-                let invalid = |_| Failure::bad_input(format!("`{key}` takes a number, not {value:?}"));
+                let setting = SOURCE.get().name(Setting::Fault(flag.name()));
+                let invalid = |_| {
+                    Failure::bad_input(format!("{setting} takes a number from 0 to {}, not {value:?}", Budget::MOST))
+                };
                 bounds.faults.push((flag, value.parse().map_err(invalid)?));
             } else {
                 return Err(Failure::bad_input(format!(

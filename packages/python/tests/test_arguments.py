@@ -47,7 +47,7 @@ def generator():
         (shop.count, {"check": shop.count}, TypeError, "did you mean `invariant`"),
         (shop.count, {"may_fail": "no"}, TypeError, "True or False"),
         (shop.count, {"clients": 0}, ValueError, "1 to 12 clients"),
-        (shop.count, {"crashes": "many"}, ValueError, "`crashes` takes a number"),
+        (shop.count, {"crashes": "many"}, ValueError, "`crashes=…` takes a number"),
         (shop.count, {"time": "soon"}, ValueError, "soon"),
         (shop.count, {"setup": "python setup.py"}, TypeError, "the setup must be a function"),
         (shop.withdraw, {}, TypeError, "missing a required argument: 'amount'"),

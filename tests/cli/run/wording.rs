@@ -53,7 +53,11 @@ fn the_file_of_a_package_names_its_options() {
 
 #[test]
 fn a_package_names_its_option_with_a_bad_value() {
-    for (key, text) in [("crashes = 999", "`crashes: 999` is too many"), ("clock-skew = 'x'", "`clockSkew: …`")] {
+    for (key, text) in [
+        ("crashes = 999", "`crashes: 999` is too many"),
+        ("key-expiries = -1", "`keyExpiries: …` takes a number from 0"),
+        ("clock-skew = 'x'", "`clockSkew: …`"),
+    ] {
         let count = scenario("count", &format!("command = './client racy'\n{key}"));
         expect(&with_config(&format!("package = 'node'\n{count}")).run(&["list"]), 5, &[text]);
     }
