@@ -7,7 +7,7 @@ use std::os::unix::ffi::OsStrExt;
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 
-use object::elf::{EM_X86_64, FileHeader64};
+use object::elf::{EM_X86_64, FileHeader64, PF_W, PT_LOAD};
 use object::read::ReadCache;
 use object::read::elf::{FileHeader, ProgramHeader};
 use object::{Endianness, Error};
@@ -92,14 +92,12 @@ fn has_stray_return(script: &[u8]) -> bool {
 fn loader(file: File) -> Result<Result<PathBuf, (&'static str, &'static str)>, Error> {
     let data = &ReadCache::new(file);
     let header = FileHeader64::<Endianness>::parse(data)?;
+    if is_go(header, data)? {
+        return Ok(Err(("is a Go program", FOR_GO)));
+    }
     let (endian, mut loader) = (header.endian()?, None);
     for segment in header.program_headers(endian, data)? {
         loader = loader.or(segment.interpreter(endian, data)?);
-        if let Ok(Some(mut notes)) = segment.notes(endian, data)
-            && std::iter::from_fn(|| notes.next().ok()?).any(|note| note.name() == b"Go")
-        {
-            return Ok(Err(("is a Go program", FOR_GO)));
-        }
     }
     Ok(match loader.map(String::from_utf8_lossy) {
         _ if header.e_machine(endian) != EM_X86_64 => Err(("is for another processor", FOR_PROCESSOR)),
@@ -107,4 +105,24 @@ fn loader(file: File) -> Result<Result<PathBuf, (&'static str, &'static str)>, E
         Some(loader) if loader.contains("ld-linux") => Ok(loader.as_ref().into()),
         Some(_) => Err(("does not use glibc", FOR_LINKING)),
     })
+}
+
+/// Go's linker writes a note unless the build id is turned off, and since Go 1.13 always a record about the build.
+fn is_go(header: &FileHeader64<Endianness>, data: &ReadCache<File>) -> Result<bool, Error> {
+    const RECORD_SECTION: &[u8] = b".go.buildinfo";
+    const RECORD_START: &[u8] = b"\xff Go buildinf:";
+
+    let endian = header.endian()?;
+    let segments = header.program_headers(endian, data)?;
+    let mut notes = segments.iter().filter_map(|segment| segment.notes(endian, data).ok()?);
+    if notes.any(|mut notes| std::iter::from_fn(|| notes.next().ok()?).any(|note| note.name() == b"Go")) {
+        return Ok(true);
+    }
+    if let Some(sections) = header.sections(endian, data).ok().filter(|sections| !sections.is_empty()) {
+        return Ok(sections.section_by_name(endian, RECORD_SECTION).is_some());
+    }
+    // A program runs without its table of sections. The record is then somewhere in its variables.
+    let writable = segments.iter().filter(|it| it.p_type(endian) == PT_LOAD && it.p_flags(endian).contains(PF_W));
+    let mut contents = writable.filter_map(|segment| segment.data(endian, data).ok());
+    Ok(contents.any(|bytes| bytes.windows(RECORD_START.len()).any(|window| window == RECORD_START)))
 }
