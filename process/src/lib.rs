@@ -15,6 +15,8 @@ mod instance;
 #[cfg(supported)]
 mod output;
 #[cfg(supported)]
+mod owners;
+#[cfg(supported)]
 mod parking;
 #[cfg(all(supported, feature = "real"))]
 pub mod real;
@@ -43,6 +45,15 @@ use std::sync::Arc;
 use overtake_platform::advice::Source;
 use overtake_sim::program::machine::Ends;
 use overtake_sim::program::{Context, Program};
+
+#[cfg(supported)]
+pub use self::owners::when_one_ends;
+
+/// Fails, because this platform cannot watch a process.
+#[cfg(not(supported))]
+pub fn when_one_ends(_: &[i32], _: fn()) -> std::io::Result<()> {
+    Err(std::io::ErrorKind::Unsupported.into())
+}
 
 /// Whether clients can be processes on this platform.
 pub const IS_SUPPORTED: bool = cfg!(supported);

@@ -7,6 +7,8 @@ mod check;
 mod completions_and_man;
 mod config_flag;
 mod counterexample;
+#[cfg(feature = "process")]
+mod ends_with;
 mod exit;
 mod explore;
 mod files;
@@ -193,6 +195,8 @@ impl CommandLine {
     }
 
     fn dispatch(&self, cli: &Cli, typed: &[OsString]) -> Outcome {
+        #[cfg(feature = "process")]
+        ends_with::watch()?;
         self.refuse_twins()?;
         match &cli.command {
             None => run_all::everything(self, cli),
