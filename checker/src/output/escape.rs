@@ -2,10 +2,11 @@
 
 use std::fmt::Write as _;
 
-/// Whether a terminal would act on the character, or XML forbids it.
+/// Whether a terminal would act on the character, a reader may end a line at it, or XML forbids it.
 fn is_unprintable(c: char) -> bool {
     let reorders = matches!(c, '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}');
-    (c.is_control() && c != '\n' && c != '\t') || reorders || matches!(c, '\u{fffe}' | '\u{ffff}')
+    let separates = matches!(c, '\u{2028}' | '\u{2029}');
+    (c.is_control() && c != '\n' && c != '\t') || reorders || separates || matches!(c, '\u{fffe}' | '\u{ffff}')
 }
 
 /// Writes control characters, except line feeds and tabs, as `\u001b`.
@@ -100,6 +101,7 @@ mod tests {
         assert_eq!(terminal("a\x1b\r\n ::error::b ##[c"), "a\\u001b\\u000d\n \\u003a:error::b ##\\u005bc");
         assert_eq!(terminal("std::mem\tis fine\n"), "std::mem\tis fine\n");
         assert_eq!(annotation_property("a,b:\r\n%"), "a%2Cb%3A%0D%0A%25");
+        assert_eq!(annotation_message("a\u{2028}::b\u{2029}\u{85}"), r"a\u2028::b\u2029\u0085");
     }
 
     #[test]
