@@ -15,6 +15,8 @@ const { Conversation } = require("./conversation.js");
 function watchConnections(onChange) {
   /** @type {Map<net.Socket, Conversation>} */
   const open = new Map();
+  /** @type {WeakSet<net.Socket>} A socket may connect more than once. */
+  const withOnread = new WeakSet();
   let isReleased = false;
 
   function update() {
@@ -46,8 +48,33 @@ function watchConnections(onChange) {
     Reflect.set(net.Socket.prototype, method, observed);
   }
 
+  /**
+   * @param {net.Socket} socket
+   * @param {Uint8Array | null} bytes
+   */
+  function received(socket, bytes) {
+    if (bytes) open.get(socket)?.received(Buffer.from(bytes).toString("latin1"));
+    update();
+  }
+
+  /**
+   * A socket with the option `onread` hands its bytes to that callback, and never calls `push`.
+   * @param {net.Socket} socket
+   */
+  function watchOnread(socket) {
+    const key = Object.getOwnPropertySymbols(socket).find(({ description }) => description === "kBufferCb");
+    const callback = key && Reflect.get(socket, key);
+    if (!callback || withOnread.has(socket)) return;
+    withOnread.add(socket);
+    Reflect.set(socket, key, (/** @type {number} */ length, /** @type {Uint8Array} */ buffer) => {
+      received(socket, buffer.subarray(0, length));
+      return callback.call(socket, length, buffer);
+    });
+  }
+
   before("connect", (socket) => {
     open.set(socket, new Conversation());
+    watchOnread(socket);
     socket.once("connect", update).once("close", () => open.delete(socket));
   });
   before("_writeGeneric", (socket, isBatch, data, encoding) => {
@@ -60,10 +87,7 @@ function watchConnections(onChange) {
     conversation.sent(Buffer.concat(bytes).toString("latin1")).forEach(onChange);
     update();
   });
-  before("push", (socket, chunk) => {
-    if (chunk) open.get(socket)?.received(chunk.toString("latin1"));
-    update();
-  });
+  before("push", received);
 
   return () => {
     isReleased = true;

@@ -15,6 +15,10 @@ const OP_MSG = "\xdd\x07\0\0";
 /** The offsets in a MongoDB message of its opcode, its flags and the name of its command. */
 const [OPCODE, FLAGS, COMMAND] = [12, 16, 26];
 const MORE_TO_COME = 2;
+/** In PostgreSQL's startup message, the major version of the protocol follows the length. */
+const [POSTGRES_VERSION, VERSION] = ["\0\x03", 4];
+/** A type and a length. */
+const POSTGRES_HEADER = 5;
 
 /**
  * Reads one value of Redis's protocol.
@@ -55,14 +59,39 @@ class RespStream {
   }
 }
 
+/** Splits a stream of PostgreSQL's protocol, after its startup message, into messages. */
+class PostgresStream {
+  rest = "";
+
+  /**
+   * @param {string} bytes
+   * @returns {string[]} The types of the messages that are complete.
+   */
+  push(bytes) {
+    this.rest += bytes;
+    const types = [];
+    while (this.rest.length >= POSTGRES_HEADER) {
+      const end = 1 + Buffer.from(this.rest.slice(1, POSTGRES_HEADER), "latin1").readUInt32BE();
+      if (end > this.rest.length) break;
+      types.push(this.rest[0]);
+      this.rest = this.rest.slice(end);
+    }
+    return types;
+  }
+}
+
 class Conversation {
   /** @type {{ requests: RespStream, replies: RespStream } | null | undefined} Unknown before the first request. */
   redis;
-  /** Only Redis's libraries have several requests in flight on one connection as a rule. */
+  /** @type {{ requests: PostgresStream, replies: PostgresStream } | undefined} */
+  postgres;
+  /** The replies that are due. Except with Redis, this counts only the latest request, and any bytes answer that. */
   due = 0;
+  /** The startups, queries and syncs that PostgreSQL has not yet ended with ReadyForQuery, as in a pipeline. */
+  unfinished = 0;
 
   isWaiting() {
-    return this.due > 0;
+    return this.due > 0 || this.unfinished > 0;
   }
 
   /**
@@ -85,12 +114,19 @@ class Conversation {
       this.due = Number(!isMonitor && !(bytes.charCodeAt(FLAGS) & MORE_TO_COME));
       return MONGODB_WRITE.exec(command)?.slice(1) ?? [];
     }
+    if (this.postgres) {
+      this.unfinished += this.postgres.requests.push(bytes).filter((type) => type === "Q" || type === "S").length;
+    } else if (bytes.startsWith("\0\0") && bytes.startsWith(POSTGRES_VERSION, VERSION)) {
+      this.postgres = { requests: new PostgresStream(), replies: new PostgresStream() };
+      this.unfinished = 1;
+    }
     this.due = Number(!bytes.includes(" noreply\r\n"));
     return (MEMCACHED_WRITE.exec(bytes) ?? (/^[QP]\0/.test(bytes) ? SQL_WRITE.exec(bytes) : null))?.slice(1) ?? [];
   }
 
   /** @param {string} bytes */
   received(bytes) {
+    this.unfinished -= this.postgres?.replies.push(bytes).filter((type) => type === "Z").length ?? 0;
     if (!this.redis) return void (this.due = 0);
     for (const { type, first } of this.redis.replies.push(bytes)) {
       const isUnasked = /^([ps]?message|invalidate)$/.test(first) && type === ">";

@@ -1,5 +1,6 @@
 const assert = require("node:assert/strict");
 const fs = require("node:fs");
+const net = require("node:net");
 const path = require("node:path");
 const { test } = require("node:test");
 const { Violation, call, check, criticalSection, guard, skip } = require("overtake-checker");
@@ -59,6 +60,16 @@ test("an exception fails its client", async () => {
 test("requests that nobody awaits are not dropped", async () => {
   const client = () => void setTimeout(() => void (redis("ping"), addRacily()), 10);
   await assert.rejects(check(client, { redis: true }), violation(/serial order/));
+});
+
+test("a client ends although its replies arrive through `onread`", async () => {
+  const client = () =>
+    new Promise((resolve) => {
+      const callback = (length, buffer) => resolve(buffer.toString("latin1", 1, length - 2));
+      const socket = net.connect({ port: 6379, onread: { buffer: Buffer.alloc(64), callback } });
+      socket.write("*2\r\n$4\r\nincr\r\n$1\r\nn\r\n");
+    });
+  assert.equal((await check(client, { setup: client, redis: true })).report.verdict, "proved");
 });
 
 test("a client that skips is left out of the serial order", async () => {

@@ -98,6 +98,20 @@ test("a connection to Redis waits for each reply of a pipeline, however it is sp
   assert.ok(!conversation.isWaiting());
 });
 
+test("a connection to PostgreSQL waits for the end of each query of a pipeline", () => {
+  const [sync, ready] = ["S\0\0\0\x04", "Z\0\0\0\x05I"];
+  const conversation = new Conversation();
+  conversation.sent("\0\0\0\x09\0\x03\0\0\0");
+  conversation.received(`R\0\0\0\x08\0\0\0\0${ready}`);
+  assert.ok(!conversation.isWaiting());
+  conversation.sent(`Q\0\0\0\x06;\0${sync}`);
+  for (const byte of `C\0\0\0\x06Z\0${ready}${ready}`) {
+    assert.ok(conversation.isWaiting());
+    conversation.received(byte);
+  }
+  assert.ok(!conversation.isWaiting());
+});
+
 test("writes to other servers are recognised", () => {
   const mongodb = (command) => `${"\0".repeat(12)}\xdd\x07\0\0${"\0".repeat(9)}\x02${command}\0`;
   const sent = (bytes) => new Conversation().sent(bytes);
