@@ -9,6 +9,8 @@ const { NotCheckable } = require("./errors.js");
 const PACKAGED = path.join(__dirname, "../bin/overtake-linux-x64");
 const WRAPPER = path.join(__dirname, "../bin/overtake.js");
 const NEEDED = "Linux on x86-64 with glibc";
+/** node:test and vitest start a process for each test file, which outlives the one that the user has started. */
+const RUNNER = process.env.NODE_TEST_CONTEXT || ("__vitest_worker__" in globalThis && process.send) ? process.ppid : 0;
 
 function platform() {
   const { platform, arch } = process;
@@ -45,12 +47,14 @@ function typedAs(binary) {
 }
 
 /**
+ * Starts the binary, which ends as soon as this process or its test runner does.
  * @param {string[]} args
  * @param {import("node:child_process").SpawnOptions} options
  */
 function start(args, options) {
   const binary = locate();
-  return spawn(binary, args, { ...options, argv0: typedAs(binary) });
+  const env = { ...(options.env ?? process.env), OVERTAKE_ENDS_WITH: [process.pid, RUNNER].filter(Boolean).join() };
+  return spawn(binary, args, { ...options, env, argv0: typedAs(binary) });
 }
 
 /**
@@ -63,17 +67,12 @@ function start(args, options) {
 function execute(args, env, signal) {
   return new Promise((resolve, reject) => {
     const child = start(args, { env, signal, stdio: ["ignore", "pipe", "pipe"] });
-    const kill = () => child.kill();
-    process.once("exit", kill);
     let text = "";
     for (const stream of [child.stdout, child.stderr]) stream?.setEncoding("utf8").on("data", (more) => (text += more));
     child.on("error", (error) => {
       reject(signal.aborted ? error : new NotCheckable(`the binary did not start: ${error.message}`));
     });
-    child.on("close", (code, killer) => {
-      process.off("exit", kill);
-      resolve({ exit: code ?? killer, text: text.trimEnd() });
-    });
+    child.on("close", (code, killer) => resolve({ exit: code ?? killer, text: text.trimEnd() }));
   });
 }
 

@@ -32,7 +32,8 @@ function write(file, text) {
     fs.writeFileSync(draft, text);
     fs.renameSync(draft, file);
   } catch (error) {
-    throw new OvertakeError(`cannot write ${file}: ${/** @type {Error} */ (error).message}`);
+    const help = "name a writable folder with the option `out` or OVERTAKE_OUT, or another file for `save`";
+    throw new OvertakeError(`cannot write ${file}: ${/** @type {Error} */ (error).message}; ${help}`);
   }
 }
 

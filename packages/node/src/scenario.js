@@ -7,6 +7,8 @@ const { groupsFor, orders } = require("./orders.js");
 
 const CLIENT = path.join(__dirname, "client/main.js");
 const MAX_ORDERS = 120;
+/** A replay needs the mode of the test run. The file may be uploaded, so it gets no text from the environment. */
+const MODES = ["test", "development", "production"];
 /** Node's flags that change how modules load or behave, unlike those of the test runner and the debugger. */
 const INHERITED = new RegExp(
   "^(-r|-C|--(require|import|conditions|loader|enable-source-maps|preserve-symlinks|no-warnings|no-deprecation|" +
@@ -80,7 +82,8 @@ function scenarioText(plan, { name, config, job, place, mayOmit }) {
   const node = [process.execPath, ...inherited(place.nodeFlags), ...(internals ? ["--expose-internals"] : [])];
   /** @param {string[]} role */
   const command = (...role) => [...node, ...files, ...role];
-  const env = { ...(process.env.NODE_ENV && { NODE_ENV: process.env.NODE_ENV }), ...plan.options.env };
+  const mode = MODES.find((it) => it === process.env.NODE_ENV);
+  const env = { ...(mode && { NODE_ENV: mode }), ...plan.options.env };
   const scenario = tomlTable("scenario", {
     name,
     directory: path.relative(path.dirname(config), ".") || ".",

@@ -7,6 +7,7 @@ const path = require("node:path");
 const { fileURLToPath } = require("node:url");
 const binary = require("./binary.js");
 const { Inconclusive, NotCheckable, OvertakeError, Violation } = require("./errors.js");
+const { forLog } = require("./escape.js");
 const files = require("./files.js");
 const { fingerprintOf, hashesOf } = require("./fingerprint.js");
 const { flags } = require("./options.js");
@@ -17,6 +18,8 @@ const runner = "__vitest_worker__" in globalThis ? require("./runners/vitest.js"
 
 /** @type {Record<string, typeof OvertakeError>} */
 const ERRORS = { 1: Violation, 3: Inconclusive, 6: NotCheckable, 130: Inconclusive };
+/** The binary takes a setup that it refuses for bad input. */
+const [BAD_INPUT, REFUSED_SETUP] = [5, /note:\s+in\s+the\s+setup\s+of/];
 
 /**
  * How the checks of each test have ended, in the order of their calls. `null` stands for one that is still running.
@@ -38,7 +41,7 @@ async function execute(args, signal) {
     const json = args[2] === "check" ? [`--json-to=${reportFile}`] : [];
     const ended = await binary.execute(args.toSpliced(3, 0, ...json), { ...env, NODE_V8_COVERAGE: "" }, signal);
     const problem = fs.readFileSync(problemFile, "utf8").split("\0")[0];
-    if (problem) throw new NotCheckable(problem);
+    if (problem) throw new NotCheckable(forLog(problem));
     const report = fs.existsSync(reportFile) ? fs.readFileSync(reportFile, "utf8") : "";
     const [gaveUp, hasNoResult] = ["gave-up", "no-result"].map((note) => fs.existsSync(`${problemFile}.${note}`));
     return { ...ended, gaveUp, hasNoResult, report: report ? JSON.parse(report).scenarios[0] : undefined };
@@ -110,7 +113,8 @@ async function search(plan, { place, modules }, earlier, signal) {
   const { exit, report, text } = ended;
   if (exit === 0) return { text, report, traces: tracesIn(report) };
   const message = typeof exit === "number" ? text : `the binary was killed by ${exit}\n${text}`;
-  throw new (ERRORS[`${exit}`] ?? OvertakeError)(message, { report, traces: tracesIn(report) });
+  const Kind = exit === BAD_INPUT && REFUSED_SETUP.test(text) ? NotCheckable : (ERRORS[`${exit}`] ?? OvertakeError);
+  throw new Kind(message, { report, traces: tracesIn(report) });
 }
 
 /** @param {import("./index.js").Report | undefined} report */

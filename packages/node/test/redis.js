@@ -30,4 +30,8 @@ async function add(key = "n", amount = 1) {
   await redis("incrby", key, amount);
 }
 
-module.exports = { add, addRacily, redis };
+async function appendMany() {
+  for (let number = 0; number < 50; number++) await redis("rpush", "list", number);
+}
+
+module.exports = { add, addRacily, appendMany, redis };

@@ -9,6 +9,7 @@
 from ._calls import Call, call
 from ._checker import Checker
 from ._marks import critical_section, skip
+from ._notices import Notice
 from ._options import Options
 from ._verdicts import CheckError, Inconclusive, NotCheckable, Passed, Violation
 
@@ -18,6 +19,7 @@ __all__ = [
     "Checker",
     "Inconclusive",
     "NotCheckable",
+    "Notice",
     "Options",
     "Passed",
     "Violation",

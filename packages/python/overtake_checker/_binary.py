@@ -13,8 +13,10 @@ from pathlib import Path
 from ._verdicts import NotCheckable
 
 # The first would remove the assertions of an invariant. The others make each client write a database of coverage.
-_WITHHELD = ("PYTHONOPTIMIZE", "COV_CORE_", "COVERAGE_PROCESS_")
+WITHHELD = ("PYTHONOPTIMIZE", "COV_CORE_", "COVERAGE_PROCESS_")
 _PROGRESS = re.compile(r"\S.* states, depth \d+, frontier \d")
+# A worker of xdist outlives the process that the user has started.
+_PARENT = os.getppid()
 
 
 def find() -> Path:
@@ -46,22 +48,29 @@ def run(binary: Path, arguments: Sequence[str], directory: Path) -> tuple[int, s
     """Returns the exit code and the output. The commands in that output work in `directory`."""
     on_path = shutil.which("overtake")
     name = "overtake" if on_path and binary.samefile(on_path) else os.path.relpath(binary, directory)
-    environment = {name: value for name, value in os.environ.items() if not name.startswith(_WITHHELD)}
+    environment = {name: value for name, value in os.environ.items() if not name.startswith(WITHHELD)}
+    runners = [os.getpid(), _PARENT] if _is_xdist_worker() else [os.getpid()]
     done = subprocess.run(
         [name, *arguments],
         executable=binary,
         cwd=directory,
-        env=environment | {"NO_COLOR": "1"},
+        env=environment | {"NO_COLOR": "1", "OVERTAKE_ENDS_WITH": ",".join(map(str, runners))},
         stdin=subprocess.DEVNULL,
         capture_output=True,
         encoding="utf-8",
         errors="replace",
     )
-    text = ""
-    for line in (done.stdout + done.stderr).splitlines(keepends=True):
+    text = done.stdout
+    # `splitlines` also splits at characters such as U+2028, which may be in the user's data.
+    for line in done.stderr.split("\n"):
         # GitHub reads an annotation only at the start of a line, and pytest indents the text of an exception.
         if line.startswith(("::error", "::warning", "::notice")):
-            sys.stderr.write(line)
+            sys.stderr.write(f"{line}\n")
         elif not _PROGRESS.match(line):
-            text += line
+            text += f"{line}\n"
     return done.returncode, text.rstrip()
+
+
+def _is_xdist_worker() -> bool:
+    # A script that a test starts inherits the variable.
+    return "PYTEST_XDIST_WORKER" in os.environ and "execnet" in sys.modules

@@ -42,7 +42,7 @@ class Checker:
             test: The name of the test, which names its scenarios and their folders.
             directory: The folder in which printed commands must work.
             out: The default of the keyword `out`.
-            environment: The variables before the test. Those that it changes are saved for replays.
+            environment: The variables before the test. Those that it changes are kept for replays, outside `out`.
         """
         self._test, self._directory, self._out, self._environment = test, directory, out, environment
 
@@ -85,16 +85,19 @@ class Checker:
         __tracebackhide__ = True
         if _marks.is_client:
             raise CheckInClient
-        # Each client imports this package, and needs none of that module's dependencies.
+        # Each client imports this package, and needs none of these modules' dependencies.
+        from . import _notices, _patches
         from ._session import Session
 
         before = os.environ if self._environment is None else self._environment
         changed = {name: value for name, value in os.environ.items() if before.get(name) != value}
         changed.pop("PYTEST_CURRENT_TEST", None)
+        if patches := _patches.active():
+            _notices.show(_patches.explanation(patches))
         try:
             session = Session(client, options, changed, self._directory or Path.cwd())
             verdict = session.run(self._test, self._out or Path("findings"), trace)
-        except (TypeError, ValueError, FileNotFoundError) as error:
+        except (TypeError, ValueError, OSError) as error:
             # These are about the arguments, so the frames of this package would only hide the message.
             raise error.with_traceback(None) from error.__cause__
         if not isinstance(verdict, Passed):

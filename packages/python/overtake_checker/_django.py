@@ -24,13 +24,14 @@ def capture() -> DjangoSettings | None:
     from ._packing import pack
 
     if not is_configured:
-        return DjangoSettings(module=os.environ[_VARIABLE], overrides=pack({}))
+        return DjangoSettings(module=os.environ[_VARIABLE], overrides=None)
     # `settings.configure()` and `override_settings` each add a layer.
     layer, overrides = settings._wrapped, dict[str, object]()
     while isinstance(layer, UserSettingsHolder):
         overrides = {name: value for name, value in vars(layer).items() if name.isupper()} | overrides
         layer = layer.default_settings
-    return DjangoSettings(module=getattr(layer, "SETTINGS_MODULE", None), overrides=pack(overrides))
+    module = getattr(layer, "SETTINGS_MODULE", None)
+    return DjangoSettings(module=module, overrides=pack(overrides) if overrides else None)
 
 
 def has_database() -> bool:
@@ -40,16 +41,16 @@ def has_database() -> bool:
     return not settings.DATABASES.get("default", {}).get("ENGINE", "dummy").endswith("dummy")
 
 
-def configure(captured: DjangoSettings) -> None:
+def configure(module: str | None, packed_overrides: bytes | None) -> None:
     """Sets Django up as its test runner would."""
     import django
     from django.conf import settings
     from django.db.backends.signals import connection_created
     from django.test.utils import setup_test_environment
 
-    overrides = pickle.loads(captured["overrides"])
-    if captured["module"]:
-        os.environ[_VARIABLE] = captured["module"]
+    overrides = pickle.loads(packed_overrides) if packed_overrides else {}
+    if module:
+        os.environ[_VARIABLE] = module
         for name, value in overrides.items():
             setattr(settings, name, value)
     else:

@@ -1,6 +1,7 @@
 """Gives each check a folder of its own."""
 
 import contextlib
+import errno
 import hashlib
 import itertools
 import os
@@ -29,7 +30,7 @@ def claimed(parent: Path, name: str) -> Iterator[Path]:
         folder = parent / (slug(name) + (f".{number}" if number > 1 else ""))
         if folder in _used:
             continue
-        folder.mkdir(parents=True, exist_ok=True)
+        _create(folder)
         with contextlib.ExitStack() as stack:
             try:
                 descriptor = os.open(folder, os.O_RDONLY)
@@ -43,3 +44,13 @@ def claimed(parent: Path, name: str) -> Iterator[Path]:
             _used.add(folder)
             yield folder
             return
+
+
+def _create(folder: Path) -> None:
+    try:
+        folder.mkdir(parents=True, exist_ok=True)
+        if not os.access(folder, os.W_OK):
+            raise PermissionError(errno.EACCES, os.strerror(errno.EACCES))
+    except OSError as error:
+        advice = "name a writable folder with the keyword `out`, or with `pytest -o overtake_out=FOLDER`"
+        raise type(error)(f"a check cannot keep its files in {folder} ({error.strerror}); {advice}") from None

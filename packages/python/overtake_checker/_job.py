@@ -20,10 +20,10 @@ class Module(TypedDict):
 
 
 class DjangoSettings(TypedDict):
-    """The settings module, and what the test has set besides, packed."""
+    """The settings module, and what the test has set besides, packed. Only jobs of 0.1.3 contain the latter."""
 
     module: str | None
-    overrides: bytes
+    overrides: bytes | None
 
 
 class Job(TypedDict):
@@ -32,6 +32,8 @@ class Job(TypedDict):
     path: list[str]
     modules: dict[str, Module]
     django: DjangoSettings | None
+    private: str | None
+    """The file of `_private`, if the check needs one. Jobs of 0.1.3 lack this key."""
     parts: dict[str, bytes]
     """Packed lists of calls: "setup", "invariant", and either "calls" for one process or a number for each kind."""
     kinds: list[int]

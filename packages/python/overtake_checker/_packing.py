@@ -19,6 +19,7 @@ import cloudpickle
 from . import _unpacking
 from ._calls import Call
 from ._job import Module
+from ._offline import Failed, offline
 
 _LIBRARIES = tuple(
     os.path.join(folder, "")
@@ -31,7 +32,7 @@ def pack(value: object) -> bytes:
     """Pickles the value, or raises a `TypeError` that names the variable which prevents it."""
     try:
         return _dumps(value)
-    except Exception as error:
+    except Failed as error:
         name, culprit = _culprit("a value", value, set())
         kind = f"{type(culprit).__module__}.{type(culprit).__qualname__}"
         raise TypeError(
@@ -69,9 +70,12 @@ def _user_modules() -> Iterator[tuple[str, types.ModuleType]]:
 
 
 def _dumps(value: object) -> bytes:
-    file = io.BytesIO()
-    _Pickler(file).dump(value)
-    return file.getvalue()
+    def dump() -> bytes:
+        file = io.BytesIO()
+        _Pickler(file).dump(value)
+        return file.getvalue()
+
+    return offline(dump)
 
 
 class _Pickler(cloudpickle.Pickler):
@@ -85,6 +89,9 @@ class _Pickler(cloudpickle.Pickler):
 
     def reducer_override(self, value: Any) -> Any:
         kind = type(value)
+        if value is os.environ:
+            # The process has variables of its own, and a copy would put those of the test into the job.
+            return _unpacking.variable, ("os", "environ")
         if kind is types.CellType:
             return _reduce_cell(value)
         if kind is types.FunctionType:
@@ -99,8 +106,8 @@ class _Pickler(cloudpickle.Pickler):
 
 def _can_copy(value: object) -> bool:
     try:
-        cloudpickle.dumps(value)
-    except Exception:
+        offline(lambda: cloudpickle.dumps(value))
+    except Failed:
         return False
     return True
 
@@ -145,25 +152,27 @@ def _culprit(name: str, value: object, seen: set[int]) -> tuple[str, object]:
         if id(inner) not in seen:
             try:
                 _dumps(inner)
-            except Exception:
+            except Failed:
                 found = _culprit(inner_name, inner, seen)
-                if not isinstance(found[1], types.FunctionType):
+                if type(found[1]) is not types.FunctionType:
                     return found
     return name, value
 
 
-def _contents(name: str, value: object) -> Iterator[tuple[str, object]]:
-    if isinstance(value, Call):
+def _contents(name: str, value: Any) -> Iterator[tuple[str, object]]:
+    # `isinstance` would evaluate a lazy object.
+    kind = type(value)
+    if kind is Call:
         yield "the function", value.function
         yield from ((f"argument {at} of `{value.name}`", item) for at, item in enumerate(value.args, 1))
         yield from ((f"the argument `{key}` of `{value.name}`", item) for key, item in value.kwargs.items())
-    elif isinstance(value, types.MethodType):
+    elif kind is types.MethodType:
         yield f"the object of the method `{value.__name__}`", value.__self__
-    elif isinstance(value, types.FunctionType):
+    elif kind is types.FunctionType:
         for variable, cell in zip(value.__code__.co_freevars, value.__closure__ or (), strict=True):
             if cell != types.CellType():
                 yield f"the variable `{variable}` of `{value.__name__}`", cell.cell_contents
-    elif isinstance(value, list | tuple):
+    elif kind in (list, tuple):
         yield from ((f"an item of {name}", item) for item in value)
-    elif isinstance(value, dict):
+    elif kind is dict:
         yield from ((f"the entry {key!r} of {name}", item) for key, item in value.items())

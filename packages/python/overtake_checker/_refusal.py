@@ -38,6 +38,8 @@ def refuse(reason: str) -> NoReturn:
     """Makes the check raise `NotCheckable` with this text."""
     with open(os.path.join(_folder, REFUSAL), "w", encoding="utf-8", errors="backslashreplace") as file:
         file.write(reason)
+    # A replay from the command line has no test to read that file.
+    os.write(2, f"{reason}\n".encode(errors="backslashreplace"))
     # Overtake ends the search at a directive that it does not know.
     tell(f"refuse {reason.splitlines()[-1]}")
     os._exit(1)

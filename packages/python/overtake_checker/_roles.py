@@ -5,7 +5,7 @@ import pickle
 import sys
 from collections.abc import Sequence
 
-from . import _background, _django, _marks, _refusal
+from . import _background, _django, _marks, _private, _refusal
 from ._calls import Call
 from ._checker import CheckInClient
 from ._job import RETURNED_NONE, SKIPPED, SUCCEEDED, Job
@@ -46,15 +46,25 @@ def run(job: Job, folder: str, role: str, arguments: Sequence[str]) -> int:
 
 def _load(job: Job, part: str) -> list[Call]:
     sys.meta_path.insert(0, Finder(job["modules"]))
+    private = _load_private(job.get("private"))
+    os.environ.update(private["variables"])
     try:
-        if job["django"]:
-            _django.configure(job["django"])
+        if django := job["django"]:
+            _django.configure(django["module"], private["overrides"] or django["overrides"])
         calls: list[Call] = pickle.loads(job["parts"][part]) if part in job["parts"] else []
     except CheckInClient:
         _refusal.refuse("a module starts a check when it is imported; move that call into a test or a function")
     except BaseException as error:
         _refusal.refuse(f"the functions cannot be loaded in a new process:\n{describe(error)}")
     return calls
+
+
+def _load_private(path: str | None) -> _private.Private:
+    if path is None:
+        return _private.Private(variables={}, overrides=None)
+    return _private.read(path) or _refusal.refuse(
+        f"the variables and settings that the test has changed were in {path}, which is gone; run the test again"
+    )
 
 
 def _require(what: str, outcome: Outcome) -> None:

@@ -8,16 +8,17 @@ from collections.abc import Mapping
 from pathlib import Path
 from typing import Any
 
-from . import _django, _flags, _toml
+from . import _django, _flags, _private, _toml
+from ._binary import WITHHELD
 from ._calls import Call, as_call, kinds
-from ._job import JOB, Job
+from ._job import JOB, DjangoSettings, Job
 from ._orders import plan
 from ._packing import pack, user_modules
 from ._shared_memory import refuse_shared_variables
 
 CONFIG = "overtake.toml"
 _MOST_CLIENTS = 12
-# The command sets these, and the scenario's `env` would replace its values.
+# The command sets these, and those of the test must not replace its values.
 _ADDRESSES = ("REDIS_URL", "REDIS_URLS", "MONGODB_URI", "MEMCACHED", "ZOOKEEPER", "DATABASE_URL")
 _POSTGRES_SETTINGS = ("PGHOST", "PGPORT", "PGUSER", "PGPASSWORD", "PGDATABASE", "PGSSLMODE")
 
@@ -29,8 +30,7 @@ class Scenario:
         self.options = options
         self.calls = _client_calls(client, options)
         self.kinds = kinds(self.calls)
-        own = _ADDRESSES + _POSTGRES_SETTINGS
-        self.env = {name: value for name, value in test_variables.items() if name not in own} | options.get("env", {})
+        self.env = dict(options.get("env", {}))
         parts = {role: [as_call(options[role], f"the {role}")] for role in ("setup", "invariant") if role in options}
         if "invariant" in parts:
             refuse_shared_variables(self.calls, parts["invariant"][0])
@@ -39,10 +39,18 @@ class Scenario:
         else:
             parts |= {str(kind): [self.calls[kind]] for kind in self.kinds}
         django = _django.capture()
+        # A check inherits the test's variables, but a replay from the command line would lack them.
+        fixed = {*_ADDRESSES, *_POSTGRES_SETTINGS, "LD_PRELOAD", *self.env}
+        names = [name for name in test_variables if name not in fixed and not name.startswith(WITHHELD)]
+        self.private = _private.Private(
+            variables={name: test_variables[name] for name in names},
+            overrides=django["overrides"] if django else None,
+        )
         self.job = Job(
             path=[os.path.abspath(entry) for entry in sys.path if isinstance(entry, str)],
             modules=user_modules(),
-            django=django,
+            django=DjangoSettings(module=django["module"], overrides=None) if django else None,
+            private=None,
             parts={part: pack(calls) for part, calls in parts.items()},
             kinds=self.kinds,
             migrates=bool(django and options.get("postgres")) and _django.has_database(),
@@ -52,7 +60,7 @@ class Scenario:
         )
 
     def write(self, folder: Path, name: str) -> str:
-        """Writes both files, and returns the text of `overtake.toml`."""
+        """Writes the files, and returns the text of `overtake.toml`."""
         job = self.job
         start = [sys.executable, str(Path(__file__).absolute().with_name("_main.py")), str(folder / JOB)]
         keys = {"name": name, "directory": os.getcwd()} | _flags.scenario_keys(self.options)
@@ -73,6 +81,9 @@ class Scenario:
                 label = self.calls[kind].name if is_named else "client"
                 clients.append({"name": label, "command": [*start, "client", str(kind)], "count": count})
         text = _toml.document(keys, clients)
+        if any(self.private.values()):
+            job["private"] = path = _private.path_for(folder)
+            _private.write(path, self.private)
         (folder / JOB).write_bytes(pickle.dumps(job))
         (folder / CONFIG).write_text(text, encoding="utf-8")
         return text

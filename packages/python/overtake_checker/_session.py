@@ -8,7 +8,8 @@ from collections.abc import Mapping
 from pathlib import Path
 from typing import Any
 
-from . import _binary, _flags, _folder
+from . import _binary, _flags, _folder, _private
+from ._escape import for_log
 from ._job import A_CALL_SKIPS, JOB, REFUSAL, RETURNED_NONE, SKIPPED
 from ._options import SearchFlags
 from ._scenario import CONFIG, Scenario
@@ -18,6 +19,8 @@ _REPORT = "report.json"
 _VERDICTS: dict[int, type[Passed | CheckError]] = {0: Passed, 1: Violation, 3: Inconclusive, 6: NotCheckable}
 _SAVED = "# The keyword `save` of a check writes this file each time.\n"
 _BAD_INPUT = (2, 5)
+# The command takes a setup that fails or is refused for bad input.
+_IN_THE_SETUP = re.compile(r"note:\s+in\s+the\s+setup\s+of|setup\s+failed\s+the\s+setup\s+of")
 _INTERRUPTED = 130
 
 
@@ -91,8 +94,10 @@ class Session:
         if code == _INTERRUPTED:
             raise KeyboardInterrupt
         if (folder / REFUSAL).exists():
-            return NotCheckable((folder / REFUSAL).read_text(encoding="utf-8"))
+            return NotCheckable(for_log((folder / REFUSAL).read_text(encoding="utf-8")))
         if code in _BAD_INPUT:
+            if _IN_THE_SETUP.search(text):
+                return NotCheckable(text.removeprefix("error: "))
             raise ValueError(text.removeprefix("error: "))
         if code not in _VERDICTS:
             return CheckError(f"overtake has ended with code {code}\n{text}")
@@ -113,6 +118,7 @@ class Session:
         if "save" not in self.options and not any(folder.rglob("*.trace")):
             for file in (CONFIG, JOB, REFUSAL, RETURNED_NONE, SKIPPED, _REPORT):
                 (folder / file).unlink(missing_ok=True)
+            _private.remove(_private.path_for(folder))
             with contextlib.suppress(OSError):
                 folder.rmdir()
 

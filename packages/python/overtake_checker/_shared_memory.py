@@ -39,8 +39,8 @@ def _uses(call: Call) -> Iterator[tuple[str, object, bool]]:
             place, value = (id(function.__globals__), name), function.__globals__.get(name)
         else:
             continue
-        # `x.append(…)`, or `x[key] = …`.
-        is_filled = isinstance(value, list | set | dict) and (
+        # `x.append(…)`, or `x[key] = …`. `isinstance` would evaluate a lazy object.
+        is_filled = issubclass(type(value), list | set | dict) and (
             any(isinstance(it.argval, str) and it.argval in _MUTATORS for it in instructions[at + 1 : at + 2])
             and instructions[at + 1].opname in ("LOAD_ATTR", "LOAD_METHOD")
             or any(it.opname == "STORE_SUBSCR" for it in instructions[at + 2 : at + 3])

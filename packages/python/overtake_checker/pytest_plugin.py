@@ -1,7 +1,6 @@
 """The fixture `overtake`. pytest loads this module through the package's entry point."""
 
 import os
-import warnings
 from collections.abc import Mapping
 from pathlib import Path
 
@@ -39,11 +38,6 @@ class _Fixture(Checker):
 
     def _run(self, client: Clients, options: Options, trace: Path | None) -> Passed:
         __tracebackhide__ = True
-        if "monkeypatch" in self._request.fixturenames:
-            # pytest has no public list of its patches.
-            for _, name, _ in getattr(self._request.getfixturevalue("monkeypatch"), "_setattr", []):
-                message = f"Overtake's clients do not see the patch of `{name}`; apply it inside the client's function"
-                warnings.warn(message, stacklevel=3)
         verdict = super()._run(client, options, trace)
         self._request.node.add_report_section("call", _SECTION, verdict.text + "\n")
         return verdict

@@ -3,6 +3,7 @@
 import asyncio
 import logging
 import os
+import socket
 import threading
 from concurrent.futures import ThreadPoolExecutor
 
@@ -125,3 +126,12 @@ TASKS = []
 async def fail_in_a_task_with_a_log_elsewhere():
     logging.getLogger().addHandler(logging.NullHandler())
     TASKS.append(asyncio.create_task(asyncio.to_thread(fail_second)))
+
+
+def connect_to(path):
+    socket.socket(socket.AF_UNIX).connect(path)
+
+
+def append_many():
+    for number in range(50):
+        db.rpush("list", number)
