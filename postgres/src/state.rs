@@ -63,7 +63,7 @@ pub struct Image {
     /// on, every step is logged.
     pub first_table_lock: Option<usize>,
     pub has_listeners: bool,
-    /// How many steps have drawn random numbers. It is the seed of the next one.
+    /// The seed of the next step. It counts the steps that have drawn random numbers.
     pub draws: u32,
 }
 

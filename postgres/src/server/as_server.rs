@@ -307,6 +307,13 @@ impl Server for Postgres {
         sequences
     }
 
+    fn reseed(&mut self) -> bool {
+        // No run has so many steps, so the two servers share no seed.
+        const DISTANCE: u32 = 1 << 24;
+        self.image = Image { draws: self.image.draws + DISTANCE, ..Image::clone(&self.image) }.into();
+        true
+    }
+
     fn record_history(&mut self) {
         self.history = Some((self.image.clone(), Chain::default()));
     }

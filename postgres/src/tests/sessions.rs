@@ -103,6 +103,18 @@ fn random_values_repeat_and_differ_between_steps() {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
+fn a_reseeded_server_keeps_its_data_and_draws_other_values() {
+    let server = after_setup(&format!("{SCHEMA}; insert into event default values"));
+    let mut twin = server.clone();
+    assert!(twin.reseed());
+    assert_eq!(twin.contents(), server.contents());
+    for draw in ["select random()", "select gen_random_uuid()", "select uuid_generate_v4()"] {
+        assert_ne!(serve(&mut twin.clone(), 0, draw, false), serve(&mut server.clone(), 0, draw, false));
+    }
+}
+
+#[test]
+#[ignore = "needs PostgreSQL"]
 fn a_committed_timestamp_is_in_the_past() {
     let client = "insert into event default values / select bool_and(at < now()) from event";
     assert_eq!(replies(&[client; 2], 1), set(&["(t) | (t)"]));

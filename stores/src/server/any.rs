@@ -50,6 +50,7 @@ any_server! {
         fn start_setup(self: &mut Self);
         fn blockers(self: &Self) -> Vec<[OwnerId; 2]>;
         fn advance_sequences(self: &mut Self) -> Vec<overtake_base::record::Sequence>;
+        fn reseed(self: &mut Self) -> bool;
         fn record_history(self: &mut Self);
         fn audit(self: &Self) -> Result<(), Refusal>;
         fn assumptions(self: &Self) -> Vec<String>;

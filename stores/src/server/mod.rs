@@ -364,6 +364,12 @@ pub trait Server: Value + VisitIds {
         Vec::new()
     }
 
+    /// Makes the server draw other random numbers and UUIDs from now on, and leaves its data alone. Returns whether it
+    /// can draw any.
+    fn reseed(&mut self) -> bool {
+        false
+    }
+
     /// From now on, the value remembers every step, for an [`audit`](Self::audit).
     fn record_history(&mut self) {}
 
