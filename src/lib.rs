@@ -44,8 +44,8 @@ pub use cli::{CommandLine, Exit, command_line};
 pub use overtake_checker::check::check_all;
 pub use overtake_checker::finding::corpus as traces;
 pub use overtake_checker::{
-    Checked, Coverage, Expected, Finding, Options, Property, Scenario, Trace, Verdict, Warning, check, linearizability,
-    margin, scenario, search,
+    Checked, Coverage, Expected, Finding, Options, Property, Scenario, Tested, Trace, Verdict, Warning, check,
+    linearizability, margin, scenario, search,
 };
 pub use overtake_models::properties as property;
 pub use overtake_recipes as recipes;

@@ -9,6 +9,8 @@ pub mod fault;
 pub mod footprints;
 #[doc(hidden)]
 pub mod glob;
+#[doc(hidden)]
+pub mod identified;
 pub mod names;
 #[doc(hidden)]
 pub mod record;

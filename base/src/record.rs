@@ -1,10 +1,12 @@
-//! Stored data in one form for all servers, without versions and with generated ids made equal.
+//! Stored data in one form for all servers, without versions. Generated ids are made equal, or else
+//! [identified](crate::identified).
 
 use std::fmt::{self, Write};
 use std::sync::Arc;
 
 use super::glob;
-use crate::names::{Data, Id, Text, VisitIds, slot_of, who};
+use crate::identified::{GeneratedId, mask_ids};
+use crate::names::{Data, Id, Text, VisitIds};
 use crate::sort::Sort;
 
 /// Owns the ids in the initial data. No client has this slot, so these ids are never renamed.
@@ -109,12 +111,19 @@ pub struct Ignored {
     patterns: Arc<[String]>,
     /// Whether ten digits in a value may be the sequence number of a node, which a search renumbers.
     renumbers: bool,
+    /// Whether generated ids keep their identity.
+    identifies: bool,
 }
 
 impl Ignored {
     /// `renumbers` says whether the world treats sequence numbers as ids.
     pub fn new(patterns: &[String], renumbers: bool) -> Self {
-        Self { patterns: patterns.into(), renumbers }
+        Self { patterns: patterns.into(), renumbers, identifies: false }
+    }
+
+    /// The same, for records in which generated ids keep their identity.
+    pub fn identifying(self) -> Self {
+        Self { identifies: true, ..self }
     }
 
     /// The patterns.
@@ -123,45 +132,59 @@ impl Ignored {
     }
 
     pub fn covers(&self, name: &str) -> bool {
-        self.patterns.iter().any(|pattern| pattern == name || glob::matches(pattern.as_bytes(), name.as_bytes()))
+        if self.patterns.is_empty() {
+            return false;
+        }
+        let name = mask_ids(name);
+        self.patterns.iter().any(|pattern| *pattern == name || glob::matches(pattern.as_bytes(), name.as_bytes()))
     }
 
-    /// The bytes as text, with [`ANY_ID`] for each generated id.
+    /// The bytes as text, with [`ANY_ID`] for each generated id unless those are identified.
     pub fn data(&self, data: &Data) -> String {
         let mut data = data.clone();
-        anonymise(&mut data, self.renumbers);
-        escaped(&data, self.renumbers)
+        self.forget_numbers(&mut data);
+        self.escaped(&data)
     }
 
     pub fn text(&self, mut text: Text) -> String {
-        anonymise(&mut text, self.renumbers);
-        escaped(&text.to_bytes().into(), self.renumbers)
+        self.forget_numbers(&mut text);
+        self.escaped(&text.to_bytes().into())
     }
 
     /// A path, whose sequence numbers are always left out.
-    pub fn path(mut path: Text) -> String {
-        anonymise(&mut path, true);
-        escaped(&path.to_bytes().into(), true)
+    pub fn node(&self, path: Text) -> String {
+        Self { renumbers: true, ..self.clone() }.text(path)
+    }
+
+    /// Like [`node`](Self::node), with all generated ids made equal.
+    pub fn path(path: Text) -> String {
+        Self::default().node(path)
+    }
+
+    fn forget_numbers(&self, value: &mut impl VisitIds) {
+        value.names(&mut |name| match name {
+            Id::Sequence(number) if self.renumbers => *number = 0,
+            _ => {}
+        });
+    }
+
+    /// Different bytes give different texts, even if they are not UTF-8.
+    fn escaped(&self, data: &Data) -> String {
+        let id = |id: GeneratedId| if self.identifies { id.to_string() } else { id.masked() };
+        let mut text = String::new();
+        for chunk in data.utf8_chunks() {
+            let valid = if self.renumbers { chunk.valid().replace("0000000000", "<n>") } else { chunk.valid().into() };
+            text += &Data::from(&*valid).render(escape_controls, id);
+            chunk.invalid().iter().for_each(|byte| _ = write!(text, "\\x{byte:02x}"));
+        }
+        text
     }
 }
 
-fn anonymise(value: &mut impl VisitIds, renumbers: bool) {
-    value.names(&mut |name| match name {
-        Id::Owner(owner) if slot_of(*owner) != INITIAL_SLOT => *owner = who(0, 0),
-        Id::Sequence(number) if renumbers => *number = 0,
-        _ => {}
-    });
-}
-
-/// Different bytes give different texts, even if they are not UTF-8.
-fn escaped(data: &Data, renumbers: bool) -> String {
-    let mut text = String::new();
-    for chunk in data.utf8_chunks() {
-        let valid = if renumbers { chunk.valid().replace("0000000000", "<n>") } else { chunk.valid().into() };
-        for c in Data::from(&*valid).short().replace("<1.0>", ANY_ID).chars() {
-            if c.is_control() || c == '\\' { text.extend(c.escape_default()) } else { text.push(c) }
-        }
-        chunk.invalid().iter().for_each(|byte| _ = write!(text, "\\x{byte:02x}"));
+fn escape_controls(plain: &str) -> String {
+    let mut text = String::with_capacity(plain.len());
+    for c in plain.chars() {
+        if c.is_control() || c == '\\' { text.extend(c.escape_default()) } else { text.push(c) }
     }
     text
 }

@@ -38,7 +38,7 @@ pub mod search;
 pub mod simulation;
 pub mod story;
 
-pub use check::{Checked, Coverage, Finding, Options, Verdict, Warning, check};
+pub use check::{Checked, Coverage, Finding, Options, Tested, Verdict, Warning, check};
 pub use finding::trace::Trace;
 #[doc(hidden)]
 pub use overtake_platform::Diagnostic;

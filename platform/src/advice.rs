@@ -58,6 +58,8 @@ pub enum Setting {
     Strict,
     /// No fault hits a client. This has no flag.
     Spared,
+    /// The clients are meant to change no data.
+    ReadOnly,
 }
 
 impl Setting {
@@ -83,6 +85,7 @@ impl Setting {
             Self::Without(_) => "without",
             Self::Strict => "strict",
             Self::Spared => "spared",
+            Self::ReadOnly => "read-only",
         };
         name.replace(['_', ' '], "-")
     }
@@ -115,6 +118,7 @@ impl Source {
         let (method, key) = (setting.method(), setting.key());
         let is_switch = matches!(setting, Server(_) | Switch(_) | Strict | Spared);
         match (self, setting) {
+            (_, ReadOnly) => self.name(Switch("read-only")),
             (Self::Python | Self::Node, Without(property)) => self.set(setting, format!("{property:?}")),
             (Self::Python | Self::Node, Check) => self.assign("invariant", "…"),
             (Self::Python | Self::Node, Ignore) => self.set(setting, "[\"PATTERN\"]"),

@@ -1,4 +1,4 @@
-//! What a client prints: lines for its log, and directives that set marks and declare results.
+//! What a client prints: lines for its log, and directives that set marks and declare results and effects.
 
 mod uncaught;
 
@@ -14,7 +14,7 @@ use crate::turn::Reaction;
 
 const PREFIX: &str = "overtake:";
 /// The directives that may also follow other text, such as progress dots.
-const EMBEDDED: [&str; 3] = ["overtake: mark ", "overtake: unmark ", "overtake: result "];
+const EMBEDDED: [&str; 4] = ["overtake: mark ", "overtake: unmark ", "overtake: result ", "overtake: effect "];
 /// The JVM announces the options that the checker gives it.
 const NOISE: &str = "Picked up JAVA_TOOL_OPTIONS";
 /// Of longer lines, and of more lines in one turn, the log keeps only so much.
@@ -98,8 +98,8 @@ fn finish_line(is_error: bool, mut line: &[u8], reports: &mut uncaught::Reports,
     keep(is_error, line, reaction);
 }
 
-/// A result or the mark `skipped` in a line of standard error, where loggers write. Other marks count each time, so a
-/// shell's trace of the command that prints one must not set it again.
+/// A result, an effect or the mark `skipped` in a line of standard error, where loggers write. Other marks count each
+/// time, so a shell's trace of the command that prints one must not set it again.
 fn logged_directive(line: &str) -> Option<&str> {
     const SKIPPED: &str = "mark skipped";
     // A traceback indents the source code that it quotes.
@@ -107,7 +107,7 @@ fn logged_directive(line: &str) -> Option<&str> {
     let directive = line[start + PREFIX.len()..].trim_start();
     match directive.strip_prefix(SKIPPED) {
         Some(rest) => (!rest.starts_with(|c: char| c.is_alphanumeric() || "-_".contains(c))).then_some(SKIPPED),
-        None => directive.starts_with("result ").then_some(directive),
+        None => (directive.starts_with("result ") || directive.starts_with("effect ")).then_some(directive),
     }
 }
 
@@ -136,8 +136,8 @@ pub fn hides_a_mark(directives: &[String]) -> bool {
     directives.iter().skip_while(|directive| !is_mark(directive)).any(|directive| directive == "unmark holds")
 }
 
-/// Carries out `mark NAME`, `mark NAME VALUE`, `unmark NAME` or `result TEXT`. A forked closure also reports how it
-/// ends: its error is returned, and its panic is resumed.
+/// Carries out `mark NAME`, `mark NAME VALUE`, `unmark NAME`, `result TEXT` or `effect TEXT`. A forked closure also
+/// reports how it ends: its error is returned, and its panic is resumed.
 pub fn obey(ctx: &Context, directive: &str) -> Option<String> {
     let (directive, is_forked) = (&directive.replace(LINE_BREAK, "\n"), directive.contains(SEPARATOR));
     match directive.splitn(3, if is_forked { SEPARATOR } else { ' ' }).collect::<Vec<_>>()[..] {
@@ -152,6 +152,7 @@ pub fn obey(ctx: &Context, directive: &str) -> Option<String> {
             None => std::panic::resume_unwind(Box::new(message.to_owned())),
         },
         ["result", ..] if !is_forked => ctx.result(directive["result".len()..].trim_start()),
+        ["effect", ..] if !is_forked => ctx.effect(directive["effect".len()..].trim_start()),
         ["mark", name] => ctx.mark(interned(name)),
         ["mark", name, value] => ctx.mark_with(interned(name), value),
         ["unmark", name] => ctx.unmark(interned(name)),
@@ -159,8 +160,8 @@ pub fn obey(ctx: &Context, directive: &str) -> Option<String> {
             Cause::Unsupported,
             "unknown directive",
             format!("the client printed \"{PREFIX} {}\"", directive.escape_debug()),
-            "print `overtake: mark NAME`, `overtake: mark NAME VALUE`, `overtake: unmark NAME` or \
-             `overtake: result TEXT`",
+            "print `overtake: mark NAME`, `overtake: mark NAME VALUE`, `overtake: unmark NAME`, \
+             `overtake: result TEXT` or `overtake: effect TEXT`",
         )
         .raise(),
     }

@@ -19,7 +19,7 @@ pub use crate::client::observation::Unread;
 #[doc(hidden)]
 pub use crate::client::observation::{Observation, Operation};
 #[doc(hidden)]
-pub use crate::client::output::Output;
+pub use crate::client::output::{Declared, Output};
 pub use crate::client::stores::{SimDocuments, SimHashTable, SimQueues, SimSearch};
 pub use crate::client::zookeeper::{SimWatch, SimZooKeeper};
 pub use crate::released::{NodeKey, Obs, OpView, local_ops};

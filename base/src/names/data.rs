@@ -11,7 +11,8 @@ use std::ops::Deref;
 use smallvec::SmallVec;
 
 use super::digits::{Form, Radix, parse_id, parse_seq, parse_session};
-use super::{GONE, Id, OwnerId, PER_CLIENT, VisitIds, slot_of};
+use super::{GONE, Id, OwnerId, VisitIds};
+use crate::identified::GeneratedId;
 
 /// A string of bytes with names inside, in the order of its bytes.
 ///
@@ -118,17 +119,23 @@ impl Data {
 
     /// The text with short names, for people.
     pub fn short(&self) -> String {
+        self.render(str::to_owned, GeneratedId::short)
+    }
+
+    /// The text with `id` for each session or unique id, and `plain` for the parts between them.
+    pub(crate) fn render(&self, plain: impl Fn(&str) -> String, id: impl Fn(GeneratedId) -> String) -> String {
         let (mut out, mut at) = (String::new(), 0);
         while let Some((name, start, len)) = next_name(self, at) {
-            out += &String::from_utf8_lossy(&self[at..start]);
+            out += &plain(&String::from_utf8_lossy(&self[at..start]));
             out += &match name {
-                Name::Id(who, _) | Name::Session(who, _) => format!("<{}.{}>", slot_of(who) + 1, who % PER_CLIENT),
+                Name::Id(owner, _) => id(GeneratedId { owner, is_session: false }),
+                Name::Session(owner, _) => id(GeneratedId { owner, is_session: true }),
                 Name::Seq(GONE) => "gone".into(),
                 Name::Seq(number) => number.to_string(),
             };
             at = start + len;
         }
-        out + &String::from_utf8_lossy(&self[at..])
+        out + &plain(&String::from_utf8_lossy(&self[at..]))
     }
 }
 

@@ -21,6 +21,10 @@ pub(super) struct Alone {
     pub failure: Option<String>,
     /// Why a client cannot be checked.
     pub error: Option<ProgramError>,
+    /// Whether a client declares an effect.
+    pub has_effects: bool,
+    /// The [count](Scenario::corrected_ids) at the time of these runs.
+    pub corrected_ids: usize,
 }
 
 impl Alone {
@@ -28,7 +32,8 @@ impl Alone {
     pub fn follow(scenario: &Scenario, setup: &Config, end: End) -> Self {
         let solo = Solo::measuring(setup.clone(), scenario.policy().max_growth);
         let mut runs = Runs { solo: solo.with_patience(PATIENCE).until(Some(end)), known: FxHashMap::default() };
-        let mut alone = Self { lengths: vec![None; setup.clients.len()], ..Self::default() };
+        let (lengths, corrected_ids) = (vec![None; setup.clients.len()], scenario.corrected_ids());
+        let mut alone = Self { lengths, corrected_ids, ..Self::default() };
         alone.error = alone.measure(&scenario.first_of_group(), setup, &mut runs).err();
         alone
     }
@@ -65,6 +70,7 @@ impl Alone {
     }
 
     fn note(&mut self, leaders: &[usize], group: usize, run: &SoloRun) {
+        self.has_effects |= !run.output.effects.is_empty();
         if matches!(run.ending, Ending::Ended(_)) {
             self.idle = self.idle.max(run.measures.idle);
             let lengths = self.lengths.iter_mut().zip(leaders).filter(|(_, leader)| **leader == group);

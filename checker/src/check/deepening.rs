@@ -22,7 +22,7 @@ use super::warnings::{Suspects, Warning};
 use super::{Options, Vacuity, has_results, timed_liveness, vacuity};
 use crate::property::final_data::SERIALIZABLE;
 use crate::property::leniency::Leniency;
-use crate::property::{Kind, Property, everybody_is_done, is_default_goal};
+use crate::property::{Kind, Property, everybody_is_done, is_default_goal, no_writes};
 use crate::scenario::Scenario;
 use crate::search::space::WorldSpace;
 use crate::search::{Limits, Seen, Stopped};
@@ -350,6 +350,9 @@ impl<'a> Deepening<'a> {
         let Passed { level, cuts, seen, space } = passed;
         let (world, scenario) = (self.world, self.scenario);
         let limits = Limits { threads: 1, ..self.options.limits.since(self.start) };
+        if !scenario.is_read_only() && no_writes::is_empty(world) {
+            self.suspects.add(Leniency::NoWrites, &level.selection);
+        }
         let confirmed = self.suspects.confirm(scenario, world, &level.selection, self.reductions, &limits);
         if let Some(error) = world.error().filter(|error| **error != ProgramError::Stopped) {
             return (seen, Conclusion::Undecided(Reason::Client(error.clone())), None);
@@ -358,11 +361,9 @@ impl<'a> Deepening<'a> {
         let mut coverage = Coverage::new(scenario, world, &level.selection, &cuts);
         coverage.set_ends(world, self.alone, space.has_complete_run());
         let vacuous = self.vacuous(&seen, &space, &mut coverage);
-        let conclusion = match confirmed.stopped {
-            _ if scenario.denies_warnings() && !confirmed.findings.is_empty() => {
-                Conclusion::Falsified(confirmed.findings)
-            }
-            Some(limit) if scenario.denies_warnings() => Conclusion::Undecided(Reason::ShorteningCutOff(limit)),
+        let conclusion = match confirmed.undecided {
+            _ if !confirmed.findings.is_empty() => Conclusion::Falsified(confirmed.findings),
+            Some(reason) => Conclusion::Undecided(reason),
             _ if !vacuous.is_empty() => return (seen, Conclusion::Undecided(Reason::Vacuous(vacuous)), None),
             _ if scenario.is_strict() && !coverage.is_exhaustive => {
                 return (seen, Conclusion::Undecided(Reason::NotExhaustive(coverage.lines().to_vec())), None);

@@ -30,7 +30,7 @@ mod warnings;
 use std::time::Instant;
 
 use overtake_platform::{Refusal, panics};
-use overtake_sim::program::{NodeId, ProgramError};
+use overtake_sim::program::{NodeId, Output, ProgramError};
 use overtake_sim::runner::{Profile, Shortcut, Shortcuts};
 use overtake_sim::world::{Reductions, World};
 
@@ -46,10 +46,11 @@ use self::evaluate::{Conclusion, evaluate};
 pub(crate) use self::inconclusive::Reason;
 use self::rounds::Rounds;
 pub(crate) use self::vacuity::Vacuity;
-pub use self::verdict::{Checked, Options, Verdict};
+pub use self::verdict::{Checked, Options, Tested, Verdict};
 pub use self::warnings::Warning;
 // The released path; nothing in this module uses it.
 pub use crate::batch::check_all;
+use crate::property::final_data::Judges;
 use crate::property::leniency::Leniency;
 use crate::property::{Property, everybody_is_done, no_program_fails, no_program_panics};
 use crate::scenario::Scenario;
@@ -80,15 +81,20 @@ pub fn check(scenario: &Scenario, options: &Options) -> Result<Checked, String> 
 pub(crate) fn try_check(scenario: &Scenario, options: &Options) -> Result<Checked, CheckError> {
     panics::catch(|| {
         let start = Instant::now();
-        let scenario = with_default_goal(scenario).with_shortcuts(Shortcuts::ALL);
+        let mut scenario = with_default_goal(scenario).with_shortcuts(Shortcuts::ALL);
         validate(&scenario)?;
         let alone = follow_alone(&scenario, options)?;
-        let mut checked = search_and_recheck_statistics(&scenario, &options.since(start), &alone)?;
-        if matches!(checked.verdict, Verdict::Proved) && scenario.leaves_results_open() && has_results(&checked.world) {
-            let scenario = scenario.clone().serializable_if_it_applies();
-            validate(&scenario)?;
-            checked = search_and_recheck_statistics(&scenario, &options.since(start), &alone)?;
+        if alone.has_effects && scenario.leaves_effects_open() {
+            scenario = scenario.comparing_effects();
         }
+        let checked = loop {
+            validate(&scenario)?;
+            let checked = search_and_recheck_statistics(&scenario, &options.since(start), &alone)?;
+            match with_implied_properties(&scenario, &checked) {
+                Some(extended) => scenario = extended,
+                None => break checked,
+            }
+        };
         let mut checked = recheck_small_proof(&scenario, checked, &options.since(start))?;
         checked.seen.time = start.elapsed();
         Ok(checked)
@@ -124,17 +130,42 @@ fn follow_alone(scenario: &Scenario, options: &Options) -> Result<Alone, CheckEr
     })
 }
 
-fn has_results(world: &World) -> bool {
+/// The scenario with the comparisons that the results and effects of a pass call for, if it lacks any.
+fn with_implied_properties(scenario: &Scenario, checked: &Checked) -> Option<Scenario> {
+    if !matches!(checked.verdict, Verdict::Proved) {
+        return None;
+    }
+    let mut extended = None;
+    if scenario.leaves_results_open() && has_results(&checked.world) {
+        extended = Some(scenario.clone().serializable_if_it_applies());
+    }
+    if scenario.leaves_effects_open() && any_output(&checked.world, |output| !output.effects.is_empty()) {
+        extended = Some(extended.unwrap_or_else(|| scenario.clone()).comparing_effects());
+    }
+    extended
+}
+
+fn any_output(world: &World, test: impl Fn(&Output) -> bool) -> bool {
     let automaton = world.automaton();
-    (0..automaton.len() as NodeId).any(|id| !automaton.state(id).output().results.is_empty())
+    (0..automaton.len() as NodeId).any(|id| test(automaton.state(id).output()))
+}
+
+fn has_results(world: &World) -> bool {
+    any_output(world, |output| !output.results.is_empty())
 }
 
 fn search_each_random_stream(scenario: &Scenario, options: &Options, alone: &Alone) -> Result<Checked, CheckError> {
     let start = Instant::now();
     let (mut done, mut weakest, mut warnings) = (Vec::new(), None, Vec::<Warning>::new());
     let (mut stream, mut has_sampled) = (0, false);
+    let (mut remeasured, mut has_written) = (None, false);
     loop {
         scenario.select_stream(stream);
+        // A client whose constant was renamed has taken another path than it really does.
+        if remeasured.as_ref().unwrap_or(alone).corrected_ids != scenario.corrected_ids() && scenario.has_clock() {
+            remeasured = Some(follow_alone(scenario, &options.since(start))?);
+        }
+        let alone = remeasured.as_ref().unwrap_or(alone);
         let had_drawn = scenario.has_drawn();
         let checked = search(scenario, &options.since(start), alone, Scope::Usual, &mut has_sampled)?;
         // Random runs have fresh streams only once a program is known to draw from them.
@@ -147,14 +178,16 @@ fn search_each_random_stream(scenario: &Scenario, options: &Options, alone: &Alo
             return Ok(checked);
         }
         done.push(stream);
-        for warning in &checked.warnings {
-            warnings.extend(warnings.iter().all(|known| known.kind != warning.kind).then(|| warning.clone()));
+        has_written |= checked.warnings.iter().all(|warning| warning.property != Leniency::NoWrites.name());
+        for warning in checked.warnings.iter().chain(&checked.notices) {
+            warnings.extend(warnings.iter().all(|known| known.property != warning.property).then(|| warning.clone()));
         }
+        warnings.retain(|warning| !has_written || warning.property != Leniency::NoWrites.name());
         // The pass reports the bounds of the stream that has covered least.
         let strength = |checked: &Checked| checked.coverage.as_ref().map(Coverage::strength);
         let is_expensive = scenario.has_processes() && is_too_expensive_to_repeat(scenario, &checked.world);
         let mut checked = weakest.take().filter(|other| strength(other) < strength(&checked)).unwrap_or(checked);
-        checked.warnings.clone_from(&warnings);
+        (checked.notices, checked.warnings) = warnings.iter().cloned().partition(|warning| warning.is_notice);
         let next = scenario.streams().into_iter().find(|stream| !done.contains(stream));
         match next.filter(|_| scenario.draws_numbers()) {
             Some(_) if is_expensive => {
@@ -248,10 +281,17 @@ fn search(
     };
     let is_failure = |it: &Finding| [no_program_fails().name, no_program_panics().name].contains(&it.property);
     let has_failure = matches!(&verdict, Verdict::Falsified(findings) if findings.iter().any(is_failure));
+    let (notices, warnings) = warnings.into_iter().partition(|warning| warning.is_notice);
+    let tested = match verdict {
+        Verdict::Proved => Tested { results: Judges::serial_results(&world), written: world.changed_data() },
+        _ => Tested::default(),
+    };
     Ok(Checked {
         help: help::for_verdict(scenario, &world, alone, &verdict),
         failure_alone: alone.failure.clone().filter(|_| has_failure),
         warnings,
+        notices,
+        tested,
         verdict,
         reason,
         assumptions,

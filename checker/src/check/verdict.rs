@@ -66,6 +66,17 @@ impl<F> Verdict<F> {
     }
 }
 
+/// What the clients of a pass on production code have done, so that its author can see that the intended code has run.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Tested {
+    /// What the clients return in serial orders, one line for each outcome, such as `'paid', then 'refused'`. It is
+    /// empty if no client declares a result.
+    pub results: Vec<String>,
+    /// The tables, collections, keys and nodes that a client has changed in some run, sorted.
+    pub written: Vec<String>,
+}
+
 /// The result of a check.
 #[derive(Debug)]
 pub struct Checked {
@@ -91,6 +102,8 @@ pub struct Checked {
     pub(super) classes: Option<World>,
     pub(super) assumptions: Vec<Assumption>,
     pub(super) warnings: Vec<Warning>,
+    pub(super) notices: Vec<Warning>,
+    pub(super) tested: Tested,
     pub(super) is_shortest: bool,
     pub(super) failure_alone: Option<String>,
     /// Advice, by the name of a violated property.
@@ -117,7 +130,7 @@ impl Checked {
     /// Whether no shorter run than this counterexample violates its property within the bounds that were searched. That
     /// is not known for a cycle, a denied warning, or the finding of a random run.
     pub fn is_shortest(&self, finding: &Finding) -> bool {
-        self.is_shortest && finding.cycle == 0 && self.warnings.is_empty()
+        self.is_shortest && finding.cycle == 0 && self.warnings.is_empty() && self.notices.is_empty()
     }
 
     /// The assumptions of a proof, besides the scenario's [bounds](crate::Scenario::bounds). Other verdicts have none.
@@ -131,10 +144,21 @@ impl Checked {
         &self.warnings
     }
 
+    /// The guesses of a pass that right programs often need too. They become counterexamples only with
+    /// [`deny_notices`](crate::Scenario::deny_notices).
+    pub fn notices(&self) -> &[Warning] {
+        &self.notices
+    }
+
+    /// What a pass on production code has tested. It is empty for other verdicts.
+    pub fn tested(&self) -> &Tested {
+        &self.tested
+    }
+
     /// What to do about the violation of this property, if it is a denied warning or may be intended.
     #[doc(hidden)]
     pub fn help(&self, property: &str) -> Option<&str> {
-        let of_warning = self.warnings.iter().find(|warning| warning.property == property).map(|it| it.help);
+        let of_warning = self.warnings.iter().chain(&self.notices).find(|it| it.property == property).map(|it| it.help);
         self.help.iter().find(|(name, _)| *name == property).map(|(_, help)| help.as_str()).or(of_warning)
     }
 

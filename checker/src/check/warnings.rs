@@ -3,10 +3,13 @@
 use overtake_platform::advice;
 use overtake_sim::world::{Reductions, Selection, World};
 
+use super::Vacuity::NoWrites;
 use super::counterexample::{self, Finding};
+use super::inconclusive::Reason;
 use crate::finding::replay::follow;
 use crate::finding::trace::Trace;
 use crate::property::leniency::Leniency;
+use crate::property::no_writes;
 use crate::scenario::Scenario;
 use crate::search::space::WorldSpace;
 use crate::search::{Limits, Stopped};
@@ -16,7 +19,8 @@ use crate::search::{Limits, Stopped};
 #[non_exhaustive]
 pub struct Warning {
     /// A stable name: `output`, `left-out`, `random`, `timestamp`, `expiry`, `id-order`, `own-concurrency`,
-    /// `uncaught`, `hidden-mark` or `sending-order`.
+    /// `uncaught`, `hidden-mark`, `sending-order` or `no-writes`. A [notice](crate::Checked::notices) has `output`,
+    /// `overwrite`, `reversed-ids`, `absent-key` or `leftover-key`.
     pub kind: &'static str,
     /// The strict property that does not hold.
     pub property: &'static str,
@@ -26,19 +30,20 @@ pub struct Warning {
     pub help: &'static str,
     /// A run that needs the guess. It is `None` if the search for it has failed, as at the time limit.
     pub trace: Option<Trace>,
+    pub(super) is_notice: bool,
 }
 
 /// The leniencies that the searches of a world have met, each with the bounds of the first search that did.
 #[derive(Default)]
 pub(super) struct Suspects(Vec<(Leniency, Selection)>);
 
-/// The warnings, with the counterexamples of their properties.
+/// The warnings and notices, with the counterexamples of those that the scenario denies.
 #[derive(Default)]
 pub(super) struct Confirmed {
     pub warnings: Vec<Warning>,
     pub findings: Vec<Finding>,
-    /// The limit that has ended the search for a trace.
-    pub stopped: Option<Stopped>,
+    /// Why one that the scenario denies has no counterexample.
+    pub undecided: Option<Reason>,
 }
 
 impl Suspects {
@@ -70,18 +75,26 @@ impl Suspects {
         for (leniency, selection) in &self.0 {
             let (property, help) = (leniency.property(), advice::intern(leniency.help(world, scenario.wording())));
             let find = |selection| find(scenario, world, (*leniency, selection), reductions, limits).transpose();
+            let is_notice = leniency.is_notice();
+            let is_denied = if is_notice { scenario.denies_notices() } else { scenario.denies_warnings() };
             let (message, trace) = match find(selection).or_else(|| find(last)).transpose() {
+                // Clients that never end have no final state to show.
+                Ok(None) if *leniency == Leniency::NoWrites => {
+                    confirmed.undecided = confirmed.undecided.or(is_denied.then(|| Reason::Vacuous(vec![NoWrites])));
+                    (no_writes::NOTHING_CHANGES.into(), None)
+                }
                 Ok(None) => continue,
                 Ok(Some(finding)) => {
-                    confirmed.findings.push(finding.clone());
+                    confirmed.findings.extend(is_denied.then(|| finding.clone()));
                     (finding.because, Some(finding.trace))
                 }
                 Err(limit) => {
-                    confirmed.stopped = Some(limit);
+                    confirmed.undecided = confirmed.undecided.or(is_denied.then_some(Reason::ShorteningCutOff(limit)));
                     (format!("a run violates “{}”, and the search for its trace has failed", property.name), None)
                 }
             };
-            confirmed.warnings.push(Warning { kind: leniency.kind(), property: property.name, message, help, trace });
+            let (kind, property) = (leniency.kind(), property.name);
+            confirmed.warnings.push(Warning { kind, property, message, help, trace, is_notice });
         }
         confirmed
     }

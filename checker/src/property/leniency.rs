@@ -1,4 +1,4 @@
-//! The guesses that a pass may need. Each has a strict property, whose violation is a warning.
+//! The guesses that a pass may need. Each has a strict property, whose violation is a warning or a notice.
 
 use overtake_platform::advice::{Setting, Source};
 use overtake_sim::program::{NodeId, Program};
@@ -7,8 +7,9 @@ use overtake_sim::world::{ClientView, View, World};
 
 use super::Property;
 use super::final_data::{self, Judges};
+use super::no_writes;
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub(crate) enum Leniency {
     /// Output is not part of the final data.
     Output,
@@ -31,10 +32,22 @@ pub(crate) enum Leniency {
     HiddenMark,
     /// A client's concurrent requests are served in the order of sending, because one exception was too expensive.
     SendingOrder,
+    /// Clients that only read have been checked for races.
+    NoWrites,
+    /// Output does not matter beside declared results.
+    OutputBesideResults,
+    /// It does not matter how many clients write the data that a serial order leaves.
+    Overwrite,
+    /// The order of the new rows of a table does not matter.
+    ReversedIds,
+    /// An expiring key may be absent, as a cache entry may.
+    AbsentKey,
+    /// A client that has failed may leave an expiring key behind, as it may its lock.
+    LeftoverKey,
 }
 
 impl Leniency {
-    pub const ALL: [Self; 10] = [
+    pub const ALL: [Self; 16] = [
         Self::Output,
         Self::LeftOut,
         Self::Random,
@@ -45,16 +58,28 @@ impl Leniency {
         Self::Uncaught,
         Self::HiddenMark,
         Self::SendingOrder,
+        Self::NoWrites,
+        Self::OutputBesideResults,
+        Self::Overwrite,
+        Self::ReversedIds,
+        Self::AbsentKey,
+        Self::LeftoverKey,
     ];
+
+    /// Whether right programs often need it, so that it only gets a notice.
+    pub fn is_notice(self) -> bool {
+        use Leniency::*;
+        matches!(self, OutputBesideResults | Overwrite | ReversedIds | AbsentKey | LeftoverKey)
+    }
 
     /// Whether it is part of the comparison with serial orders.
     pub fn is_serial(self) -> bool {
-        !matches!(self, Self::Uncaught | Self::HiddenMark | Self::SendingOrder)
+        !matches!(self, Self::Uncaught | Self::HiddenMark | Self::SendingOrder | Self::NoWrites)
     }
 
     pub fn kind(self) -> &'static str {
         match self {
-            Self::Output => "output",
+            Self::Output | Self::OutputBesideResults => "output",
             Self::LeftOut => "left-out",
             Self::Random => "random",
             Self::Timestamp => "timestamp",
@@ -64,6 +89,11 @@ impl Leniency {
             Self::Uncaught => "uncaught",
             Self::HiddenMark => "hidden-mark",
             Self::SendingOrder => "sending-order",
+            Self::NoWrites => "no-writes",
+            Self::Overwrite => "overwrite",
+            Self::ReversedIds => "reversed-ids",
+            Self::AbsentKey => "absent-key",
+            Self::LeftoverKey => "leftover-key",
         }
     }
 
@@ -80,6 +110,12 @@ impl Leniency {
             Self::Uncaught => "no thread dies of an exception",
             Self::HiddenMark => "a holder can be seen",
             Self::SendingOrder => "a client's requests have only one order",
+            Self::NoWrites => "a client changes some data",
+            Self::OutputBesideResults => "the output beside the results is that of a serial order",
+            Self::Overwrite => "no data has more writers than in a serial order",
+            Self::ReversedIds => "new ids are in a serial order",
+            Self::AbsentKey => "no expiring key is absent",
+            Self::LeftoverKey => "no expiring key is left over",
         }
     }
 
@@ -90,6 +126,7 @@ impl Leniency {
                 Property::always(self.name(), "", no_mark_is_hidden).seen_to_fail().symmetric().monotone()
             }
             Self::SendingOrder => Property::always(self.name(), "", nothing_is_concurrent).seen_to_fail().symmetric(),
+            Self::NoWrites => Property::always(self.name(), "", no_writes::judge).seen_to_fail().symmetric().monotone(),
             _ => final_data::strictly(self),
         }
     }
@@ -101,8 +138,8 @@ impl Leniency {
         match self {
             Self::Uncaught => states().any(|state| state.output().uncaught.is_some()),
             Self::HiddenMark => states().any(|state| state.output().has_hidden_mark),
-            // The bounds of the pass decide that.
-            Self::SendingOrder => false,
+            // Only the whole pass shows these.
+            Self::SendingOrder | Self::NoWrites => false,
             _ => Judges::has_needed(world, self),
         }
     }
@@ -141,12 +178,35 @@ impl Leniency {
                 format!("run each task as a client of its own, or use {check} instead of `.serializable()`"),
                 format!("run each task as a client of its own, or state what must hold with {check}"),
             ),
+            Self::NoWrites => no_writes::help(source),
+            Self::OutputBesideResults => {
+                let without = source.name(Setting::Without("output"));
+                format!("{} if the line stands for an action, or use {without} for a mere log", declare_effect(source))
+            }
+            Self::Overwrite => format!(
+                "make the write conditional on what was read, or {} to check what each client does",
+                declare_effect(source)
+            ),
+            Self::ReversedIds => format!(
+                "if the order of the ids matters, insert under the lock that guards the other write, or test it with \
+                 {check}"
+            ),
+            Self::AbsentKey => format!("if the key must be there, test that with {check}; else use {ignore}"),
+            Self::LeftoverKey => format!("write the key after the commit, or use {ignore} if it may stay"),
             Self::Uncaught => "handle the exception in its thread, or let it fail the client".into(),
             Self::SendingOrder => {
                 let [one, none] = [1, 0].map(|most| source.set(Setting::Time("overtakes"), most));
                 format!("search one exception with {one}, which may take long, or accept the bound with {none}")
             }
         }
+    }
+}
+
+fn declare_effect(source: Source) -> &'static str {
+    match source {
+        _ if source.is_rust() => "call `host.effect(…)`",
+        _ if source.is_package() => "call `effect(…)`",
+        _ => "print `overtake: effect TEXT`",
     }
 }
 

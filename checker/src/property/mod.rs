@@ -2,6 +2,7 @@
 
 pub(crate) mod final_data;
 pub(crate) mod leniency;
+pub(crate) mod no_writes;
 mod outcome;
 mod requirement;
 

@@ -9,7 +9,7 @@ use super::Scenario;
 
 #[derive(Clone, Debug)]
 pub(super) struct Auxiliary {
-    program: Program,
+    pub program: Program,
     has_own_runner: bool,
 }
 

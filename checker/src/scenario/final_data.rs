@@ -6,7 +6,7 @@ use overtake_sim::world::{Ignored, Setup, World};
 use super::Scenario;
 use super::auxiliary::Auxiliary;
 use super::error::Mistake;
-use crate::property::final_data::{self, FinalCheck, Judges, SerialOrders};
+use crate::property::final_data::{self, Effects, FinalCheck, Judges, SerialOrders};
 use crate::property::leniency::Leniency;
 
 /// The stream of random numbers of the check, which no client uses.
@@ -19,6 +19,7 @@ pub(super) struct FinalDataSettings {
     ignored: Vec<String>,
     ignores_output: bool,
     ignores_results: bool,
+    compares_effects: bool,
 }
 
 impl Scenario {
@@ -73,12 +74,12 @@ impl Scenario {
     /// An order in which a client waits forever, such as a consumer before its producer, does not count. If all orders
     /// are like that, the scenario is not checkable.
     ///
-    /// The comparison leaves out generated ids, random words of eight or more characters, versions, TTLs, ephemeral
-    /// nodes, empty parent nodes, the sequence numbers of nodes, and the order of documents and of a set's members.
-    /// A number that moves with the wall clock may differ by the length of the runs, with a warning if that needs the
-    /// time after the last writes. Data with a TTL is compared only if both sides have it and it cannot have expired
-    /// during the run. Use [`ignoring`](Self::ignoring) for anything else, such as a counter of attempts. A pass lists
-    /// what was left out among its assumptions.
+    /// Generated ids, and random words of eight or more characters, may be renamed one to one. The comparison leaves
+    /// out versions, TTLs, ephemeral nodes, empty parent nodes, the sequence numbers of nodes, and the order of
+    /// documents and of a set's members. A number that moves with the wall clock may differ by the length of the runs,
+    /// with a warning if that needs the time after the last writes. Data with a TTL is compared only if it cannot have
+    /// expired during the run. Use [`ignoring`](Self::ignoring) for anything else, such as a counter of attempts. A
+    /// pass lists what was left out among its assumptions.
     ///
     /// ```
     /// # async fn increment(_: String) {}
@@ -125,11 +126,15 @@ impl Scenario {
         self
     }
 
-    /// Does not let declared results imply [`serializable`](Self::serializable).
+    /// Does not let declared results or effects imply a comparison with serial orders.
     #[doc(hidden)]
     pub fn ignoring_results(mut self) -> Self {
         self.final_data.ignores_results = true;
         self
+    }
+
+    pub(super) fn final_check_program(&self) -> Option<&Program> {
+        self.final_data.check.as_ref().map(|check| &check.program)
     }
 
     pub(crate) fn judges_final_data(&self) -> bool {
@@ -141,17 +146,31 @@ impl Scenario {
         self.has_clock() && !self.final_data.is_serializable && !self.final_data.ignores_results
     }
 
+    /// Whether declared effects would add their property.
+    pub(crate) fn leaves_effects_open(&self) -> bool {
+        self.has_clock() && !self.final_data.compares_effects && !self.final_data.ignores_results
+    }
+
+    /// Adds the property of declared effects. Clients that never end leave it untested.
+    pub(crate) fn comparing_effects(mut self) -> Self {
+        self.final_data.compares_effects = true;
+        self.property_if_it_applies(final_data::effects_are_serial())
+    }
+
     /// Whether only the check keeps the output of commands from being compared with that of serial orders.
     pub(crate) fn check_replaces_output(&self) -> bool {
         self.final_data.check.is_some() && self.leaves_results_open() && !self.final_data.ignores_output
     }
 
-    /// Adds the named property if a check can add it by itself: for declared results, or for a warning.
+    /// Adds the named property if a check can add it by itself: for declared results or effects, or for a warning.
     pub(crate) fn with_implied_property(self, name: &str) -> Self {
         let leniency = Leniency::ALL.into_iter().find(|leniency| leniency.name() == name);
         let is_serial = name == final_data::SERIALIZABLE || leniency.is_some_and(Leniency::is_serial);
         if !self.has_clock() || self.properties.iter().any(|property| property.name == name) {
             return self;
+        }
+        if name == final_data::EFFECTS {
+            return self.comparing_effects();
         }
         let scenario = if is_serial { self.serializable() } else { self };
         leniency.into_iter().fold(scenario, |scenario, leniency| scenario.property(leniency.property()))
@@ -172,20 +191,25 @@ impl Scenario {
     }
 
     pub(super) fn attach_judges(&self, world: &mut World, end: Option<&End>) {
-        let FinalDataSettings { check, is_serializable, ignored, ignores_output, .. } = &self.final_data;
+        let FinalDataSettings { check, is_serializable, ignored, ignores_output, compares_effects, .. } =
+            &self.final_data;
+        let skew = self.time.bounds().skew;
         let Setup { naming, zxids, .. } = *world.setup();
         let check = check.as_ref().map(|check| FinalCheck::new(self.alone(check, naming, zxids), end.cloned()));
         let serial = is_serializable.then(|| {
             let ignored = Ignored::new(ignored, !naming.literal_numbers);
             world.track_writes(ignored.clone());
-            let skew = self.time.bounds().skew;
             SerialOrders::new(world, ignored, skew, !ignores_output, check.is_some(), end.cloned(), self.wording)
         });
         if *ignores_output || !is_serializable {
             world.automaton().forget_printed();
         }
-        if check.is_some() || serial.is_some() {
-            world.attach(Judges::new(check, serial));
+        let effects = compares_effects.then(|| Effects::new(world, skew, end.cloned()));
+        if check.is_some() || serial.is_some() || effects.is_some() {
+            world.attach(Judges::new(check, serial, effects));
+        }
+        if world.has_clock() {
+            world.collect_changes();
         }
     }
 }

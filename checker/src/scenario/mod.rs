@@ -108,6 +108,8 @@ pub struct Scenario {
     time: TimeSettings,
     is_strict: bool,
     denies_warnings: bool,
+    denies_notices: bool,
+    is_read_only: bool,
     policy: Policy,
     tracks_locks: bool,
     /// Production code runs without the shared clock.

@@ -86,6 +86,8 @@ impl Scenario {
         }
         let failure = |mistake| ScenarioError { scenario: self.name.clone(), source: self.wording, mistake };
         let (tree, stores) = results[at].1.clone().map_err(failure)?;
+        let others = self.groups.iter().map(|group| &group.program).chain(self.final_check_program());
+        others.for_each(|other| other.inherit_constants(&program.program));
         Ok((tree.into_seed(config), stores))
     }
 }

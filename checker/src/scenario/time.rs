@@ -158,6 +158,25 @@ impl Scenario {
         self.denies_warnings
     }
 
+    /// Turns each [notice](crate::Checked::notices) of a pass into a counterexample.
+    pub fn deny_notices(self) -> Self {
+        Self { denies_notices: true, ..self }
+    }
+
+    pub(crate) fn denies_notices(&self) -> bool {
+        self.denies_notices
+    }
+
+    /// Accepts clients that change no data in any run. Without this, such a pass has the warning `no-writes`, because
+    /// the usual cause is that the clients do not find their data.
+    pub fn read_only(self) -> Self {
+        Self { is_read_only: true, ..self }
+    }
+
+    pub(crate) fn is_read_only(&self) -> bool {
+        self.is_read_only
+    }
+
     /// Replaces the default bounds and the budgets, for tests of the checker.
     #[doc(hidden)]
     pub fn with_policy(self, policy: Policy) -> Self {

@@ -38,6 +38,11 @@ impl Scenario {
         self.groups.iter().any(|group| group.program.draws_numbers())
     }
 
+    /// How many ids of the programs were taken for generated ones, and turned out to be constants.
+    pub(crate) fn corrected_ids(&self) -> usize {
+        self.groups.iter().map(|group| group.program.corrected_ids()).sum()
+    }
+
     /// The streams of random numbers under which the scenario must hold. They also determine the order of hash maps.
     pub(crate) fn streams(&self) -> Vec<u64> {
         let drawing = self.groups.iter().filter(|group| group.program.draws_numbers() || group.program.has_drawn());

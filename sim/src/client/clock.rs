@@ -94,6 +94,20 @@ impl Context {
         self.inner.borrow().learnt.as_ref().is_some_and(|learnt| learnt.is_setup_with_many_ids())
     }
 
+    /// Whether the client has generated an `ObjectId` that it sends, whose time is so many seconds after the start.
+    ///
+    /// The driver of a hosted setup counts in a static, so its ids would not repeat. They are known by their time.
+    pub fn has_generated_object_id(&self, digits: &str, seconds: u32) -> bool {
+        let inner = self.inner.borrow();
+        match &inner.learnt {
+            None => true,
+            Some(learnt) if learnt.is_setup() && inner.process.is_none() && u64::from(seconds) <= now() / 1000 + 1 => {
+                true
+            }
+            Some(_) => inner.has_generated(digits),
+        }
+    }
+
     /// Records that the client has asked a server for its connections, and was shown only its own.
     pub fn note_listing(&self) {
         self.inner.borrow().learnt.iter().for_each(|learnt| learnt.note_listing());

@@ -17,6 +17,7 @@ use overtake_recipes::{Environment, FencedResource, Stale, Token};
 use super::observation::Observation;
 use super::operations::Task;
 use super::operations::{Inner, Kind};
+use super::output::Output;
 use super::zookeeper::SimZooKeeper;
 use super::{current, remote};
 use crate::fenced_write::Effect;
@@ -24,6 +25,8 @@ use crate::names::{Text, many_ids, who};
 
 /// A result travels from a process to the checker as the value of this mark.
 const RESULT: &str = "(result)";
+/// The same for an effect.
+const EFFECT: &str = "(effect)";
 
 /// Gives a client access to servers, time, randomness, tasks and marks.
 #[derive(Clone)]
@@ -45,7 +48,8 @@ impl Context {
             let mut value = value.as_bytes().to_vec();
             current::inside(&mut value);
             match name {
-                RESULT => self.add_result(String::from_utf8_lossy(&value).into()),
+                RESULT => self.declare("result", &value, |output| &mut output.results),
+                EFFECT => self.declare("effect", &value, |output| &mut output.effects),
                 _ => self.set_mark(name, Some(Text::from_bytes(&value))),
             }
         });
@@ -60,17 +64,27 @@ impl Context {
         self.mark_with(RESULT, &result.to_string());
     }
 
-    fn add_result(&self, result: String) {
-        let mut inner = self.inner.borrow_mut();
+    /// Declares something that this client has done outside the servers, such as `"charged 80"` in the stub of a
+    /// payment provider.
+    ///
+    /// A run must not have more of an effect than a serial order of the clients. An effect counts even if its client
+    /// later fails or crashes. This needs production code.
+    pub fn effect(&self, effect: impl std::fmt::Display) {
+        self.mark_with(EFFECT, &effect.to_string());
+    }
+
+    fn declare(&self, kind: &str, text: &[u8], list: fn(&mut Output) -> &mut Vec<String>) {
+        let (mut inner, text) = (self.inner.borrow_mut(), String::from_utf8_lossy(text));
         if inner.learnt.is_none() && inner.real.is_none() {
+            let article = if kind == "effect" { "an" } else { "a" };
             Refusal::unsupported(
-                "a model declares a result, but only production code is compared with serial orders",
+                format!("a model declares {article} {kind}, but only production code is compared with serial orders"),
                 "set a mark with `mark_with`, and read it in a property",
             )
             .raise();
         }
-        inner.logged.push(format!("result: {result}"));
-        inner.output.results.push(result);
+        inner.logged.push(format!("{kind}: {text}"));
+        list(&mut inner.output).push(text.into());
     }
 
     /// Sets a mark that properties can read.

@@ -19,7 +19,7 @@ pub fn inside(frame: &mut [u8]) {
 
 /// Restores the current client's UUIDs in incoming data.
 pub fn outside(frame: &mut [u8]) {
-    RUNNING.with_borrow(|running| running.iter().for_each(|inner| uuids::outside(&inner.borrow(), frame)));
+    RUNNING.with_borrow(|running| running.iter().for_each(|inner| uuids::outside(&mut inner.borrow_mut(), frame)));
 }
 
 /// Records a line that the client has logged, for counterexamples.

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
+use super::provenance::Provenance;
 use crate::runner::shortcuts::{SharedShortcuts, Shortcut, Shortcuts};
 
 /// See [`Learnt::setup`].
@@ -32,10 +33,8 @@ pub(crate) struct Learnt {
     pub writes_late: AtomicBool,
     /// Whether the once-per-process initialisation has run.
     has_begun: AtomicBool,
-    /// The version 4 UUIDs that the client has sent, each with the random stream of that run.
-    uuids: Mutex<Vec<(String, u64)>>,
-    /// The UUIDs that stayed the same under another stream.
-    constants: Mutex<Vec<String>>,
+    /// Which of the ids that the client sends are constants.
+    pub provenance: Provenance,
     /// The number of requests to perturb the hash map order.
     turned: AtomicU64,
     has_turned: AtomicBool,
@@ -78,12 +77,17 @@ impl Learnt {
             shares_statics: copy(&self.shares_statics),
             has_begun: copy(&self.has_begun),
             has_turned: copy(&self.has_turned),
-            constants: Mutex::new(self.constants.lock().expect("constants").clone()),
+            provenance: self.provenance.detached(),
             stream: AtomicU64::new(self.stream.load(Ordering::Relaxed)),
             ..Self::default()
         };
         detached.refuted.extend(self.refuted.get());
         detached
+    }
+
+    /// Only which ids are constants, which does not depend on how the program is run.
+    pub fn constants_only(&self) -> Self {
+        Self { provenance: self.provenance.detached(), ..Self::default() }
     }
 
     /// Gives up a shortcut that a run has taken. Returns `false` if there is nothing to give up.
@@ -114,8 +118,12 @@ impl Learnt {
         self.is_setup.store(true, Ordering::Relaxed);
     }
 
+    pub fn is_setup(&self) -> bool {
+        self.is_setup.load(Ordering::Relaxed)
+    }
+
     pub fn is_setup_with_many_ids(&self) -> bool {
-        self.is_setup.load(Ordering::Relaxed) && self.has_many_ids.load(Ordering::Relaxed)
+        self.is_setup() && self.has_many_ids.load(Ordering::Relaxed)
     }
 
     pub fn lists_connections(&self) -> bool {
@@ -168,28 +176,9 @@ impl Learnt {
         !self.has_begun.swap(true, Ordering::Relaxed)
     }
 
-    /// The number of sent UUIDs that turned out to be constants.
+    /// The number of sent ids that turned out to be constants.
     pub fn constants(&self) -> usize {
-        self.constants.lock().expect("constants").len()
-    }
-
-    pub fn is_drawn(&self, uuid: &str, numbers: u64) -> bool {
-        let mut constants = self.constants.lock().expect("constants");
-        if constants.iter().any(|known| known == uuid) {
-            return false;
-        }
-        let mut uuids = self.uuids.lock().expect("ids");
-        match uuids.iter().find(|known| known.0 == uuid) {
-            Some(known) if known.1 != numbers => {
-                constants.push(uuid.into());
-                false
-            }
-            Some(_) => true,
-            None => {
-                uuids.push((uuid.into(), numbers));
-                true
-            }
-        }
+        self.provenance.corrections()
     }
 
     /// Counts an attempt to perturb the hash map order, and returns whether it is within the budget.

@@ -12,6 +12,7 @@ pub mod observation;
 pub mod operations;
 pub(crate) mod origins;
 pub(crate) mod output;
+pub(crate) mod provenance;
 pub(crate) mod remote;
 pub mod stores;
 pub mod uuids;

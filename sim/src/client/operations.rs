@@ -127,6 +127,8 @@ pub(crate) struct Inner {
     pub numbers: u64,
     /// The random UUIDs that the client has generated.
     pub uuids: Vec<uuids::Known>,
+    /// The other ids that servers have sent to the client.
+    pub received_ids: std::collections::BTreeSet<String>,
     pub deployment: Deployment,
     /// A bit set of the transaction numbers in use.
     pub transactions: u64,

@@ -1,4 +1,6 @@
 //! Maps a client's random UUIDs to its unique ids, so that clients with the same code stay symmetric.
+//!
+//! The form of a UUID only makes it a candidate. Its [provenance](super::provenance) decides.
 
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -41,14 +43,39 @@ pub(crate) fn inside(inner: &Rc<RefCell<Inner>>, frame: &mut [u8]) {
 }
 
 /// Restores the client's UUIDs in incoming data.
-pub(crate) fn outside(inner: &Inner, frame: &mut [u8]) {
-    let original = |found: Found| Some(inner.uuids.iter().find(|known| known[1] == found.digits)?[0].clone());
-    each_uuid(frame, inner.process.is_some(), original);
+pub(crate) fn outside(inner: &mut Inner, frame: &mut [u8]) {
+    each_uuid(frame, inner.process.is_some(), |Found { digits, .. }| {
+        let original = inner.uuids.iter().find(|known| known[1] == digits).map(|known| known[0].clone());
+        if original.is_none() {
+            inner.note_received_id(digits);
+        }
+        original
+    });
 }
 
-/// Whether the UUID is random rather than a constant in the code.
+/// Whether the UUID gets a name. A client with its own stream of random numbers needs none.
 fn is_drawn(inner: &Inner, uuid: &str) -> bool {
-    inner.learnt.as_ref().is_some_and(|learnt| !learnt.draws() && learnt.is_drawn(uuid, inner.numbers))
+    inner.learnt.as_ref().is_some_and(|learnt| !learnt.draws()) && inner.has_generated(uuid)
+}
+
+impl Inner {
+    /// Records an id that a server has sent, which this client has therefore not generated.
+    fn note_received_id(&mut self, digits: String) {
+        match self.learnt.as_ref().filter(|learnt| learnt.is_setup()) {
+            Some(setup) => setup.provenance.note_in_setup(&digits),
+            None => _ = self.received_ids.insert(digits),
+        }
+    }
+
+    /// Whether the client has generated this id that it sends. A setup has one run, so all of its ids are constants.
+    pub(super) fn has_generated(&self, digits: &str) -> bool {
+        let Some(learnt) = &self.learnt else { return false };
+        if learnt.is_setup() {
+            learnt.provenance.note_in_setup(digits);
+            return false;
+        }
+        !self.received_ids.contains(digits) && learnt.provenance.is_generated(digits, self.numbers)
+    }
 }
 
 /// The position of a digit in a UUID.

@@ -229,6 +229,7 @@ impl From<&Client> for ClientState {
             receipts: client.receipts.clone(),
             flights: client.flights.iter().map(Into::into).collect(),
             late_calls: client.late_calls.iter().map(Into::into).collect(),
+            past_effects: Vec::new(),
             view: Default::default(),
         }
     }

@@ -210,10 +210,22 @@ impl Program {
         Self { learnt: Arc::new(self.learnt.detached()), ..self.clone() }
     }
 
-    /// A copy that knows nothing about the program's earlier runs.
+    /// A copy that knows nothing about the program's earlier runs, except for its constants.
     #[doc(hidden)]
     pub fn unlearnt(&self) -> Self {
-        Self { learnt: Arc::default(), ..self.clone() }
+        Self { learnt: Arc::new(self.learnt.constants_only()), ..self.clone() }
+    }
+
+    /// Declares that the ids which the setup has sent or received are constants for this program.
+    #[doc(hidden)]
+    pub fn inherit_constants(&self, setup: &Self) {
+        self.learnt.provenance.inherit_from_setup(&setup.learnt.provenance);
+    }
+
+    /// How many of its ids were taken for generated ones, and turned out to be constants.
+    #[doc(hidden)]
+    pub fn corrected_ids(&self) -> usize {
+        self.learnt.constants()
     }
 
     /// Declares that the world has no ZooKeeper.

@@ -132,7 +132,8 @@ impl ProgramState {
             Outcome::Panicked(why) => format!("panics with {why:?}"),
         });
         let results = self.output().results.iter().map(|result| format!("has declared the result {result:?}"));
-        let parts: Vec<String> = ops.chain(marks).chain(results).chain(outcome).collect();
+        let effects = self.output().effects.iter().map(|effect| format!("has declared the effect {effect:?}"));
+        let parts: Vec<String> = ops.chain(marks).chain(results).chain(effects).chain(outcome).collect();
         if parts.is_empty() { "waits forever".into() } else { parts.join(" and ") }
     }
 
@@ -211,6 +212,7 @@ impl VisitIds for ProgramState {
         for (_, value) in &mut self.marks {
             value.names(visit);
         }
+        self.output.names(visit);
         if self.session != 0 {
             visit(Id::Owner(&mut self.session));
         }

@@ -2,12 +2,13 @@
 
 use std::hash::{Hash, Hasher};
 
+use overtake_base::identified::Identified;
 use overtake_recipes::{EventKind, SessionState, StoreError};
 use smallvec::SmallVec;
 
 use super::connection::{Connection, Frame, Link};
 use crate::names::{Id, Text, VisitIds, slot_of, who};
-use crate::program::{Automaton, Bind, NodeId, OWN, Observation, Operation, ProgramState, Unread};
+use crate::program::{Automaton, Bind, Declared, NodeId, OWN, Observation, Operation, ProgramState, Unread};
 use crate::released::{Cached, Client};
 use crate::world::resource::{Effect, Receipts};
 use crate::zookeeper::ensemble::Quirks;
@@ -41,6 +42,8 @@ pub struct ClientState {
     pub flights: Vec<CallStatus>,
     /// The calls in flight that no client waits for: those of a crashed process, abandoned ones, and duplicates.
     pub late_calls: Vec<AbandonedCall>,
+    /// The effects that the process declared before it crashed.
+    pub past_effects: Vec<Identified>,
     pub(crate) view: Cached<Client>,
 }
 
@@ -48,13 +51,14 @@ pub struct ClientState {
 /// hashes nothing for the others.
 impl Hash for ClientState {
     fn hash<H: Hasher>(&self, state: &mut H) {
-        let Self { node, bind, first, further, sessions, lives, late, receipts, flights, late_calls, view: _ } = self;
+        let Self { node, bind, first, further, sessions, lives, late, receipts, flights, late_calls, .. } = self;
         let Connection { link, server, session, latest, has_expired, out, incoming, last_zxid } = first;
         (node, bind, link, server, session, sessions, lives, out, incoming, last_zxid).hash(state);
         (late, receipts, flights, late_calls).hash(state);
         if !further.is_empty() {
             (latest, has_expired, further).hash(state);
         }
+        self.past_effects.iter().for_each(|effect| effect.hash(state));
     }
 }
 
@@ -111,6 +115,7 @@ impl VisitIds for ClientState {
         self.late.iter_mut().for_each(|effect| effect.names(visit));
         self.flights.iter_mut().for_each(|flight| flight.names(visit));
         self.late_calls.iter_mut().for_each(|late| late.names(visit));
+        self.past_effects.iter_mut().for_each(|effect| effect.names(visit));
     }
 }
 
@@ -160,6 +165,7 @@ impl ClientState {
             receipts: Receipts::default(),
             flights: Vec::new(),
             late_calls: Vec::new(),
+            past_effects: Vec::new(),
             view: Cached::default(),
         };
         client.send(automaton, &sent);
@@ -355,6 +361,20 @@ impl ClientState {
         if at == 0 { Observation::Session(state) } else { Observation::FurtherSession(at, state) }
     }
 
+    /// The results of the current process, and the effects of all of the client's processes.
+    pub fn declared(&self, automaton: &Automaton) -> Declared {
+        let mut declared = self.key(automaton).map(|key| key.output().declared.clone()).unwrap_or_default();
+        self.resolve(automaton, &mut declared);
+        declared.effects.splice(..0, self.past_effects.iter().cloned());
+        declared
+    }
+
+    /// Takes over what outlives a crash from the state before the restart.
+    pub fn after(self, crashed: &Self) -> Self {
+        let (late, late_calls) = (crashed.late.clone(), crashed.late_calls.clone());
+        Self { late, late_calls, past_effects: crashed.past_effects.clone(), ..self }
+    }
+
     /// Crashes the process. Its writes to the resource stay in flight.
     pub fn dies(&mut self, automaton: &Automaton, server: u8) {
         let ops = self.key(automaton).map_or(&[][..], |key| &key.ops);
@@ -381,6 +401,7 @@ impl ClientState {
             receipts: Receipts::default(),
             flights: Vec::new(),
             late_calls,
+            past_effects: self.declared(automaton).effects,
             view: Cached::default(),
         };
     }

@@ -6,6 +6,7 @@
 pub(crate) mod arrival;
 mod audit;
 pub(crate) mod call_log;
+mod changes;
 pub(crate) mod client;
 pub(crate) mod clock;
 mod config;
@@ -45,6 +46,8 @@ pub use engine::{Engine, EngineStats, StepFacts};
 pub use intern::{Interner, Memo, prefetch};
 pub use overtake_base::access_log as looks;
 pub use overtake_base::fault::{Budget, Fault};
+#[doc(hidden)]
+pub use overtake_base::identified;
 #[doc(hidden)]
 pub use overtake_base::record::{ANY_ID, Ignored, Life, Record, Sequence, Shape, UUID_TAIL};
 pub use random_states::Imagined;
@@ -111,6 +114,8 @@ pub struct World {
     imagined_services: Mutex<Vec<u32>>,
     /// What the properties keep for as long as this world exists.
     attachment: Option<Arc<dyn Any + Send + Sync>>,
+    /// Set if they are collected.
+    changes: Option<Box<changes::Changes>>,
 }
 
 // An unoptimised check has some 200 copies of a world in its frames, and a test's thread has a stack of 2 MiB.
@@ -237,6 +242,7 @@ impl World {
             timekeeping: None,
             imagined_services: Mutex::default(),
             attachment: None,
+            changes: None,
         }
     }
 

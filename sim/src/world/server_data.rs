@@ -86,7 +86,7 @@ impl ServerData {
         self.give_ids_to(last + 1);
     }
 
-    fn give_ids_to(&mut self, slot: usize) {
+    pub(super) fn give_ids_to(&mut self, slot: usize) {
         self.each_owner(|owner| {
             if slot_of(*owner) == 0 {
                 *owner = who(slot, (*owner % PER_CLIENT).into());

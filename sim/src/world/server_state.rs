@@ -54,9 +54,17 @@ impl ServerState {
     }
 
     /// Records a request that ZooKeeper's leader has decided since it was `before`.
-    pub(super) fn note_decision(&mut self, before: &Self, session: OwnerId, request: &Request, reply: &Reply) {
+    pub(super) fn note_decision(
+        &mut self,
+        world: &super::World,
+        before: &Self,
+        session: OwnerId,
+        request: &Request,
+        reply: &Reply,
+    ) {
         if request.is_write() {
             self.ensemble.leader.note_writes(before.zookeeper(), slot_of(session), request, &mut self.footprints);
+            world.changes.iter().for_each(|changes| changes.note_nodes(before.zookeeper(), self.zookeeper()));
         }
         let (Some(resource), Ok(response)) = (&mut self.resource, &reply.result) else { return };
         for path in created(request, response) {

@@ -138,6 +138,7 @@ impl World {
             let reply = answer.as_ref().and_then(|result| result.as_ref().ok());
             services.stores.note_writes(&before.stores, slot, (&call, reply), &mut services.footprints);
         }
+        self.changes.iter().for_each(|changes| changes.note_call(&before.stores, &services.stores));
         let mut client = client.clone();
         let (mut own, mut going) = (answer.clone(), progress);
         if let Some(Ok(answer)) = &mut own {

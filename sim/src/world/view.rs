@@ -313,6 +313,14 @@ impl<'a> ClientView<'a> {
         Some(self.stands()?.output())
     }
 
+    /// The client's results and effects, with the ids of the world. The effects outlive a crash.
+    #[doc(hidden)]
+    pub fn declared(&self) -> crate::program::Declared {
+        let mut declared = self.client.declared(&self.world.automaton);
+        self.world.own_names(&mut declared, self.slot, false);
+        declared
+    }
+
     /// The marks of the holders in the client's process: `holds`, and one more for each time that production code has
     /// set that again.
     #[doc(hidden)]

@@ -133,7 +133,7 @@ impl World {
             }
         };
         if server == LEADER {
-            services.note_decision(before, session, &request, &reply);
+            services.note_decision(self, before, session, &request, &reply);
         }
         if !self.setup.calls_are_steps {
             // The event of a write of one's own comes before its reply.

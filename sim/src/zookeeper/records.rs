@@ -17,10 +17,19 @@ impl ZooKeeper {
             let is_parent = node.kind == Kind::Container || node.sequential || node.counter != 0;
             let life = if node.data_length == 0 { Life::EmptyNode { is_parent } } else { Life::Lasting };
             let value = Shape::string(&node.data.map(|data| ignored.text(data)).unwrap_or_default());
-            let name = Ignored::path(node.path);
+            let name = ignored.node(node.path);
             Record { group: name.clone(), name, value, life, is_cached: false }
         };
         lasting.map(record).collect()
+    }
+
+    /// The paths of the nodes that were created, deleted or set since `before`, ephemeral ones too.
+    pub(crate) fn changed_paths(&self, before: &Self) -> Vec<String> {
+        let differs =
+            |node: &&Node, other: &Self| other.find(node.path).is_none_or(|at| other.nodes[at].data != node.data);
+        let new = self.nodes.iter().filter(|node| differs(node, before));
+        let old = before.nodes.iter().filter(|node| differs(node, self));
+        new.chain(old).map(|node| Ignored::path(node.path)).collect()
     }
 
     /// Credits what has changed since `before` to the client at `slot`.

@@ -4,7 +4,7 @@ use overtake_platform::Diagnostic;
 use overtake_platform::advice::{Setting, Source};
 use overtake_sim::world::looks::Named;
 
-use crate::property::Unused;
+use crate::property::{Unused, no_writes};
 
 #[derive(Clone, Debug)]
 pub(crate) enum Vacuity {
@@ -20,6 +20,8 @@ pub(crate) enum Vacuity {
     KeyExpiriesNotStated,
     /// No client of production code asks a server for anything.
     NoRequests,
+    /// The warning `no-writes` is denied, and no run ends.
+    NoWrites,
     /// Every run ends with an error, such as this one.
     AlwaysFails(String),
     HitWhileNeverMarked {
@@ -93,6 +95,9 @@ impl Vacuity {
                     source.set(Setting::Fault("key-expiries"), 0)
                 ),
             ),
+            Self::NoWrites => {
+                Diagnostic::new("no client changes any data", no_writes::NOTHING_CHANGES, no_writes::help(source))
+            }
             Self::NoRequests => Diagnostic::new(
                 "no client sends a request",
                 "in no run did a client ask a server for anything, so nothing was checked",

@@ -3,12 +3,14 @@
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 
-use overtake_sim::world::{ANY_ID, Ignored, Life, Record, Sequence, ServerData};
+use overtake_sim::world::identified::mask_ids;
+use overtake_sim::world::{ANY_ID, Ignored, Life, Record, ServerData};
 use rustc_hash::FxHashMap;
 
-use super::pattern::{Blur, Pattern, blur_all, unpaired};
+use super::pattern::{Blur, Pattern, Tolerance, blur_all, unpaired};
+use super::renaming::server_ids::{self, Evidence};
 use super::results::{self, Returned};
-use super::server_ids;
+use crate::property::leniency::Leniency;
 
 /// Timestamps may always differ by this many milliseconds, because a server makes successive ones distinct.
 const MIN_SLACK: u64 = 10;
@@ -28,13 +30,16 @@ pub(super) struct Losses {
     pub eviction: bool,
     /// A fault or a failure may have kept a client from deleting an expiring key, such as its lock.
     pub cleanup: bool,
+    pub has_fault: bool,
+    /// The run may lack an expiring key that the serial order has, as a cache may lack any entry.
+    pub absence: bool,
 }
 
 /// Data and results that are ready for comparisons.
 ///
 /// Large initial data is left out as far as it is untouched. Two contents are [widened](Self::widen) to the same part
 /// of it before they are compared, so the rest is the same in both.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 pub(super) struct Contents {
     records: Vec<Record>,
     /// The name and the value of each record.
@@ -45,6 +50,12 @@ pub(super) struct Contents {
     pub results: Vec<Returned>,
     /// The groups that several clients of a run have written to, if a real server generates ids.
     pub contended: BTreeSet<String>,
+}
+
+#[derive(Clone, Copy)]
+enum Excuse {
+    Certain,
+    Guess(Leniency),
 }
 
 /// A record of some [`Contents`].
@@ -66,12 +77,25 @@ pub(super) struct Comparison {
     pub left_out: BTreeSet<(&'static str, String)>,
     /// A client of the run has results that none of the serial order has.
     pub has_other_results: bool,
-    /// The records with a value that was taken for random or for a time as a whole.
-    pub opaque: BTreeSet<String>,
-    /// The records whose different values were excused, because one side may have lost an earlier value to its TTL.
-    pub expiring: BTreeSet<String>,
-    /// The fields that refer to the same new ids only if the order of those is ignored.
-    pub reordered: BTreeSet<String>,
+    pub guesses: Guesses,
+}
+
+/// The leniencies that a comparison has needed, each with the groups or fields that it concerns.
+#[derive(Clone, Default)]
+pub(super) struct Guesses(BTreeMap<Leniency, BTreeSet<String>>);
+
+impl Guesses {
+    pub fn add(&mut self, leniency: Leniency, names: impl IntoIterator<Item = String>) {
+        names.into_iter().for_each(|name| _ = self.0.entry(leniency).or_default().insert(name));
+    }
+
+    pub fn of(&self, leniency: Leniency) -> Option<&BTreeSet<String>> {
+        self.0.get(&leniency)
+    }
+
+    pub fn has_any(&self, leniencies: &[Leniency]) -> bool {
+        leniencies.iter().any(|leniency| self.0.contains_key(leniency))
+    }
 }
 
 impl Comparison {
@@ -91,7 +115,8 @@ impl Comparison {
 
 impl Contents {
     pub fn new(data: &ServerData, initial: &ServerData, ignored: &Ignored) -> Self {
-        let [records, replaced] = data.records_beside(initial, ignored);
+        let [mut records, mut replaced] = data.records_beside(initial, &ignored.clone().identifying());
+        records.iter_mut().chain(&mut replaced).for_each(|record| record.group = mask_ids(&record.group));
         Self {
             patterns: records.iter().map(pattern).collect(),
             records,
@@ -100,6 +125,17 @@ impl Contents {
             results: Vec::new(),
             contended: BTreeSet::new(),
         }
+    }
+
+    /// All of the data, even if it is large or ignored.
+    pub fn whole(data: &ServerData) -> Self {
+        let records = data.records(&Ignored::default().identifying());
+        Self { patterns: records.iter().map(pattern).collect(), records, ..Self::default() }
+    }
+
+    /// Only these effects, of a run that ends at this time.
+    pub fn of_effects(now: u64, effects: Vec<Returned>) -> Self {
+        Self { now, results: effects, ..Self::default() }
     }
 
     /// Adds the initial records that are untouched here, and that the other has replaced.
@@ -152,15 +188,24 @@ impl Contents {
     pub fn blur_times(&mut self, twin: &Self) -> Vec<String> {
         self.widen(twin);
         let before: Vec<_> = self.named().map(|(_, pattern)| pattern.blanks()).collect();
-        self.blur(twin, Blur::Words(1));
+        self.blur(twin, Blur::Time);
         let hidden = self.named().zip(before).filter(|((_, pattern), before)| pattern.blanks() > *before);
         hidden.map(|((group, _), _)| group.into()).collect()
     }
 
-    /// Frees the ids that the server has generated. These sequences were advanced in the twin.
-    pub fn find_ids(&mut self, twin: Option<&Self>, sequences: &[Sequence]) {
-        twin.into_iter().for_each(|twin| self.blur(twin, Blur::Ids(sequences)));
-        self.patterns_mut().for_each(server_ids::find_uuids);
+    /// Frees the ids that the server has generated. The sequences were advanced in the twin.
+    pub fn find_ids(&mut self, twin: Option<&Self>, evidence: &Evidence<'_>) {
+        twin.into_iter().for_each(|twin| self.blur(twin, Blur::Ids(evidence)));
+        self.patterns_mut().for_each(|pattern| server_ids::find_uuids(pattern, evidence));
+    }
+
+    /// The words and the whole strings that are compared exactly.
+    pub fn fixed_texts(&self) -> impl Iterator<Item = String> {
+        let mut texts = Vec::new();
+        for (_, pattern) in self.named() {
+            pattern.visit(&mut |part| texts.extend(part.word().map(String::from).or_else(|| part.string())));
+        }
+        texts.into_iter()
     }
 
     /// The records whose wildcards may hide more than a random token or a time.
@@ -178,7 +223,7 @@ impl Contents {
     }
 
     pub fn entries(&self) -> impl Iterator<Item = Entry<'_>> {
-        let is_generated = |part: &Pattern| matches!(part, Pattern::Ids(_)) || part.is_wildcard();
+        let is_generated = |part: &Pattern| part.is_generated() || part.is_wildcard();
         let initial: BTreeSet<_> = self.replaced.iter().map(|record| &record.name).collect();
         self.records.iter().zip(&self.patterns).filter_map(move |(record, pattern)| {
             let Pattern::List(parts) = pattern else { return None };
@@ -247,49 +292,80 @@ impl Contents {
     }
 
     /// Compares this, the data of a run, with that of a serial order.
-    pub fn compare(&self, serial: &Self, losses: Losses, slack: u64) -> Comparison {
-        self.widened(serial).compare_aligned(&serial.widened(self), losses, slack)
+    pub fn compare(&self, serial: &Self, losses: Losses, tolerance: Tolerance<'_>) -> Comparison {
+        self.widened(serial).compare_aligned(&serial.widened(self), losses, tolerance)
     }
 
-    fn compare_aligned(&self, serial: &Self, losses: Losses, slack: u64) -> Comparison {
+    fn compare_aligned(&self, serial: &Self, losses: Losses, tolerance: Tolerance<'_>) -> Comparison {
         let (expected, actual) = (serial.keyed(), self.keyed());
         let (missing, extra) =
-            unpaired(&expected, &actual, |own, other| own.0 == other.0 && own.1.matches(other.1, slack));
-        let has_other_results = !results::fit(&self.results, &serial.results, slack);
-        let mut comparison = Comparison { left_out: serial.inexact(), has_other_results, ..Comparison::default() };
+            unpaired(&expected, &actual, |own, other| own.0 == other.0 && own.1.matches(other.1, tolerance));
+        let has_other_results = !results::fit(&self.results, &serial.results, tolerance);
+        let mut comparison = Comparison { has_other_results, ..Comparison::default() };
         let sides = [(self, &extra), (serial, &missing)];
         for (side, (own, unpaired)) in sides.iter().enumerate() {
-            let (other, rivals) = sides[1 - side];
+            let ((other, rivals), is_in_run) = (sides[1 - side], side == 0);
             for (at, record) in unpaired.iter().map(|at| (*at, &own.records[*at])) {
-                let is_namesake = |rival: &&usize| match side {
-                    0 => serial.name(**rival).matches(self.name(at), slack),
-                    _ => serial.name(at).matches(self.name(**rival), slack),
+                let is_namesake = |rival: &&usize| match is_in_run {
+                    true => serial.name(**rival).matches(self.name(at), tolerance),
+                    false => serial.name(at).matches(self.name(**rival), tolerance),
                 };
-                let mut namesakes = rivals.iter().filter(is_namesake).map(|rival| &other.records[*rival]);
                 let excuse = match record.life {
                     _ if record.is_cached && losses.eviction => Some("items that may be evicted"),
                     Life::Lasting => None,
                     Life::Expiring(_) => {
-                        let is_fresh = own.is_fresh(record, losses);
-                        let conflicts =
-                            |it: &Record| it.life == Life::Lasting || is_fresh && other.is_fresh(it, losses);
-                        let outlasts_both = is_fresh && other.is_fresh(record, losses) && !losses.cleanup;
-                        let must_exist = outlasts_both && namesakes.clone().next().is_none();
-                        let is_excused = !must_exist && !namesakes.clone().any(conflicts);
-                        if is_excused && !losses.early_expiry && namesakes.next().is_some() {
-                            comparison.expiring.insert(record.group.clone());
+                        let namesakes: Vec<_> =
+                            rivals.iter().filter(is_namesake).map(|it| &other.records[*it]).collect();
+                        let excuse = own.excuse_expiring(record, (other, &namesakes), is_in_run, losses);
+                        if let Some(Excuse::Guess(leniency)) = excuse {
+                            comparison.guesses.add(leniency, [record.group.clone()]);
                         }
-                        is_excused.then_some("data that expires")
+                        excuse.map(|_| "data that expires")
                     }
                     Life::EmptyNode { is_parent } => is_parent.then_some("empty parent nodes"),
                 };
+                let for_message = |text: &str| match is_in_run {
+                    true => tolerance.renaming.shown_in_run(text),
+                    false => tolerance.renaming.shown_in_serial(text),
+                };
                 match excuse {
                     Some(kind) => _ = comparison.left_out.insert((kind, record.group.clone())),
-                    None => comparison.differences.entry(record.name.clone()).or_default()[side].push(shown(record)),
+                    None => {
+                        let values = comparison.differences.entry(for_message(&record.name)).or_default();
+                        values[side].push(for_message(&shown(record)));
+                    }
                 }
             }
         }
         comparison
+    }
+
+    /// Why the other side need not have this expiring record. It has `namesakes` with other values instead.
+    fn excuse_expiring(
+        &self,
+        record: &Record,
+        (other, namesakes): (&Self, &[&Record]),
+        is_in_run: bool,
+        losses: Losses,
+    ) -> Option<Excuse> {
+        let is_fresh = self.is_fresh(record, losses);
+        let conflicts = |it: &&Record| it.life == Life::Lasting || is_fresh && other.is_fresh(it, losses);
+        if namesakes.iter().any(conflicts) {
+            return None;
+        }
+        if !namesakes.is_empty() {
+            // One side may have lost an earlier value to its TTL.
+            return Some(if losses.early_expiry { Excuse::Certain } else { Excuse::Guess(Leniency::Expiry) });
+        }
+        let may_have_expired = !is_fresh || !other.is_fresh(record, losses);
+        match (is_in_run, losses.cleanup) {
+            _ if may_have_expired || losses.has_fault => Some(Excuse::Certain),
+            // A client that has failed may have left its lock behind, or a session that it should not have opened.
+            (true, true) => Some(Excuse::Guess(Leniency::LeftoverKey)),
+            (true, false) => None,
+            (false, true) => Some(Excuse::Certain),
+            (false, false) => losses.absence.then_some(Excuse::Guess(Leniency::AbsentKey)),
+        }
     }
 
     /// Each record's pattern, with whether it expires.
@@ -308,12 +384,13 @@ impl Contents {
         }
     }
 
-    fn inexact(&self) -> BTreeSet<(&'static str, String)> {
+    /// The kinds of data in this serial order that are not compared exactly, each with a group.
+    pub fn inexact(&self) -> BTreeSet<(&'static str, String)> {
         let mut inexact = BTreeSet::new();
         for (group, pattern) in self.named() {
             let kinds = [
                 (TIMESTAMPS, pattern.contains(&|part| matches!(part, Pattern::Timestamp(_)))),
-                (IDS, pattern.contains(&|part| matches!(part, Pattern::Ids(_)))),
+                (IDS, pattern.contains(&|part| matches!(part, Pattern::Ids(_) | Pattern::ClientId(_)))),
                 ("values that depend on chance or the clock", pattern.contains(&Pattern::is_wildcard)),
             ];
             inexact.extend(kinds.into_iter().filter(|(_, applies)| *applies).map(|it| (it.0, group.to_owned())));

@@ -9,6 +9,7 @@ use super::compare::Comparison;
 use super::reference::Candidate;
 use super::results;
 use crate::output::values::{clipped, contrast};
+use crate::property::leniency::Leniency;
 
 /// How many differences a message has.
 const MAX_DIFFERENCES: usize = 8;
@@ -132,38 +133,33 @@ pub(super) fn left_out(nearest: Option<&Comparison>) -> String {
     )
 }
 
-pub(super) fn opaque(records: &BTreeSet<String>) -> String {
-    let records: Vec<_> = records.iter().map(String::as_str).take(MAX_DIFFERENCES).collect();
-    format!(
-        "a lost update may be hidden in {}: a whole value changes with chance or the clock, so it was not compared",
-        records.join(", ")
-    )
-}
-
-pub(super) fn timestamps(records: &BTreeSet<String>) -> String {
-    let records: Vec<_> = records.iter().map(String::as_str).take(MAX_DIFFERENCES).collect();
-    format!(
-        "a lost update may be hidden in {}: a timestamp differs from that of every serial order by more than the \
-         time up to the last write or result explains",
-        records.join(", ")
-    )
-}
-
-pub(super) fn expiring(records: &BTreeSet<String>) -> String {
-    let records: Vec<_> = records.iter().map(String::as_str).take(MAX_DIFFERENCES).collect();
-    format!(
-        "a lost update may be hidden in {}: no serial order has that value, and only an expiry could explain it",
-        records.join(", ")
-    )
-}
-
-pub(super) fn reordered(records: &BTreeSet<String>) -> String {
-    let records: Vec<_> = records.iter().map(String::as_str).take(MAX_DIFFERENCES).collect();
-    format!(
-        "a lost update may be hidden in {}: it has an older or a newer id than in any serial order, which is wrong for \
-         a cursor, a high-water mark or a fencing token",
-        records.join(", ")
-    )
+/// Says what a leniency may hide in these groups or fields.
+pub(super) fn guess(leniency: Leniency, names: &BTreeSet<String>) -> String {
+    let names = names.iter().map(String::as_str).take(MAX_DIFFERENCES).collect::<Vec<_>>().join(", ");
+    let lost_update = |why| format!("a lost update may be hidden in {names}: {why}");
+    match leniency {
+        Leniency::Random => lost_update("a whole value changes with chance or the clock, so it was not compared"),
+        Leniency::Timestamp => lost_update(
+            "a timestamp differs from that of every serial order by more than the time up to the last write or result \
+             explains",
+        ),
+        Leniency::Expiry => lost_update("no serial order has that value, and only an expiry could explain it"),
+        Leniency::IdOrder => lost_update(
+            "it has an older or a newer id than in any serial order, which is wrong for a cursor, a high-water mark or \
+             a fencing token",
+        ),
+        Leniency::ReversedIds => format!(
+            "the new ids in {names} fit a serial order only in reverse, so the newest row is not that of the client \
+             that came last"
+        ),
+        Leniency::Overwrite => format!(
+            "several clients have written to {names}, where each serial order has one writer; they may all have acted \
+             on the same read"
+        ),
+        Leniency::AbsentKey => format!("{names} is absent, although every serial order leaves it with time to live"),
+        Leniency::LeftoverKey => format!("a client has failed, and {names} is left over until it expires"),
+        other => unreachable!("{other:?} concerns no records"),
+    }
 }
 
 pub(super) fn only_client(client: &str) -> String {

@@ -8,7 +8,7 @@ use overtake_sim::world::{ClientView, Fault, Setup, View};
 use super::orders::Turn;
 
 /// The mark of a client that has rightly done nothing.
-const SKIPPED: &str = "skipped";
+pub(crate) const SKIPPED: &str = "skipped";
 
 /// Clients that run the same program, and are therefore interchangeable.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]

@@ -2,17 +2,18 @@
 
 mod check;
 mod compare;
+mod effects;
 mod explain;
 mod groups;
 mod orders;
+mod overwrites;
 mod pattern;
 mod printed;
 mod reference;
+mod renaming;
 mod results;
 mod serial;
-mod server_ids;
 mod timestamps;
-mod tokens;
 
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, MutexGuard, PoisonError};
@@ -24,13 +25,17 @@ use overtake_sim::world::looks::Looks;
 use overtake_sim::world::{View, World};
 
 pub(crate) use self::check::{FinalCheck, with_log};
+pub(crate) use self::effects::Effects;
+pub(crate) use self::groups::SKIPPED;
 pub(crate) use self::orders::PATIENCE;
+pub(crate) use self::results::describe as describe_results;
 pub(crate) use self::serial::SerialOrders;
 use super::Property;
 use super::leniency::Leniency;
 
 pub(crate) const CHECK_PASSES: &str = "the check passes";
 pub(crate) const SERIALIZABLE: &str = "the final data is that of a serial order";
+pub(crate) const EFFECTS: &str = "no effect occurs more often than in a serial order";
 
 /// Why the data violates a property, if it does. An error makes the scenario not checkable.
 type Judgement = Result<Option<String>, ProgramError>;
@@ -39,18 +44,29 @@ type Judgement = Result<Option<String>, ProgramError>;
 pub(crate) struct Judges {
     check: Option<Mutex<FinalCheck>>,
     serial: Option<Mutex<SerialOrders>>,
+    effects: Option<Mutex<Effects>>,
     has_judged: AtomicBool,
 }
 
 impl Judges {
-    pub fn new(check: Option<FinalCheck>, serial: Option<SerialOrders>) -> Self {
-        Self { check: check.map(Mutex::new), serial: serial.map(Mutex::new), has_judged: AtomicBool::new(false) }
+    pub fn new(check: Option<FinalCheck>, serial: Option<SerialOrders>, effects: Option<Effects>) -> Self {
+        let (check, serial, effects) = (check.map(Mutex::new), serial.map(Mutex::new), effects.map(Mutex::new));
+        Self { check, serial, effects, has_judged: AtomicBool::new(false) }
     }
 
-    /// Whether this is one of the properties, and no state was final.
+    /// Whether this is one of the properties, and it has judged no final state.
     pub fn never_judged(world: &World, property: &Property) -> bool {
-        let is_idle = |judges: &Self| !judges.has_judged.load(Ordering::Relaxed);
-        [CHECK_PASSES, SERIALIZABLE].contains(&property.name) && world.attachment().is_some_and(is_idle)
+        let is_idle = |judges: &Self| match (property.name, &judges.effects) {
+            (CHECK_PASSES | SERIALIZABLE, _) => !judges.has_judged.load(Ordering::Relaxed),
+            (EFFECTS, Some(effects)) => !effects.lock().unwrap_or_else(PoisonError::into_inner).has_compared,
+            _ => false,
+        };
+        world.attachment().is_some_and(is_idle)
+    }
+
+    /// What the clients return in the serial orders, one line for each outcome.
+    pub fn serial_results(world: &World) -> Vec<String> {
+        Self::serial(world).map_or_else(Vec::new, |serial| serial.serial_results.iter().cloned().collect())
     }
 
     /// The data that the comparisons with serial orders have ignored.
@@ -74,6 +90,10 @@ pub(crate) fn check_passes() -> Property {
 
 pub(crate) fn serializable() -> Property {
     of_final_states(SERIALIZABLE, |judges| judges.serial.as_ref(), SerialOrders::judge)
+}
+
+pub(crate) fn effects_are_serial() -> Property {
+    of_final_states(EFFECTS, |judges| judges.effects.as_ref(), Effects::judge)
 }
 
 /// Splits the text of a violation into its reason and its advice, which depends on where the scenario is defined.

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use overtake_sim::program::{Outcome, Output, ProgramError};
+use overtake_sim::program::{Declared, Outcome, Output, ProgramError};
 use overtake_sim::world::{Ending, Ignored, Interleavings, Measures, ServerData, Solo, SoloRun};
 use rustc_hash::FxHashMap;
 
@@ -38,6 +38,9 @@ pub(super) struct Ended {
     pub slot: usize,
     pub has_failed: bool,
     pub output: Output,
+    pub declared: Declared,
+    /// The groups of lasting records to which it has written, if that is tracked.
+    pub written: Vec<String>,
     /// In trimmed orders, how long it has run on after its last write or result, if it has one.
     pub tail: Option<u64>,
 }
@@ -50,32 +53,41 @@ pub(super) struct Serial {
     pub runs: Vec<Arc<Ended>>,
 }
 
+/// What is compared in the outcome of an order.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Aspect {
+    DataAndResults,
+    /// The same in orders whose turns end with the client's last write or result, and not with the client.
+    Trimmed,
+    Effects,
+}
+
 pub(super) struct Orders {
     solo: Solo,
+    aspect: Aspect,
     /// By slot, what runs in place of the client, if anything does.
     stand_ins: FxHashMap<usize, Vec<Solo>>,
     ignored: Ignored,
     /// The first is the initial data.
     data: Vec<(ServerData, Contents)>,
     indices: FxHashMap<ServerData, usize>,
-    /// The outcomes of one turn. There is none if the client does not end.
-    edges: FxHashMap<(usize, Turn, Breadth), Vec<Serial>>,
+    /// The outcomes of one turn, by the data and the number of runs before it. There is none if the client does not
+    /// end.
+    edges: FxHashMap<([usize; 2], Turn, Breadth), Vec<Serial>>,
     /// By slot, the first run of each client that has ended.
     pub measures: FxHashMap<usize, Measures>,
     /// The slot of the first client that did not end, and why.
     pub first_hang: Option<(usize, String)>,
-    /// Whether a turn ends with the client's last write or result, and not with the client.
-    is_trimmed: bool,
     /// Whether time has passed after a client's last write or result.
     pub has_tails: bool,
 }
 
 impl Orders {
-    pub fn new(solo: Solo, initial: ServerData, ignored: Ignored, is_trimmed: bool) -> Self {
+    pub fn new(solo: Solo, initial: ServerData, ignored: Ignored, aspect: Aspect) -> Self {
         let (stand_ins, data, indices, edges, measures, first_hang, has_tails) = Default::default();
         let solo = solo.with_patience(PATIENCE);
         let mut orders =
-            Self { solo, stand_ins, ignored, data, indices, edges, measures, first_hang, is_trimmed, has_tails };
+            Self { solo, stand_ins, ignored, data, indices, edges, measures, first_hang, aspect, has_tails };
         orders.intern(initial);
         orders
     }
@@ -89,9 +101,9 @@ impl Orders {
         let mut outcomes = vec![Serial::default()];
         for &turn in turns {
             for before in std::mem::take(&mut outcomes) {
-                let key = (before.data, turn, breadth);
+                let key = ([before.data, before.runs.len()], turn, breadth);
                 if !self.edges.contains_key(&key) {
-                    let edges = self.take(before.data, turn, breadth)?;
+                    let edges = self.take(key.0, turn, breadth)?;
                     self.edges.insert(key, edges);
                 }
                 for edge in &self.edges[&key] {
@@ -103,16 +115,26 @@ impl Orders {
         Ok(outcomes)
     }
 
-    /// The data and the results of an outcome.
+    /// What is compared in an outcome.
     pub fn contents(&self, serial: &Serial) -> Contents {
+        let (data, contents) = &self.data[serial.data];
+        if self.aspect == Aspect::Effects {
+            let effects = serial.runs.iter().flat_map(|run| &run.declared.effects);
+            return Contents::of_effects(data.now(), effects.map(Returned::effect).collect());
+        }
         let results = serial.runs.iter().filter(|run| !run.has_failed);
-        let results = results.map(|run| Returned::new(run.slot, &run.output.results));
-        let mut contents = self.data[serial.data].1.clone();
+        let results = results.map(|run| Returned::new(run.slot, &run.declared.results).shown_as(&run.output.results));
+        let mut contents = contents.clone();
         contents.results = results.collect();
         contents
     }
 
-    fn take(&mut self, from: usize, turn: Turn, breadth: Breadth) -> Result<Vec<Serial>, ProgramError> {
+    fn take(
+        &mut self,
+        [from, position]: [usize; 2],
+        turn: Turn,
+        breadth: Breadth,
+    ) -> Result<Vec<Serial>, ProgramError> {
         let data = &self.data[from].0;
         let slot = match turn {
             Turn::WaitUntil(time) => {
@@ -129,7 +151,7 @@ impl Orders {
                 Some(orders) => runs.extend(solo.run_all(slot, data, orders)?),
             }
         }
-        Ok(runs.into_iter().filter_map(|run| self.edge(from, slot, run)).collect())
+        Ok(runs.into_iter().filter_map(|run| self.edge(from, slot, run.at_position(position))).collect())
     }
 
     fn edge(&mut self, from: usize, slot: usize, run: SoloRun) -> Option<Serial> {
@@ -138,9 +160,11 @@ impl Orders {
                 self.measures.entry(slot).or_insert(run.measures);
                 let tail = run.data.now() - run.last_effect.as_ref().unwrap_or(&self.data[from].0).now();
                 self.has_tails |= tail > 0;
-                let tail = (self.is_trimmed && run.last_effect.is_some()).then_some(tail);
-                let data = if self.is_trimmed { run.last_effect } else { Some(run.data) };
-                let ended = Ended { slot, has_failed: outcome != Outcome::Finished, output: run.output, tail };
+                let is_trimmed = self.aspect == Aspect::Trimmed;
+                let tail = (is_trimmed && run.last_effect.is_some()).then_some(tail);
+                let data = if is_trimmed { run.last_effect } else { Some(run.data) };
+                let SoloRun { output, declared, written, .. } = run;
+                let ended = Ended { slot, has_failed: outcome != Outcome::Finished, output, declared, written, tail };
                 return Some(Serial { data: data.map_or(from, |data| self.intern(data)), runs: vec![ended.into()] });
             }
             Ending::Hangs(why) => why,
@@ -153,7 +177,10 @@ impl Orders {
     fn intern(&mut self, data: ServerData) -> usize {
         *self.indices.entry(data).or_insert_with_key(|data| {
             let initial = self.data.first().map_or(data, |(initial, _)| initial);
-            let contents = Contents::new(data, initial, &self.ignored);
+            let contents = match self.aspect {
+                Aspect::Effects => Contents::default(),
+                _ => Contents::new(data, initial, &self.ignored),
+            };
             self.data.push((data.clone(), contents));
             self.data.len() - 1
         })

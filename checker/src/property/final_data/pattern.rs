@@ -1,11 +1,13 @@
-//! Values as patterns, in which timestamps match within a tolerance and random words match any word.
+//! Values as patterns, in which timestamps match within a tolerance and generated values up to a renaming.
 
 use std::collections::BTreeMap;
 
-use overtake_sim::world::{Sequence, Shape};
+use overtake_sim::world::Shape;
+use overtake_sim::world::identified::GeneratedId;
 
 use super::compare::ROUNDING;
-use super::server_ids::{self, Piece};
+use super::renaming::server_ids::{self, Evidence, Piece};
+use super::renaming::{Renaming, Source, Variable};
 use super::timestamps;
 
 /// The characters that do not end a word, so that it may be a UUID, a decimal fraction or Base64.
@@ -13,21 +15,38 @@ const JOINERS: [char; 5] = ['-', '_', '+', '/', '.'];
 /// Two random tokens share fewer bytes than this at their ends, even if they begin with a time as a UUID does.
 const MIN_ENCODED_LEN: usize = 16;
 
-/// What a wildcard has replaced, and what the twin has there. Wildcards with the same origin are copies of one value.
-pub(super) type Origin = Box<[Pattern; 2]>;
+/// A shorter random word may be an amount, whose sum must be right.
+const MIN_TOKEN_LEN: usize = 8;
 
 /// What a difference from a twin means.
 #[derive(Clone, Copy)]
 pub(super) enum Blur<'a> {
-    /// A word of at least this many bytes is arbitrary.
-    Words(usize),
-    /// A number that has moved with one of these sequences is an id.
-    Ids(&'a [Sequence]),
+    /// The word depends on random numbers, and may be renamed.
+    Chance,
+    /// The word depends on the time. Its copies are equal only if the clients are equally fast, so it matches any word.
+    Time,
+    /// A number that has moved with a sequence is an id.
+    Ids(&'a Evidence<'a>),
+}
+
+/// How far a value of a run may differ from its pattern.
+#[derive(Clone, Copy)]
+pub(super) struct Tolerance<'a> {
+    /// The milliseconds by which a timestamp may differ. With the highest slack, so may everything that looks like one.
+    pub slack: u64,
+    pub renaming: &'a Renaming,
+}
+
+impl Tolerance<'_> {
+    /// No generated value is bound.
+    pub fn free(slack: u64) -> Self {
+        Self { slack, renaming: Renaming::free() }
+    }
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Pattern {
-    /// A run of letters and digits, a run of spaces, or one other character.
+    /// A run of letters and digits, a run of spaces, an id that the world has named, or one other character.
     Word(String),
     /// A number or a date that could be a timestamp: its Unix time in milliseconds, and its text.
     Time(i64, String),
@@ -41,12 +60,15 @@ pub(super) enum Pattern {
         suffix: String,
         /// Much of the word does not depend on chance, as in the Base64 of a record with a token.
         is_encoded: bool,
-        origin: Origin,
+        /// Stands for the part between them, unless that may differ in each copy.
+        variable: Option<Variable>,
     },
+    /// An id that a client has generated.
+    ClientId(Variable),
     /// A word with ids that the server has generated.
     Ids(Vec<Piece>),
-    /// Matches anything.
-    Any(Origin),
+    /// Matches any string.
+    Any(Option<Variable>),
     /// A string, as its words.
     Text(Vec<Pattern>),
     List(Vec<Pattern>),
@@ -67,25 +89,23 @@ impl Pattern {
 
     pub fn text(mut text: &str) -> Self {
         let mut words = Vec::new();
-        while let Some(time) = timestamps::find(text) {
-            push_words(&text[..time.start], &mut words);
-            words.push(Self::Time(time.millis, text[time.start..time.end].into()));
-            text = &text[time.end..];
+        while let Some((_, place)) = GeneratedId::find(text) {
+            push_words_and_times(&text[..place.start], &mut words);
+            words.push(Self::Word(text[place.clone()].into()));
+            text = &text[place.end..];
         }
-        push_words(text, &mut words);
+        push_words_and_times(text, &mut words);
         Self::Text(words)
     }
 
-    /// Whether the value fits this pattern. Timestamps may differ by `slack` milliseconds. With the highest slack, so
-    /// may everything that looks like one.
-    pub fn matches(&self, value: &Self, slack: u64) -> bool {
+    /// Whether a value of a run fits this pattern.
+    pub fn matches(&self, value: &Self, tolerance: Tolerance<'_>) -> bool {
+        let Tolerance { slack, renaming } = tolerance;
         match (self, value) {
-            (Self::Any(_), _) => true,
             (Self::Word(own), Self::Word(other)) => own == other,
-            (Self::Ids(pieces), _) => value.word().is_some_and(|word| server_ids::matches(pieces, word)),
-            (Self::AnyWord { prefix, suffix, .. }, Self::Word(word)) => {
-                word.starts_with(prefix) && word.ends_with(suffix)
-            }
+            (Self::Any(_) | Self::AnyWord { .. } | Self::ClientId(_) | Self::Ids(_), _) => self
+                .read(value)
+                .is_some_and(|values| values.iter().all(|(variable, value)| renaming.allows(variable, value))),
             (Self::Time(_, own), Self::Time(_, other)) => own == other || slack == u64::MAX,
             (Self::Timestamp(own), Self::Time(other, _)) => own.abs_diff(*other) <= slack,
             (Self::Precise(own), Self::Time(other, _)) => {
@@ -94,22 +114,44 @@ impl Pattern {
             (Self::Text(own), Self::Text(other))
             | (Self::List(own), Self::List(other))
             | (Self::Field(own), Self::Field(other)) => {
-                own.len() == other.len() && own.iter().zip(other).all(|(own, other)| own.matches(other, slack))
+                own.len() == other.len() && own.iter().zip(other).all(|(own, other)| own.matches(other, tolerance))
             }
             (Self::Set(own), Self::Set(other)) => {
-                own.len() == other.len() && unpaired(own, other, |own, other| own.matches(other, slack)).0.is_empty()
+                let fits = |own: &Self, other: &Self| own.matches(other, tolerance);
+                own.len() == other.len() && unpaired(own, other, fits).0.is_empty()
             }
             _ => false,
         }
     }
 
+    /// The values that the variables of this leaf have in a value of a run, if that has the leaf's form.
+    pub fn read(&self, value: &Self) -> Option<Vec<(&Variable, String)>> {
+        match (self, value) {
+            (Self::Any(None), _) => Some(Vec::new()),
+            (Self::Any(Some(variable)), _) => Some(vec![(variable, value.string()?)]),
+            (Self::Ids(pieces), _) => server_ids::read(pieces, value.word()?),
+            (Self::ClientId(variable), Self::Word(word)) => is_new_id(word).then(|| vec![(variable, word.clone())]),
+            (Self::AnyWord { prefix, suffix, variable, .. }, Self::Word(word)) => {
+                let middle = between(word, prefix, suffix)?;
+                Some(variable.iter().map(|variable| (variable, middle.into())).collect())
+            }
+            _ => None,
+        }
+    }
+
     /// Replaces the words in which the twin differs with wildcards. Returns how many there were.
     pub fn blur(&mut self, twin: &Self, blur: Blur<'_>) -> usize {
-        if let (Blur::Ids(sequences), Some(own), Some(other)) = (blur, self.word(), twin.word()) {
-            let ids = (own != other).then(|| server_ids::find(own, other, sequences)).flatten();
+        if let (Blur::Ids(evidence), Some(own), Some(other)) = (blur, self.word(), twin.word()) {
+            let ids = (own != other).then(|| server_ids::find(own, other, evidence)).flatten();
             return ids.map(|ids| *self = ids).into_iter().count();
         }
-        let may_blur = matches!(blur, Blur::Words(min_len) if self.len() >= min_len) && self != twin;
+        let is_chance = matches!(blur, Blur::Chance);
+        let may_blur = match blur {
+            Blur::Chance => self.len() >= MIN_TOKEN_LEN,
+            Blur::Time => self.len() > 0,
+            Blur::Ids(_) => false,
+        };
+        let may_blur = may_blur && self != twin;
         match (&mut *self, twin) {
             (Self::Text(own), Self::Text(other))
             | (Self::List(own), Self::List(other))
@@ -120,16 +162,49 @@ impl Pattern {
             }
             (Self::Set(own), Self::Set(other)) => blur_all(own, other, blur).into_iter().sum(),
             (Self::Word(own), Self::Word(other)) if may_blur => {
-                *self = common_ends(own, other);
+                *self = common_ends(own, other, is_chance);
+                1
+            }
+            // A random word may begin with the time, as a UUID of version 7 does.
+            (Self::AnyWord { prefix, .. }, Self::Word(other))
+                if matches!(blur, Blur::Time) && !other.starts_with(prefix.as_str()) =>
+            {
+                *prefix = common_prefix(prefix, other).into();
                 1
             }
             // Random bytes fall into different numbers of words.
             (Self::Text(_), Self::Text(_)) if may_blur => {
-                *self = Self::Any(Box::new([self.clone(), twin.clone()]));
+                let has_time = self.contains(&|part| matches!(part, Self::Time(..)));
+                let value = self.string().filter(|_| is_chance && !has_time);
+                *self = Self::Any(value.map(|value| Variable { source: Source::Chance, value }));
                 1
             }
             _ => 0,
         }
+    }
+
+    /// Makes a variable of each id that a client has generated.
+    pub fn free_client_ids(&mut self) {
+        self.leaves_mut(&mut |leaf| {
+            if let Some(id) = leaf.word().filter(|word| is_new_id(word)) {
+                *leaf = Self::ClientId(Variable { source: Source::ClientId, value: id.into() });
+            }
+        });
+    }
+
+    /// Lets the copies of the random values that pass the test differ from each other.
+    pub fn unbind(&mut self, test: &impl Fn(&str) -> bool) {
+        self.leaves_mut(&mut |leaf| {
+            if let Self::Any(variable) | Self::AnyWord { variable, .. } = leaf {
+                variable.take_if(|variable| test(&variable.value));
+            }
+        });
+    }
+
+    /// The text of a string that has no wildcards.
+    pub fn string(&self) -> Option<String> {
+        let Self::Text(words) = self else { return None };
+        words.iter().map(Self::word).collect()
     }
 
     pub fn word(&self) -> Option<&str> {
@@ -148,7 +223,7 @@ impl Pattern {
         }
     }
 
-    fn parts(&self) -> Option<&[Self]> {
+    pub fn parts(&self) -> Option<&[Self]> {
         match self {
             Self::Text(parts) | Self::List(parts) | Self::Set(parts) | Self::Field(parts) => Some(parts),
             _ => None,
@@ -160,31 +235,33 @@ impl Pattern {
     }
 
     pub fn is_wildcard(&self) -> bool {
-        self.origin().is_some()
+        matches!(self, Self::Any(_) | Self::AnyWord { .. })
     }
 
-    pub fn origin(&self) -> Option<&Origin> {
-        match self {
-            Self::Any(origin) | Self::AnyWord { origin, .. } => Some(origin),
-            _ => None,
-        }
+    /// Whether this is a leaf with variables.
+    pub fn is_generated(&self) -> bool {
+        self.parts().is_none() && !self.variables().is_empty()
+    }
+
+    /// Each occurrence of a variable.
+    pub fn variables(&self) -> Vec<&Variable> {
+        let mut variables = Vec::new();
+        self.visit(&mut |part| match part {
+            Self::Any(variable) | Self::AnyWord { variable, .. } => variables.extend(variable),
+            Self::ClientId(variable) => variables.push(variable),
+            Self::Ids(pieces) => variables.extend(pieces.iter().filter_map(|piece| match piece {
+                Piece::Id { variable, .. } => Some(variable),
+                Piece::Fixed(_) => None,
+            })),
+            _ => {}
+        });
+        variables
     }
 
     /// Visits the pattern and all of its parts.
     pub fn visit<'a>(&'a self, visit: &mut impl FnMut(&'a Self)) {
         visit(self);
         self.parts().into_iter().flatten().for_each(|part| part.visit(visit));
-    }
-
-    /// Replaces each copy of the wildcard with the value.
-    pub fn bind(&mut self, wildcard: &Self, value: &Self) {
-        match self {
-            Self::Text(parts) | Self::List(parts) | Self::Set(parts) | Self::Field(parts) => {
-                parts.iter_mut().for_each(|part| part.bind(wildcard, value));
-            }
-            _ if self == wildcard => *self = value.clone(),
-            _ => {}
-        }
     }
 
     /// How many strings match anything.
@@ -205,7 +282,7 @@ impl Pattern {
         let is_content = |text: &str| text.contains(char::is_alphanumeric);
         match self {
             Self::Word(word) => is_content(word),
-            Self::Ids(_) => true,
+            Self::Ids(_) | Self::ClientId(_) => true,
             Self::AnyWord { prefix, suffix, is_encoded: false, .. } => is_content(prefix) || is_content(suffix),
             Self::Field(parts) => parts[0] != Self::text("_id") && parts[1].has_fixed_content(),
             other => other.parts().is_some_and(|parts| parts.iter().any(Self::has_fixed_content)),
@@ -261,18 +338,42 @@ impl Pattern {
     }
 }
 
+fn is_new_id(word: &str) -> bool {
+    GeneratedId::find(word).is_some_and(|(id, _)| !id.is_initial())
+}
+
+fn between<'a>(word: &'a str, prefix: &str, suffix: &str) -> Option<&'a str> {
+    word.strip_prefix(prefix)?.strip_suffix(suffix)
+}
+
+/// The longest start of the word that ends with a joiner, and that the twin has too.
+fn common_prefix<'a>(word: &'a str, twin: &str) -> &'a str {
+    let mut prefixes = word.match_indices(JOINERS).map(|(at, _)| &word[..=at]);
+    prefixes.rfind(|prefix| twin.starts_with(prefix)).unwrap_or_default()
+}
+
 /// Keeps the parts that both words begin and end with, such as the count in `3-9f86d081`.
-fn common_ends(word: &str, twin: &str) -> Pattern {
-    let joints = || word.match_indices(JOINERS).map(|(at, _)| at);
-    let prefix = joints().map(|at| &word[..=at]).rfind(|prefix| twin.starts_with(prefix));
-    let suffix = joints().map(|at| &word[at..]).find(|suffix| twin.ends_with(suffix));
-    let (prefix, suffix) = (prefix.unwrap_or_default(), suffix.unwrap_or_default());
+fn common_ends(word: &str, twin: &str, is_variable: bool) -> Pattern {
+    let prefix = common_prefix(word, twin);
+    let (rest, rest_of_twin) = (&word[prefix.len()..], &twin[prefix.len()..]);
+    let mut suffixes = rest.match_indices(JOINERS).map(|(at, _)| &rest[at..]);
+    let suffix = suffixes.find(|suffix| rest_of_twin.ends_with(suffix)).unwrap_or_default();
     let is_equal = |(own, other): &(u8, u8)| own == other;
     let common = word.bytes().zip(twin.bytes()).take_while(is_equal).count()
         + word.bytes().rev().zip(twin.bytes().rev()).take_while(is_equal).count();
     let is_encoded = common >= prefix.len() + suffix.len() + MIN_ENCODED_LEN;
-    let origin = Box::new([word, twin].map(|word| Pattern::Word(word.into())));
-    Pattern::AnyWord { prefix: prefix.into(), suffix: suffix.into(), is_encoded, origin }
+    let value = between(word, prefix, suffix).filter(|_| is_variable);
+    let variable = value.map(|value| Variable { source: Source::Chance, value: value.into() });
+    Pattern::AnyWord { prefix: prefix.into(), suffix: suffix.into(), is_encoded, variable }
+}
+
+fn push_words_and_times(mut text: &str, words: &mut Vec<Pattern>) {
+    while let Some(time) = timestamps::find(text) {
+        push_words(&text[..time.start], words);
+        words.push(Pattern::Time(time.millis, text[time.start..time.end].into()));
+        text = &text[time.end..];
+    }
+    push_words(text, words);
 }
 
 fn push_words(mut text: &str, words: &mut Vec<Pattern>) {
@@ -290,13 +391,13 @@ fn push_words(mut text: &str, words: &mut Vec<Pattern>) {
 pub(super) fn blur_all(elements: &mut [Pattern], twins: &[Pattern], blur: Blur<'_>) -> Vec<usize> {
     let mut counts = vec![0; elements.len()];
     // A large id looks like a time, and the times in a twin with other ids are the same.
-    let slack = if matches!(blur, Blur::Ids(_)) { 0 } else { u64::MAX };
-    let (own, mut others) = unpaired(elements, twins, |own, other| own.matches(other, slack));
+    let tolerance = Tolerance::free(if matches!(blur, Blur::Ids(_)) { 0 } else { u64::MAX });
+    let (own, mut others) = unpaired(elements, twins, |own, other| own.matches(other, tolerance));
     for at in own {
         let attempts = others.iter().enumerate().map(|(index, other)| {
             let mut blurred = elements[at].clone();
             let count = blurred.blur(&twins[*other], blur);
-            (!blurred.matches(&twins[*other], slack), count, index, blurred)
+            (!blurred.matches(&twins[*other], tolerance), count, index, blurred)
         });
         if let Some((_, count, index, blurred)) = attempts.filter(|attempt| attempt.1 > 0).min() {
             (elements[at], counts[at]) = (blurred, count);
@@ -348,32 +449,36 @@ mod tests {
     fn a_random_token_does_not_hide_the_counter_beside_it() {
         let json = |count, token| Pattern::text(&format!(r#"{{"token":"{token}","count":{count}}}"#));
         let mut pattern = json(2, "k3-Jx_9a2bQ");
-        assert_eq!(pattern.blur(&json(7, "Zq81mm-4TTa"), Blur::Words(8)), 1);
-        assert!(pattern.matches(&json(2, "aaaaaaaaaaa"), 0));
-        assert!(!pattern.matches(&json(1, "k3-Jx_9a2bQ"), 0));
+        assert_eq!(pattern.blur(&json(7, "Zq81mm-4TTa"), Blur::Chance), 1);
+        assert!(pattern.matches(&json(2, "aaaaaaaaaaa"), Tolerance::free(0)));
+        assert!(!pattern.matches(&json(1, "k3-Jx_9a2bQ"), Tolerance::free(0)));
     }
 
     #[test]
     fn a_random_part_does_not_hide_the_rest_of_its_word() {
         let mut pattern = Pattern::text("2-9f86d081.a");
-        pattern.blur(&Pattern::text("2-60303ae2.a"), Blur::Words(8));
-        let fits = ["2-fd61a03a.a", "1-fd61a03a.a", "2-fd61a03a.b"].map(|it| pattern.matches(&Pattern::text(it), 0));
+        pattern.blur(&Pattern::text("2-60303ae2.a"), Blur::Chance);
+        let fits = ["2-fd61a03a.a", "1-fd61a03a.a", "2-fd61a03a.b"]
+            .map(|it| pattern.matches(&Pattern::text(it), Tolerance::free(0)));
         assert_eq!(fits, [true, false, false]);
     }
 
     #[test]
     fn a_padded_date_does_not_hide_the_counter_beside_it() {
         let mut pattern = Pattern::text("2 on Dec 31");
-        pattern.blur(&Pattern::text("2 on Jan  1"), Blur::Words(1));
-        assert_eq!(["2 on Jan  2", "1 on Jan  2"].map(|it| pattern.matches(&Pattern::text(it), 0)), [true, false]);
+        pattern.blur(&Pattern::text("2 on Jan  1"), Blur::Time);
+        assert_eq!(
+            ["2 on Jan  2", "1 on Jan  2"].map(|it| pattern.matches(&Pattern::text(it), Tolerance::free(0))),
+            [true, false]
+        );
     }
 
     #[test]
     fn a_wildcard_yields_the_element_that_another_needs() {
         let set = |words: [Pattern; 2]| Pattern::Set(words.into());
         let time = |millis: i64| Pattern::Time(millis, millis.to_string());
-        let pattern = set([Pattern::Any(Box::new([time(0), time(1)])), Pattern::Timestamp(10)]);
-        assert!(pattern.matches(&set([time(11), time(50)]), 1));
-        assert!(!pattern.matches(&set([time(12), time(50)]), 1));
+        let pattern = set([Pattern::Any(None), Pattern::Timestamp(10)]);
+        assert!(pattern.matches(&set([time(11), time(50)]), Tolerance::free(1)));
+        assert!(!pattern.matches(&set([time(12), time(50)]), Tolerance::free(1)));
     }
 }

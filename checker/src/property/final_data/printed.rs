@@ -112,7 +112,7 @@ fn surplus(actual: &Lines, serial: &[Lines]) -> Option<String> {
     (!lines.is_empty()).then(|| format!("no serial order prints {} together, as this run does", lines.join(" and ")))
 }
 
-fn times(count: u32) -> String {
+pub(super) fn times(count: u32) -> String {
     match count {
         1 => "once".into(),
         2 => "twice".into(),

@@ -4,19 +4,22 @@
 //! other start times and the orders of a client's own requests need new runs, and are tried only when no plain order
 //! fits.
 
-use overtake_sim::program::{End, ProgramError};
+use std::collections::BTreeSet;
+
+use overtake_sim::program::{End, Program, ProgramError};
 use overtake_sim::world::{Config, Ignored, Sequence, ServerData, Solo, World};
+use rustc_hash::FxHashSet;
 
 use super::compare::{Comparison, Contents, Losses, ROUNDING};
 use super::groups::{Group, any_order, schedules, turns};
-use super::orders::{Breadth, Orders, Serial, Turn, delayed};
-use super::pattern::Blur;
-use super::{server_ids, tokens};
+use super::orders::{Aspect, Breadth, Orders, Serial, Turn, delayed};
+use super::pattern::{Blur, Pattern, Tolerance};
+use super::renaming::server_ids::{self, Evidence};
+use super::renaming::{Graph, Renaming, order};
+use crate::property::leniency::Leniency;
 
 /// A stream of random numbers that no search uses.
 const OTHER_STREAM: u64 = 200;
-/// A shorter random word may be an amount, whose sum must be right.
-const MIN_TOKEN_LEN: usize = 8;
 /// A delay that moves every timestamp in seconds, and lets little expire.
 pub(super) const SHORT_DELAY: u64 = 2_048;
 const MINUTE: u64 = 60_000;
@@ -24,10 +27,11 @@ const MINUTE: u64 = 60_000;
 /// How much freedom a serial order has.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Stage {
+    /// Only the ids that the world has named may be renamed.
     Plain,
-    /// The ids that a real server has generated may be renamed.
+    /// So may the ids that a real server has generated.
     Renamed,
-    /// Also, words that change with the random numbers match any word.
+    /// So may the words that change with the random numbers.
     Random,
     /// Also, the clients from some point on start as late as the run has ended, and words that change with the start
     /// time match any word.
@@ -42,13 +46,15 @@ pub(super) struct Query<'a> {
     pub losses: Losses,
     pub groups: &'a [Group],
     pub breadths: &'a [Breadth],
-    /// Whether a record may match although all of it was taken for random or for a time.
-    pub allows_opaque: bool,
-    /// Whether a key that is alive on both sides may have different values, if it could have expired in between.
-    pub allows_expiring: bool,
-    /// Whether a record may refer to an older or a newer id than in the serial order.
-    pub allows_reordered: bool,
+    /// The leniencies that the comparison must not need.
+    pub forbidden: &'a [Leniency],
     pub timing: Timing,
+}
+
+impl Query<'_> {
+    fn accepts(&self, comparison: &Comparison) -> bool {
+        comparison.is_match() && !comparison.guesses.has_any(self.forbidden)
+    }
 }
 
 /// How the time of a run may have moved its timestamps.
@@ -110,15 +116,19 @@ pub(super) struct Reference {
     ignored: Ignored,
     skew: u64,
     end: Option<End>,
-    is_trimmed: bool,
+    aspect: Aspect,
     pub plain: Orders,
     /// The same with other random numbers.
     random: Option<Orders>,
     /// The same with advanced sequences.
     advanced: Option<(Orders, Vec<Sequence>)>,
+    /// The same with other random numbers in the servers.
+    reseeded: Option<Orders>,
+    /// The words and strings of the initial data, which no client has drawn.
+    initial_texts: Option<FxHashSet<String>>,
 }
 
-fn initial_data(setup: &Config) -> ServerData {
+pub(super) fn initial_data(setup: &Config) -> ServerData {
     ServerData::initial(setup.zookeeper.clone(), setup.stores.clone())
 }
 
@@ -134,12 +144,12 @@ fn twin_of(orders: &mut Orders, turns: &[Turn], breadth: Breadth, at: usize) -> 
 
 impl Reference {
     /// In trimmed orders, each client starts right after the last write or result of the one before.
-    pub fn new(world: &World, ignored: Ignored, skew: u64, end: Option<End>, is_trimmed: bool) -> Self {
+    pub fn new(world: &World, ignored: Ignored, skew: u64, end: Option<End>, aspect: Aspect) -> Self {
         let solo = Solo::beside(world).until(end.clone());
-        let plain = Orders::new(solo, initial_data(world.config()), ignored.clone(), is_trimmed);
+        let plain = Orders::new(solo, initial_data(world.config()), ignored.clone(), aspect);
         // Without a shared clock, each client has its own time.
         let skew = if world.has_clock() { skew } else { u32::MAX.into() };
-        Self { ignored, skew, end, is_trimmed, plain, random: None, advanced: None }
+        Self { ignored, skew, end, aspect, plain, random: None, advanced: None, reseeded: None, initial_texts: None }
     }
 
     /// The least time that a client of these trimmed orders runs on after its last write or result. `None` if that
@@ -185,10 +195,7 @@ impl Reference {
                             has_complete_order |= order.len() >= clients;
                             let (contents, comparison, slack) =
                                 self.compare(query, (&turns, breadth), outcome, stage)?;
-                            let is_fit = comparison.is_match()
-                                && (query.allows_opaque || comparison.opaque.is_empty())
-                                && (query.allows_expiring || comparison.expiring.is_empty())
-                                && (query.allows_reordered || comparison.reordered.is_empty());
+                            let is_fit = query.accepts(&comparison);
                             if is_fit || best.as_ref().is_none_or(|it| comparison.distance() < it.comparison.distance())
                             {
                                 best = Some(Candidate { order: order.into(), comparison, contents, breadth, slack });
@@ -211,30 +218,33 @@ impl Reference {
     /// Compares the run with one outcome of the turns, which it returns as a pattern, with the slack.
     fn compare(
         &mut self,
-        Query { setup, actual, losses, timing, allows_expiring, .. }: Query<'_>,
+        query: Query<'_>,
         (turns, breadth): (&[Turn], Breadth),
         (at, outcome): (usize, &Serial),
         stage: Stage,
     ) -> Result<(Contents, Comparison, u64), ProgramError> {
+        let Query { setup, actual, losses, timing, .. } = query;
         let mut expected = self.plain.contents(outcome);
         expected.widen(actual);
         if stage >= Stage::Random && draws_numbers(setup) {
             let twin = twin_of(self.random(setup), turns, breadth, at)?;
-            twin.iter().for_each(|twin| expected.blur(twin, Blur::Words(MIN_TOKEN_LEN)));
+            twin.iter().for_each(|twin| expected.blur(twin, Blur::Chance));
         }
-        // A client that runs twice draws the same words again, whereas a restarted one does not.
-        let repeats = (0..turns.len()).any(|at| turns[..at].contains(&turns[at]));
-        let tokens = if repeats { Vec::new() } else { tokens::shared(&expected) };
         let mut opaque = expected.opaque();
         if stage == Stage::Late && !turns.iter().any(|turn| matches!(turn, Turn::WaitUntil(_))) {
             let twin = twin_of(&mut self.plain, &delayed(turns, timing.length), breadth, at)?;
             twin.iter().for_each(|twin| opaque.extend(expected.blur_times(twin)));
             opaque.extend(expected.opaque());
         }
-        let has_ids = stage >= Stage::Renamed && setup.stores.has_real();
-        if has_ids {
+        if stage >= Stage::Renamed && setup.stores.has_real() {
+            let mut uuids = server_ids::uuids_in(&expected);
+            if !uuids.is_empty() {
+                let twin = twin_of(self.reseeded(setup), turns, breadth, at)?;
+                let constants = twin.map_or_else(|| uuids.clone(), |it| server_ids::uuids_in(&it.widened(&expected)));
+                uuids = &uuids - &constants;
+            }
             let (orders, sequences) = self.advanced(setup);
-            expected.find_ids(twin_of(orders, turns, breadth, at)?.as_ref(), sequences);
+            expected.find_ids(twin_of(orders, turns, breadth, at)?.as_ref(), &Evidence { sequences, uuids: &uuids });
         }
         // The slack applies either way, so the extra time moves the middle of the range.
         let middle = timing.extra.div_ceil(2);
@@ -242,66 +252,106 @@ impl Reference {
         let adjust = |serial: &mut Contents| {
             serial.patterns_mut().for_each(|it| if timing.is_precise { it.sharpen() } else { it.postpone(middle) });
         };
-        let fits = |it: &Comparison| it.is_match() && (allows_expiring || it.expiring.is_empty());
-        let mut comparison = actual.compare(&expected, losses, slack);
-        if !fits(&comparison) && expected.has_times() {
+        expected.patterns_mut().for_each(Pattern::free_client_ids);
+        let mut comparison = actual.compare(&expected, losses, Tolerance::free(slack));
+        if !query.accepts(&comparison) && expected.has_times() {
             // The twin needs new runs, so it is asked only if its answer can make the order fit.
             let mut moving = expected.clone().with_moving_times();
             adjust(&mut moving);
-            let hopeful = actual.compare(&moving, losses, slack);
-            if fits(&hopeful) {
+            comparison = actual.compare(&moving, losses, Tolerance::free(slack));
+            if query.accepts(&comparison) {
                 let delay = if slack < MINUTE { SHORT_DELAY } else { slack.min(1 << 32).next_power_of_two() };
                 let twin = twin_of(&mut self.plain, &delayed(turns, delay), breadth, at)?;
                 twin.iter().for_each(|twin| expected.find_moving_times(twin, delay));
                 adjust(&mut expected);
-                comparison = actual.compare(&expected, losses, slack);
-            } else {
-                comparison = hopeful;
+                comparison = actual.compare(&expected, losses, Tolerance::free(slack));
             }
+        }
+        if query.accepts(&comparison) {
+            // A client that runs twice draws the same words again, whereas a restarted one does not.
+            let repeats = (0..turns.len()).any(|at| turns[..at].contains(&turns[at]));
+            comparison = self.rename(query, &mut expected, slack, repeats)?.unwrap_or(comparison);
+        }
+        comparison.left_out.extend(expected.inexact());
+        comparison.guesses.add(Leniency::Random, opaque);
+        Ok((expected, comparison, slack))
+    }
+
+    /// Compares again, with one value of the run for all copies of each generated value. `None` if there are none.
+    fn rename(
+        &mut self,
+        query: Query<'_>,
+        expected: &mut Contents,
+        slack: u64,
+        may_draw_twice: bool,
+    ) -> Result<Option<Comparison>, ProgramError> {
+        let (mut initial, mut fixed) = (None, BTreeSet::new());
+        if expected.named().any(|(_, pattern)| pattern.contains(&Pattern::is_wildcard)) {
+            let all = || Contents::whole(self.plain.initial()).fixed_texts().collect();
+            initial = Some(&*self.initial_texts.get_or_insert_with(all));
+            fixed.extend(expected.fixed_texts());
+        }
+        let is_old = |text: &str| fixed.contains(text) || initial.is_some_and(|initial| initial.contains(text));
+        // A random choice among old values generates nothing, and two clients may choose the same.
+        expected.patterns_mut().for_each(|pattern| pattern.unbind(&|value| may_draw_twice || is_old(value)));
+
+        let (actual, expected) = (query.actual.widened(expected), &*expected);
+        let graph = Graph::new(&actual, expected, &is_old);
+        if graph.is_empty() {
+            return Ok(None);
         }
         // The search for a bijection can be long, and ends soon once nothing fits.
-        let is_over = || has_ids && self.end.as_ref().is_some_and(End::is_reached);
-        let compare = |serial: &Contents| match is_over() {
-            true => Comparison {
-                has_other_results: true,
-                differences: [Default::default()].into(),
-                ..Comparison::default()
-            },
-            false => actual.compare(serial, losses, slack),
+        let is_over = || self.end.as_ref().is_some_and(End::is_reached);
+        let compare = |renaming: &Renaming| match is_over() {
+            true => Comparison { differences: [Default::default()].into(), ..Comparison::default() },
+            false => actual.compare(expected, query.losses, Tolerance { slack, renaming }),
         };
-        if comparison.is_match() {
-            let actual = actual.widened(&expected);
-            if let Some(conflict) = tokens::conflict(&tokens, &actual, &expected, &compare) {
-                comparison = conflict;
-            } else if has_ids {
-                match server_ids::rename(&actual, &expected, &compare) {
-                    Ok(renamed) => comparison.reordered = server_ids::reordered(&actual, &renamed),
-                    Err(conflict) => comparison = *conflict,
-                }
+        let fits = |renaming: &Renaming| query.accepts(&compare(renaming));
+        let comparison = match graph.search(&fits) {
+            Some(renaming) => {
+                let mut comparison = compare(&renaming);
+                comparison.guesses.add(Leniency::IdOrder, order::reordered(&actual, expected, &renaming));
+                let reversed = order::reversed((&actual, expected), &graph, &renaming, &fits);
+                comparison.guesses.add(Leniency::ReversedIds, reversed);
+                comparison
             }
-        }
-        if is_over() {
-            return Err(ProgramError::Stopped);
-        }
-        Ok((expected, Comparison { opaque, ..comparison }, slack))
+            None => graph.explain(&compare),
+        };
+        if is_over() { Err(ProgramError::Stopped) } else { Ok(Some(comparison)) }
+    }
+
+    /// The same orders in another world.
+    fn twins(&self, setup: Config) -> Orders {
+        let (data, solo) = (initial_data(&setup), Solo::new(setup).until(self.end.clone()));
+        Orders::new(solo, data, self.ignored.clone(), self.aspect)
     }
 
     fn advanced(&mut self, setup: &Config) -> &mut (Orders, Vec<Sequence>) {
-        self.advanced.get_or_insert_with(|| {
+        let advanced = self.advanced.take().unwrap_or_else(|| {
             let mut advanced = setup.clone();
             let sequences = advanced.stores.iter_mut().flat_map(|server| server.advance_sequences()).collect();
-            let (data, solo) = (initial_data(&advanced), Solo::new(advanced).until(self.end.clone()));
-            (Orders::new(solo, data, self.ignored.clone(), self.is_trimmed), sequences)
-        })
+            (self.twins(advanced), sequences)
+        });
+        self.advanced.insert(advanced)
+    }
+
+    fn reseeded(&mut self, setup: &Config) -> &mut Orders {
+        let reseeded = self.reseeded.take().unwrap_or_else(|| {
+            let mut reseeded = setup.clone();
+            reseeded.stores.iter_mut().for_each(|server| _ = server.reseed());
+            self.twins(reseeded)
+        });
+        self.reseeded.insert(reseeded)
     }
 
     fn random(&mut self, setup: &Config) -> &mut Orders {
-        self.random.get_or_insert_with(|| {
-            let programs = setup.programs.iter().map(|it| it.with_stream(OTHER_STREAM).unwrap_or_else(|| it.clone()));
+        let random = self.random.take().unwrap_or_else(|| {
+            // Verification shows that the other programs depend on no random number, and their ids keep their names.
+            let reseed = |it: &Program| it.with_stream(OTHER_STREAM).filter(|_| it.draws_numbers());
             let mut reseeded = setup.clone();
-            reseeded.programs = programs.collect();
-            let solo = Solo::new(reseeded);
-            Orders::new(solo.until(self.end.clone()), initial_data(setup), self.ignored.clone(), self.is_trimmed)
-        })
+            reseeded.programs = setup.programs.iter().map(|it| reseed(it).unwrap_or_else(|| it.clone())).collect();
+            self.twins(reseeded)
+        });
+        self.random.insert(random)
     }
 }

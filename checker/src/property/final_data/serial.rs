@@ -5,15 +5,17 @@ use std::collections::{BTreeMap, BTreeSet};
 use overtake_platform::Diagnostic;
 use overtake_platform::advice::{Setting, Source};
 use overtake_sim::program::{End, Outcome, ProgramError};
+use overtake_sim::world::identified::Identified;
 use overtake_sim::world::{ClientView, Config, Fault, Ignored, Interleavings, ServerData, View, World};
 use rustc_hash::FxHashMap;
 
-use super::compare::{Contents, Losses};
+use super::compare::{Contents, Guesses, Losses};
 use super::groups::{Group, any_order, contended, groups, has_struck, has_succeeded, is_complete, names, turns};
-use super::orders::{Breadth, Serial, Turn, delayed};
+use super::orders::{Aspect, Breadth, Serial, Turn, delayed};
+use super::overwrites::Overwrites;
 use super::printed::{self, Lines, Template};
 use super::reference::{Candidate, Found, Query, Reference, SHORT_DELAY, Timing};
-use super::results::Returned;
+use super::results::{self, Returned};
 use super::{Judgement, explain};
 use crate::property::leniency::Leniency;
 
@@ -32,6 +34,8 @@ struct Case {
     lenient: Vec<Group>,
     /// If results are declared, those of each client that has succeeded, by its slot.
     results: Option<Vec<(usize, Vec<String>)>>,
+    /// The same with the identity of their ids.
+    identified: Vec<Vec<Identified>>,
     losses: Losses,
     contended: BTreeSet<String>,
     reorderings: u8,
@@ -41,17 +45,7 @@ impl Case {
     /// Asks for a plain order with every leniency.
     fn query<'a>(&'a self, setup: &'a Config, actual: &'a Contents) -> Query<'a> {
         let (losses, groups, timing) = (self.losses, &self.lenient[..], Timing::whole(actual));
-        Query {
-            setup,
-            actual,
-            losses,
-            groups,
-            breadths: &[None],
-            allows_opaque: true,
-            allows_expiring: true,
-            allows_reordered: true,
-            timing,
-        }
+        Query { setup, actual, losses, groups, breadths: &[None], forbidden: &[], timing }
     }
 }
 
@@ -61,9 +55,8 @@ struct Fit {
     leaves_out: bool,
     /// It fits only with another order of a client's own requests.
     interleaves: bool,
-    opaque: BTreeSet<String>,
-    expiring: BTreeSet<String>,
-    reordered: BTreeSet<String>,
+    guesses: Guesses,
+    losses: Losses,
     /// The records whose timestamps differ, and by how much they were allowed to.
     timestamps: BTreeSet<String>,
     slack: u64,
@@ -76,6 +69,7 @@ pub(crate) struct SerialOrders {
     reference: Reference,
     /// The orders without the time after each client's last write or result.
     trimmed: Reference,
+    overwrites: Overwrites,
     known: FxHashMap<Case, Result<Fit, String>>,
     known_strictly: FxHashMap<(Case, Leniency), Option<String>>,
     known_output: FxHashMap<(Vec<Group>, Vec<Lines>), Option<String>>,
@@ -84,6 +78,8 @@ pub(crate) struct SerialOrders {
     left_out: BTreeSet<(&'static str, String)>,
     has_left_clients_out: bool,
     has_results: bool,
+    /// What the clients return in the complete serial orders that fit a run.
+    pub serial_results: BTreeSet<String>,
     wording: Source,
 }
 
@@ -97,23 +93,22 @@ impl SerialOrders {
         end: Option<End>,
         wording: Source,
     ) -> Self {
-        let [reference, trimmed] =
-            [false, true].map(|it| Reference::new(world, ignored.clone(), skew, end.clone(), it));
-        let (known, known_strictly, known_output, needed, left_out, has_left_clients_out, has_results) =
-            Default::default();
+        let orders = |aspect| Reference::new(world, ignored.clone(), skew, end.clone(), aspect);
         Self {
+            reference: orders(Aspect::DataAndResults),
+            trimmed: orders(Aspect::Trimmed),
+            overwrites: Overwrites::new(world, ignored.clone(), end),
             ignored,
             compares_output,
             has_check,
-            reference,
-            trimmed,
-            known,
-            known_strictly,
-            known_output,
-            needed,
-            left_out,
-            has_left_clients_out,
-            has_results,
+            known: FxHashMap::default(),
+            known_strictly: FxHashMap::default(),
+            known_output: FxHashMap::default(),
+            needed: Vec::new(),
+            left_out: BTreeSet::new(),
+            has_left_clients_out: false,
+            has_results: false,
+            serial_results: BTreeSet::new(),
             wording,
         }
     }
@@ -151,7 +146,9 @@ impl SerialOrders {
         let results = view.clients().filter(has_succeeded).map(|client| (client.slot(), declared(client)));
         let results = has_results.then(|| results.collect::<Vec<_>>());
         let leader = |slot: &usize| strict.iter().find(|it| it.slots.contains(slot)).map_or(*slot, |it| it.slots[0]);
-        actual.results = results.iter().flatten().map(|(slot, texts)| Returned::new(leader(slot), texts)).collect();
+        let slots = || results.iter().flatten().map(|(slot, _)| slot);
+        let identified: Vec<_> = slots().map(|slot| view.client(*slot).declared().results).collect();
+        actual.results = slots().zip(&identified).map(|(slot, texts)| Returned::new(leader(slot), texts)).collect();
         actual.contended = if view.world().config().stores.has_real() { contended(view) } else { BTreeSet::new() };
         let has_written = |client: &ClientView<'_>| {
             let lasts = |(group, is_lasting)| is_lasting || actual.has_transient_data(group, losses);
@@ -159,7 +156,7 @@ impl SerialOrders {
         };
         let lenient = groups(view, |client| has_succeeded(client) && (has_results || has_written(client)));
         let (contended, reorderings) = (actual.contended.clone(), view.reorderings());
-        Ok((Case { data, strict, lenient, results, losses, contended, reorderings }, actual))
+        Ok((Case { data, strict, lenient, results, identified, losses, contended, reorderings }, actual))
     }
 
     /// Whether a client declares a result in the first serial order that ends.
@@ -181,17 +178,25 @@ impl SerialOrders {
         let widest = Some(Interleavings::new(MAX_OVERTAKES, case.reorderings));
         let breadths = [None, near(0), near(1), near(MAX_OVERTAKES), narrow(), widest];
         let groups = &case.lenient[..];
-        let fit = match self.reference.find(Query { breadths: &breadths, ..case.query(setup, actual) })? {
-            Found::Fit(Candidate { order, comparison, breadth, slack, .. }) => {
+        let mut query = Query { breadths: &breadths, ..case.query(setup, actual) };
+        let mut found = self.reference.find(query)?;
+        if matches!(found, Found::Nearest(_)) && !query.losses.cleanup {
+            query.losses.absence = true;
+            found = Some(self.reference.find(query)?).filter(|it| matches!(it, Found::Fit(_))).unwrap_or(found);
+        }
+        let fit = match found {
+            Found::Fit(Candidate { order, comparison, breadth, slack, contents }) => {
                 let timestamps = comparison.timestamps();
                 self.left_out.extend(comparison.left_out);
                 self.has_left_clients_out |= order.len() < setup.clients.len();
+                if case.results.is_some() && order.len() == setup.clients.len() {
+                    self.serial_results.insert(results::in_turn(&contents.results, order.len()));
+                }
                 Ok(Fit {
                     leaves_out: !is_complete(&case.strict, &order),
                     interleaves: breadth.is_some(),
-                    opaque: comparison.opaque,
-                    expiring: comparison.expiring,
-                    reordered: comparison.reordered,
+                    guesses: comparison.guesses,
+                    losses: query.losses,
                     timestamps,
                     slack,
                 })
@@ -208,18 +213,24 @@ impl SerialOrders {
 
     fn warning(&mut self, view: &View<'_>, judged: (&Case, &Contents, &Fit), leniency: Leniency) -> Judgement {
         let (setup, (case, actual, fit)) = (view.world().config(), judged);
+        let (names, has_results) = (fit.guesses.of(leniency), case.results.is_some());
         let is_suspect = match leniency {
-            Leniency::Output if self.compares_output && case.results.is_none() => return self.output(view),
+            Leniency::Output if self.compares_output && !has_results => return self.output(view),
+            Leniency::OutputBesideResults if self.compares_output && has_results => return self.output(view),
             Leniency::OwnConcurrency if self.is_one_concurrent_client(setup) => {
                 return Ok(Some(explain::only_client(&setup.clients[0].name)));
             }
             Leniency::OwnConcurrency => return Ok(fit.interleaves.then(explain::interleaved)),
+            Leniency::Overwrite => {
+                let groups = self.overwrites.find(view)?;
+                return Ok((!groups.is_empty()).then(|| explain::guess(leniency, &groups)));
+            }
+            // No order has fitted without it.
+            Leniency::AbsentKey => return Ok(names.map(|names| explain::guess(leniency, names))),
             Leniency::LeftOut => fit.leaves_out,
-            Leniency::Random => !fit.opaque.is_empty(),
             Leniency::Timestamp => !fit.timestamps.is_empty() && !fit.interleaves,
-            Leniency::Expiry => !fit.expiring.is_empty() && !fit.interleaves && !case.losses.cleanup,
-            Leniency::IdOrder => !fit.reordered.is_empty(),
-            _ => false,
+            Leniency::Expiry => names.is_some() && !fit.interleaves && !case.losses.cleanup,
+            _ => names.is_some(),
         };
         if !is_suspect {
             return Ok(None);
@@ -228,41 +239,41 @@ impl SerialOrders {
         if let Some(known) = self.known_strictly.get(&key) {
             return Ok(known.clone());
         }
-        let query = case.query(setup, actual);
-        let warning = match leniency {
-            Leniency::Timestamp => self.hidden_by_slack(query, fit)?,
+        let query = Query { losses: fit.losses, ..case.query(setup, actual) };
+        let strict = Query { breadths: &[None, narrow()], forbidden: &[leniency], ..query };
+        let is_needed = match leniency {
+            Leniency::Timestamp => self.is_hidden_by_slack(query, fit)?,
             // Writing a key that may have expired counts as no write, so the lenient groups may require nobody.
-            Leniency::Expiry if !fit.leaves_out => {
-                self.hidden_by_expiry(Query { groups: &case.strict, ..query }, fit)?
-            }
-            Leniency::Expiry => self.hidden_by_expiry(query, fit)?,
-            Leniency::Random => {
-                let query = Query { breadths: &[None, narrow()], allows_opaque: false, ..query };
-                (!self.reference.has_fit(query)?).then(|| explain::opaque(&fit.opaque))
-            }
-            Leniency::IdOrder => {
-                let query = Query { breadths: &[None, narrow()], allows_reordered: false, ..query };
-                (!self.reference.has_fit(query)?).then(|| explain::reordered(&fit.reordered))
-            }
-            _ => {
-                let (groups, allows_opaque) = (&case.strict[..], !fit.opaque.is_empty());
-                match self.reference.find(Query { groups, breadths: &[None, narrow()], allows_opaque, ..query })? {
-                    Found::Fit(_) => None,
-                    Found::Nearest(nearest) => Some(explain::left_out(Some(&nearest.comparison))),
-                    Found::Nothing => Some(explain::left_out(None)),
-                }
-            }
+            Leniency::Expiry if !fit.leaves_out => self.is_hidden_by_expiry(Query { groups: &case.strict, ..query })?,
+            Leniency::Expiry => self.is_hidden_by_expiry(query)?,
+            Leniency::LeftOut => true,
+            _ => !self.reference.has_fit(strict)?,
+        };
+        let warning = match leniency {
+            _ if !is_needed => None,
+            Leniency::LeftOut => self.left_out_client(Query { groups: &case.strict, ..strict }, fit)?,
+            _ => Some(explain::guess(leniency, names.unwrap_or(&fit.timestamps))),
         };
         self.known_strictly.insert(key, warning.clone());
         Ok(warning)
     }
 
-    /// Says which timestamps fit only because they may have been rounded although they have a fraction of a second, or
+    /// Says how the run differs from the orders of the query, which have every successful client.
+    fn left_out_client(&mut self, query: Query<'_>, fit: &Fit) -> Judgement {
+        let forbidden = if fit.guesses.has_any(&[Leniency::Random]) { &[][..] } else { &[Leniency::Random] };
+        Ok(match self.reference.find(Query { forbidden, ..query })? {
+            Found::Fit(_) => None,
+            Found::Nearest(nearest) => Some(explain::left_out(Some(&nearest.comparison))),
+            Found::Nothing => Some(explain::left_out(None)),
+        })
+    }
+
+    /// Whether timestamps fit only because they may have been rounded although they have a fraction of a second, or
     /// because of the time that passes after the clients' last writes and results.
     ///
     /// That is no violation: the run does match a serial order, and a state does not say when its last write was. The
     /// serial runs stand in for that, which they cannot do after a fault or a failure.
-    fn hidden_by_slack(&mut self, query: Query<'_>, fit: &Fit) -> Judgement {
+    fn is_hidden_by_slack(&mut self, query: Query<'_>, fit: &Fit) -> Result<bool, ProgramError> {
         let mut is_hidden = !self.reference.has_fit(Query { timing: Timing::precise(query.actual), ..query })?;
         if !is_hidden && !query.losses.cleanup && self.reference.plain.has_tails {
             let timing = Timing::trimmed(query.actual, self.trimmed.shortest_tail(query.setup, query.groups)?);
@@ -270,14 +281,14 @@ impl SerialOrders {
             // A trimmed order may differ in more than its timestamps, as when a key has not expired yet.
             is_hidden = !fits(timing)? && fits(timing.with_slack(fit.slack))?;
         }
-        Ok(is_hidden.then(|| explain::timestamps(&fit.timestamps)))
+        Ok(is_hidden)
     }
 
-    /// Says which keys fit only because they may have expired on one side. Less expires in a trimmed order.
-    fn hidden_by_expiry(&mut self, query: Query<'_>, fit: &Fit) -> Judgement {
-        let query = Query { allows_expiring: false, ..query };
+    /// Whether keys fit only because they may have expired on one side. Less expires in a trimmed order.
+    fn is_hidden_by_expiry(&mut self, query: Query<'_>) -> Result<bool, ProgramError> {
+        let query = Query { forbidden: &[Leniency::Expiry], ..query };
         let fits = self.reference.has_fit(query)? || self.reference.plain.has_tails && self.trimmed.has_fit(query)?;
-        Ok((!fits).then(|| explain::expiring(&fit.expiring)))
+        Ok(!fits)
     }
 
     fn output(&mut self, view: &View<'_>) -> Judgement {
@@ -397,6 +408,7 @@ fn narrow() -> Breadth {
 fn losses(view: &View<'_>) -> Losses {
     let eviction = [Fault::Eviction, Fault::NodeLoss, Fault::NodeRestart].iter().any(|it| has_struck(view, *it) > 0);
     let has_failed = view.clients().any(|client| client.outcome() != Some(&Outcome::Finished));
-    let cleanup = has_failed || Fault::ALL.into_iter().any(|fault| has_struck(view, fault) > 0);
-    Losses { early_expiry: has_struck(view, Fault::KeyExpiry) > 0, eviction, cleanup }
+    let has_fault = Fault::ALL.into_iter().any(|fault| has_struck(view, fault) > 0);
+    let early_expiry = has_struck(view, Fault::KeyExpiry) > 0;
+    Losses { early_expiry, eviction, cleanup: has_failed || has_fault, has_fault, absence: false }
 }

@@ -79,7 +79,7 @@ impl Store for Rc<Alone> {
         self.transactions.borrow_mut().retain(|open| *open != number);
     }
 
-    fn name(&self, _: usize) -> Option<String> {
+    fn name(&self, _: bson::oid::ObjectId, _: u32, _: usize) -> Option<String> {
         None
     }
 }

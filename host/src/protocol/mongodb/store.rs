@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::pin::Pin;
 use std::sync::{Mutex, PoisonError};
 
+use bson::oid::ObjectId;
 use overtake_recipes::client::stores::DocumentsClient;
 use overtake_recipes::client::stores::documents::{Request, Response};
 use overtake_recipes::{DataEnvironment, Environment, StoreError};
@@ -39,9 +40,9 @@ pub trait Store {
     fn reserve(&self) -> u8;
     /// Makes that number available again.
     fn release(&self, number: u8);
-    /// A name for an `ObjectId` that a program has generated; `None` if it keeps its own. It has named
-    /// `count` before.
-    fn name(&self, count: usize) -> Option<String>;
+    /// A name for an `ObjectId` whose time is so many seconds after the start; `None` if it keeps its own, as a
+    /// constant does. The program has named `count` before.
+    fn name(&self, id: ObjectId, seconds: u32, count: usize) -> Option<String>;
 }
 
 /// Interns the name of a collection for the life of the process.
@@ -93,7 +94,10 @@ impl Store for Context {
         self.documents().release_transaction(number);
     }
 
-    fn name(&self, count: usize) -> Option<String> {
+    fn name(&self, id: ObjectId, seconds: u32, count: usize) -> Option<String> {
+        if !self.has_generated_object_id(&id.to_hex(), seconds) {
+            return None;
+        }
         // The prefix is a date in 2001. With a date in the past, a client does not take such an id for its own.
         Some(if self.is_setup_with_many_ids() { format!("3b9aca01{count:016x}") } else { self.unique_id() })
     }

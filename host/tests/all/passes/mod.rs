@@ -1,7 +1,12 @@
 //! What a pass on closures covers, and what it says about the rest.
 
+mod effects;
+mod empty_checks;
 mod ends;
+mod notices;
+mod renaming;
 mod results;
+mod spellings;
 mod timestamps;
 mod warnings;
 
@@ -55,6 +60,18 @@ fn warnings_of(scenario: &Scenario) -> Vec<&'static str> {
     checked.warnings().iter().for_each(|warning| assert_replays(scenario, warning.trace.as_ref().unwrap()));
     checked.warnings().iter().map(|warning| warning.kind).collect()
 }
+
+/// The kinds of the notices of a pass that denies warnings. Their traces must replay.
+#[track_caller]
+fn notices_of(scenario: &Scenario) -> Vec<&'static str> {
+    let checked = pass(&scenario.clone().deny_warnings());
+    checked.notices().iter().for_each(|notice| assert_replays(scenario, notice.trace.as_ref().unwrap()));
+    checked.notices().iter().map(|notice| notice.kind).collect()
+}
+
+/// The two ways in which a client generates a value: as an id that the world names, and from random numbers.
+const TOKENS: [fn() -> String; 2] =
+    [|| uuid::Uuid::new_v4().to_string(), || format!("t{:016x}", getrandom::u64().unwrap())];
 
 #[track_caller]
 fn violation(scenario: &Scenario) -> Finding {

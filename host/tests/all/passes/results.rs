@@ -60,11 +60,7 @@ fn a_result_may_contain_an_id_and_the_time() {
 
 #[test]
 fn clients_that_agree_on_a_token_in_serial_orders_must_agree_in_every_run() {
-    let tokens: [fn() -> String; 2] = [
-        || uuid::Uuid::new_v4().to_string(),
-        || format!("t{:016x}", std::hash::BuildHasher::hash_one(&std::hash::RandomState::new(), 0)),
-    ];
-    for token in tokens {
+    for token in TOKENS {
         let shares = |option: &'static str| {
             on_redis(2, move |host| async move {
                 let mut shared = send(&host, "GET token").await?;

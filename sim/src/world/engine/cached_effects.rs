@@ -153,12 +153,8 @@ impl Engine<'_> {
             Simple::Restart => {
                 let program = world.setup.clients[slot].program;
                 let lives = client.lives + u8::from(self.stores);
-                let (late, late_calls) = (client.late, client.late_calls);
-                client = ClientState {
-                    late,
-                    late_calls,
-                    ..ClientState::start(&world.automaton, program, slot, client.sessions + 1, lives, LEADER)
-                };
+                let restarted = ClientState::start(&world.automaton, program, slot, client.sessions + 1, lives, LEADER);
+                client = restarted.after(&client);
             }
             Simple::Notice => {
                 client.connection_mut(at).incoming.clear();
@@ -327,11 +323,11 @@ impl Engine<'_> {
             services.ensemble.set_order_of_ends(step.way());
             if accepts && server == LEADER {
                 let (session, request, reply) = services.ensemble.accept_adrift(usize::from(step.arg), &mut sent);
-                services.note_decision(before, session, &request, &reply);
+                services.note_decision(engine.world, before, session, &request, &reply);
             } else if accepts {
                 let decided = services.ensemble.accept(server, &mut sent, engine.world.setup.quirks);
                 if let Some((session, request, reply)) = decided {
-                    services.note_decision(before, session, &request, &reply);
+                    services.note_decision(engine.world, before, session, &request, &reply);
                 }
             } else {
                 services.ensemble.commit(server, &mut sent);

@@ -139,9 +139,7 @@ impl Engine<'_> {
             let start = world.automaton.launch(Launch { program: setup.program, slot, born, wall_offset, reordering });
             (start.to, start.bind, start.sent)
         });
-        let (late, late_calls) = (old.late.clone(), old.late_calls.clone());
-        let before =
-            std::mem::replace(&mut next[2 + slot], world.clients.intern(ClientState { late, late_calls, ..client }));
+        let before = std::mem::replace(&mut next[2 + slot], world.clients.intern(client.after(old)));
         self.notice_end(next, slot, before);
     }
 

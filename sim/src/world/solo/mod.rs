@@ -11,8 +11,10 @@ use super::{
     Budget, ClientSetup, Config, Engine, Reductions, Selection, ServerData, Setup, Step, StepKind, TimeBounds, View,
     World,
 };
-use crate::program::{Automaton, End, Outcome, Output, ProgramError};
+use crate::names::{Id, VisitIds, slot_of, who};
+use crate::program::{Automaton, Declared, End, Outcome, Output, ProgramError};
 use crate::runner::{Shortcut, Shortcuts};
+use overtake_base::record::{INITIAL_SLOT, Ignored};
 
 /// Runs the clients of a setup one at a time. All runs share a tree of histories, so a client is only executed where
 /// it reads something new.
@@ -29,6 +31,8 @@ pub struct Solo {
     /// A run is cut when its states together have this many bytes of data more than they began with.
     max_growth: Option<usize>,
     end: Option<End>,
+    /// Set if writes are tracked.
+    tracked: Option<Ignored>,
 }
 
 /// How a run has ended.
@@ -54,6 +58,10 @@ pub struct SoloRun {
     pub logged: Vec<String>,
     /// What it has told its caller.
     pub output: Output,
+    /// Its results and effects, with the same ids as the data.
+    pub declared: Declared,
+    /// The groups of lasting records to which it has written, if its [`Solo`] tracks writes.
+    pub written: Vec<String>,
     /// How long it was.
     pub measures: Measures,
     /// The data at the last instant at which it has written or declared a result, if there is one.
@@ -73,7 +81,20 @@ impl SoloRun {
         };
         let output = client.output().cloned().unwrap_or_default();
         let (logged, measures, last_effect) = Default::default();
-        Self { ending, data: ServerData::of(last), logged, output, measures, last_effect }
+        let lasting = last.written_by(0).filter(|(_, is_lasting)| *is_lasting);
+        let (declared, written) = (client.declared(), lasting.map(|(group, _)| group.into()).collect());
+        Self { ending, data: ServerData::of(last), logged, output, declared, written, measures, last_effect }
+    }
+
+    /// Gives the client's ids to the run at this position of a serial order, so that the next one has other ids.
+    pub fn at_position(mut self, position: usize) -> Self {
+        let slot = INITIAL_SLOT + 1 + position;
+        std::iter::once(&mut self.data).chain(&mut self.last_effect).for_each(|data| data.give_ids_to(slot));
+        self.declared.names(&mut |name| match name {
+            Id::Owner(owner) if slot_of(*owner) == 0 => *owner = who(slot, usize::from(*owner)),
+            _ => {}
+        });
+        self
     }
 }
 
@@ -84,7 +105,16 @@ impl Solo {
     /// Runs the clients of this setup, whose programs must support the shared clock.
     pub fn new(mut setup: Config) -> Self {
         setup.budget = Budget::NONE;
-        Self { setup, automaton: None, is_shared: false, verifies: false, patience: None, max_growth: None, end: None }
+        Self {
+            setup,
+            automaton: None,
+            is_shared: false,
+            verifies: false,
+            patience: None,
+            max_growth: None,
+            end: None,
+            tracked: None,
+        }
     }
 
     /// Runs the clients of a world. If that has a clock, they reuse the histories that its searches have explored.
@@ -117,6 +147,11 @@ impl Solo {
         Self { verifies: true, ..self }
     }
 
+    /// Reports what each run has [written](SoloRun::written).
+    pub fn tracking_writes(self, ignored: Ignored) -> Self {
+        Self { tracked: Some(ignored), ..self }
+    }
+
     /// Gives up sooner on a client that only polls.
     pub fn with_patience(self, instants: u32) -> Self {
         Self { patience: Some(instants), ..self }
@@ -129,7 +164,11 @@ impl Solo {
         let solo = |stand_in| {
             let mut setup = self.setup.clone();
             setup.programs[at] = stand_in;
-            Self { patience: self.patience, ..Self::new(setup).until(self.end.clone()).verifying() }
+            Self {
+                patience: self.patience,
+                tracked: self.tracked.clone(),
+                ..Self::new(setup).until(self.end.clone()).verifying()
+            }
         };
         self.setup.programs[at].stand_ins().map(solo).collect()
     }
@@ -220,6 +259,7 @@ impl Solo {
             None => World::build(setup, Some(selection.bounds), self.end.clone()),
         };
         self.automaton = Some(world.automaton.share());
+        self.tracked.iter().for_each(|ignored| world.track_writes(ignored.clone()));
         let timekeeping = Timekeeping::new(selection);
         world.initial.push(timekeeping.clocks.intern(Clock { now, ..Clock::new(1) }));
         World { timekeeping: Some(timekeeping), ..world }
@@ -278,7 +318,7 @@ struct LastEffect {
 impl LastEffect {
     fn note(&mut self, world: &World, state: &[u32]) {
         let (view, key) = (world.view(state), world.clients.get(state[2]).key(&world.automaton));
-        let results = view.client(0).output().map_or(0, |output| output.results.len());
+        let results = view.client(0).output().map_or(0, |output| output.results.len() + output.effects.len());
         let is_same_instant = self.state.as_ref().is_some_and(|last| world.view(last).now() == view.now());
         if is_same_instant || results > self.results || key.is_some_and(measure::is_writing) {
             *self = Self { state: Some(state.into()), results };
