@@ -11,7 +11,7 @@ use std::time::{Duration, Instant};
 
 use rustc_hash::FxBuildHasher;
 
-use crate::check::{Checked, Finding, Options, Verdict, check};
+use crate::check::{Checked, Finding, Options, Verdict, Warning, check};
 use crate::expected::{as_expected, expected_finding};
 use crate::explorer::{ExploreError, explore_finding};
 use crate::finding::trace::Trace;
@@ -28,7 +28,7 @@ pub const OUT: &str = "OVERTAKE_OUT";
 /// free port, and a number from 1024 up names one.
 pub const EXPLORE: &str = "OVERTAKE_EXPLORE";
 
-/// The folder for the traces of warnings, below that for counterexamples.
+/// The folder for the traces of warnings and notices, below that for counterexamples.
 #[doc(hidden)]
 pub const WARNINGS: &str = "warnings";
 
@@ -66,7 +66,7 @@ impl Scenario {
     /// Unless the verdict is [`Verdict::Proved`]. A search that hit a limit or missed a `sometimes` goal is not a
     /// proof. The message shows the shortest counterexample, which is also saved as a trace in `target/overtake` or in
     /// the directory named by [`OUT`]. If [`EXPLORE`] is set, the test serves the counterexample instead of ending.
-    /// A [warning](Checked::warnings) is printed even if the test passes.
+    /// A [warning](Checked::warnings) or a [notice](Checked::notices) is printed even if the test passes.
     #[track_caller]
     pub fn prove(&self) {
         let checked = self.check();
@@ -196,7 +196,10 @@ fn proof(scenario: &Scenario, checked: &Checked) -> String {
     let lines = [
         list("covered", coverage.iter().map(|it| it.extent().into()).collect()),
         list("not tested", coverage.iter().flat_map(|it| &it.untested).map(|it| it.to_string()).collect()),
+        list("results", checked.tested().results.clone()),
+        list("written", checked.tested().written.clone()),
         list("warnings", checked.warnings().iter().map(|it| it.kind.into()).collect()),
+        list("notices", checked.notices().iter().map(|it| it.kind.into()).collect()),
     ];
     let bounds = coverage.iter().flat_map(|it| it.lines()).map(|line| format!("\n  within: {line}"));
     let assumptions = checked.assumptions().iter().map(|it| format!("\n  assumes: {it}"));
@@ -214,15 +217,21 @@ fn proof(scenario: &Scenario, checked: &Checked) -> String {
     )
 }
 
-/// Writes the warnings of a pass past the test harness, which shows the output of failed tests only.
+/// The warnings and then the notices, each with the name of its level.
+fn with_levels(checked: &Checked) -> impl Iterator<Item = (&'static str, &Warning)> {
+    let warnings = checked.warnings().iter().map(|it| ("warning", it));
+    warnings.chain(checked.notices().iter().map(|it| ("notice", it)))
+}
+
+/// Writes the warnings and notices of a pass past the test harness, which shows the output of failed tests only.
 fn report_warnings(at: &Location<'_>, scenario: &Scenario, checked: &Checked) {
-    for warning in checked.warnings() {
+    for (level, warning) in with_levels(checked) {
         let advice = format!("{}\n  help: {}", warning.message, warning.help);
-        let mut text = format!("warning: {}: {advice}", scenario.name());
+        let mut text = format!("{level}: {}: {advice}", scenario.name());
         warning.trace.iter().for_each(|trace| _ = save(&mut text, trace, &folder().join(WARNINGS)));
         let mut text = escape::terminal(text.trim_end());
         if std::env::var_os("GITHUB_ACTIONS").is_some() {
-            text = format!("{text}\n{}", workflow_command("warning", at, scenario, &advice));
+            text = format!("{text}\n{}", workflow_command(level, at, scenario, &advice));
         }
         let _ = writeln!(std::io::stderr(), "\n{text}");
     }
@@ -252,9 +261,9 @@ fn disproof(scenario: &Scenario, checked: &Checked, folder: &Path) -> Option<Str
     if let Verdict::Falsified(findings) = &checked.verdict {
         findings.iter().for_each(|finding| violation(&mut out, checked, finding, folder));
     }
-    for warning in checked.warnings() {
-        let _ =
-            writeln!(out, "\n“{}” is a warning that the scenario denies\n  help: {}", warning.property, warning.help);
+    let is_denied = |level| if level == "warning" { scenario.denies_warnings() } else { scenario.denies_notices() };
+    for (level, Warning { property, help, .. }) in with_levels(checked).filter(|(level, _)| is_denied(*level)) {
+        let _ = writeln!(out, "\n“{property}” is a {level} that the scenario denies\n  help: {help}");
     }
     let _ = write!(out, "\nreproduce: {}", reproduce());
     Some(out)

@@ -23,7 +23,7 @@ fn write(level: &str, place: &str, title: &str, message: &str) {
 }
 
 pub(super) fn of_warnings(result: &ScenarioResult) {
-    result.warnings.iter().for_each(|warning| write("warning", "", &result.name, &warning.text()));
+    result.warnings.iter().for_each(|warning| write(warning.level.word(), "", &result.name, &warning.text()));
 }
 
 /// Annotates counterexamples that are not printed.

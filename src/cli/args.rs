@@ -6,6 +6,7 @@ use std::time::Duration;
 use clap::{Args, Parser, Subcommand};
 
 use super::bounds::Bounds;
+use super::check::Demands;
 use super::exit::Exit;
 use super::hunt::Hunting;
 use super::margin::Measuring;
@@ -70,12 +71,8 @@ pub(super) enum Command {
         /// Show the shortest trace that satisfies this `sometimes` property
         #[arg(long, value_name = "PROPERTY")]
         show: Option<String>,
-        /// For production code, accept only an exhaustive proof, with no run cut short and no choice left out
-        #[arg(long, conflicts_with = "show")]
-        strict: bool,
-        /// Exit with 1 if a pass has a warning
-        #[arg(long, conflicts_with = "show")]
-        deny_warnings: bool,
+        #[command(flatten)]
+        demands: Demands,
         #[command(flatten)]
         bounds: Bounds,
         #[command(flatten)]

@@ -23,20 +23,37 @@ use super::{CommandLine, annotations, files, interrupts, junit, verdict, warning
 use overtake_checker::check::guarded;
 
 /// What a pass must meet besides its scenario.
-#[derive(Clone, Copy, Default)]
+#[derive(Clone, Copy, Debug, Default, clap::Args)]
 pub(super) struct Demands {
-    pub is_strict: bool,
-    pub denies_warnings: bool,
+    /// For production code, accept only an exhaustive proof, with no run cut short and no choice left out
+    #[arg(long, conflicts_with = "show")]
+    strict: bool,
+    /// Exit with 1 if a pass has a warning
+    #[arg(long, conflicts_with = "show")]
+    deny_warnings: bool,
+    /// Exit with 1 if a pass has a notice
+    #[arg(long, conflicts_with = "show")]
+    deny_notices: bool,
+    /// Accept a check in which no client changes any data
+    #[arg(long, conflicts_with = "show")]
+    read_only: bool,
 }
 
 impl Demands {
     fn apply(self, scenario: Scenario) -> Scenario {
-        let scenario = if self.is_strict { scenario.strict() } else { scenario };
-        if self.denies_warnings { scenario.deny_warnings() } else { scenario }
+        let scenario = if self.strict { scenario.strict() } else { scenario };
+        let scenario = if self.deny_warnings { scenario.deny_warnings() } else { scenario };
+        let scenario = if self.deny_notices { scenario.deny_notices() } else { scenario };
+        if self.read_only { scenario.read_only() } else { scenario }
     }
 
     fn typed(self) -> Vec<String> {
-        let flags = [(self.is_strict, "--strict"), (self.denies_warnings, "--deny-warnings")];
+        let flags = [
+            (self.strict, "--strict"),
+            (self.deny_warnings, "--deny-warnings"),
+            (self.deny_notices, "--deny-notices"),
+            (self.read_only, "--read-only"),
+        ];
         flags.into_iter().filter(|(is_set, _)| *is_set).map(|(_, flag)| flag.into()).collect()
     }
 }
@@ -119,6 +136,7 @@ pub(super) fn check(
             verdict::lead(&result, scenario.description())?;
             if matches!(checked.verdict, Verdict::Proved) {
                 held(scenario, &checked)?;
+                verdict::tested(&result.tested)?;
                 warnings::print(line, &result)?;
             }
             verdict::details(&result, output.verbose)?;

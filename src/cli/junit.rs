@@ -76,9 +76,9 @@ impl ScenarioResult {
         if !self.warnings.is_empty() {
             let describe = |warning: &SavedWarning| {
                 let replay = warning.file.as_deref().map(|file| format!("replay: {program} replay {}\n", quoted(file)));
-                format!("warning: {}\n{}", warning.text(), replay.unwrap_or_default())
+                format!("{}: {}\n{}", warning.level.word(), warning.text(), replay.unwrap_or_default())
             };
-            case.add_properties(self.warnings.iter().map(|it| ("warning", it.warning.kind)));
+            case.add_properties(self.warnings.iter().map(|it| (it.level.word(), it.warning.kind)));
             case.set_system_err(self.warnings.iter().map(describe).collect::<String>());
         }
         if exit != Exit::AsExpected {

@@ -205,9 +205,8 @@ impl CommandLine {
             Some(Command::Check { names, show: Some(what), bounds, search, output, .. }) => {
                 show::show(self, names, what, bounds, search, output)
             }
-            Some(Command::Check { names, show: None, strict, deny_warnings, bounds, search, output, json_to }) => {
-                let demands = check::Demands { is_strict: *strict, denies_warnings: *deny_warnings };
-                Ok(check::check(self, names, demands, bounds, search, output, json_to.as_deref())?.exit)
+            Some(Command::Check { names, show: None, demands, bounds, search, output, json_to }) => {
+                Ok(check::check(self, names, *demands, bounds, search, output, json_to.as_deref())?.exit)
             }
             Some(Command::Run(how)) => run::run(self, how, typed),
             Some(Command::Replay(how)) => replay::replay(self, how),

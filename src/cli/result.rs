@@ -6,13 +6,13 @@ use std::time::Duration;
 use overtake_checker::expected::as_expected;
 use overtake_checker::prove::WARNINGS;
 use overtake_checker::search::Seen;
-use overtake_checker::{Checked, Coverage, Scenario, Trace, Verdict};
+use overtake_checker::{Checked, Coverage, Scenario, Tested, Trace, Verdict};
 use serde_json::{Value, json};
 
 use super::exit::{Exit, Outcome};
 use super::files;
 use super::names::typed_bounds;
-use super::warnings::SavedWarning;
+use super::warnings::{self, Level, SavedWarning};
 
 /// A finding and its file.
 pub(super) struct Written {
@@ -47,7 +47,10 @@ pub(super) struct ScenarioResult {
     pub assumptions: Vec<String>,
     pub coverage: Option<Coverage>,
     pub findings: Vec<Written>,
+    /// The warnings, and then the notices.
     pub warnings: Vec<SavedWarning>,
+    /// What a pass has run.
+    pub tested: Tested,
     /// How a client fails even when it runs alone.
     pub failure_alone: Option<String>,
     /// The exit code of the verdict, regardless of the expectation.
@@ -63,7 +66,7 @@ impl ScenarioResult {
         for finding in &mut self.findings {
             finding.file = Some(files::write_trace(out, &finding.trace, &self.other_bounds)?.display().to_string());
         }
-        for SavedWarning { warning, file } in &mut self.warnings {
+        for SavedWarning { warning, file, .. } in &mut self.warnings {
             let denied = self.findings.iter().find(|finding| finding.trace.violates == warning.property);
             let write = |trace| files::write_trace(&out.join(WARNINGS), trace, &self.other_bounds).ok();
             *file = match denied {
@@ -92,7 +95,8 @@ impl ScenarioResult {
             assumptions: checked.assumptions().iter().map(ToString::to_string).collect(),
             coverage: checked.coverage.clone(),
             findings: findings(checked),
-            warnings: checked.warnings().iter().map(|it| SavedWarning { warning: it.clone(), file: None }).collect(),
+            warnings: SavedWarning::all_of(checked),
+            tested: checked.tested().clone(),
             failure_alone: checked.failure_alone().map(String::from),
             verdict_exit: verdict_exit(checked, interrupted),
             other_bounds: if bounds == typed_bounds(own) { String::new() } else { bounds.join(" ") },
@@ -159,7 +163,9 @@ impl ScenarioResult {
             "assumptions": self.assumptions,
             "coverage": self.coverage.as_ref().map(coverage_json),
             "findings": findings.collect::<Vec<_>>(),
-            "warnings": self.warnings.iter().map(SavedWarning::json).collect::<Value>(),
+            "warnings": warnings::json(&self.warnings, Level::Warning),
+            "notices": warnings::json(&self.warnings, Level::Notice),
+            "tested": { "results": self.tested.results, "written": self.tested.written },
             "failure_alone": self.failure_alone,
         })
     }

@@ -208,8 +208,7 @@ pub(super) fn summary(
             counts.push(format!("{number} {what}"));
         }
     }
-    let warnings = results.iter().map(|result| result.warnings.len()).sum();
-    counts.extend((warnings > 0).then(|| counted(warnings, "warning")));
+    counts.extend(warnings::counts(results.iter().flat_map(|result| &result.warnings)));
     let end = match exit {
         Exit::Interrupted => styled(BAD, "interrupted"),
         _ if unexpected.is_empty() => styled(GOOD, "all as expected"),

@@ -1,11 +1,12 @@
 //! Prints a verdict: first what was covered, and then the bounds and assumptions that it rests on.
 
-use overtake_checker::{Coverage, Expected};
+use overtake_checker::{Coverage, Expected, Tested};
 
 use super::exit::{Exit, Outcome};
 use super::result::ScenarioResult;
 use super::scenario_source::{SOURCE, Source};
-use super::screen::{BAD, BUG, GOOD, STRONG, counted, field, paragraph, say, styled};
+use super::screen::{BAD, BUG, GOOD, STRONG, field, paragraph, say, styled};
+use super::warnings;
 
 /// Prints the verdict, the scenario and its bounds. It omits the number of states, which depends on the compiler.
 pub(super) fn lead(result: &ScenarioResult, about: &str) -> Outcome<()> {
@@ -15,7 +16,7 @@ pub(super) fn lead(result: &ScenarioResult, about: &str) -> Outcome<()> {
         _ => BAD,
     };
     let warnings = (!result.warnings.is_empty() && result.verdict_exit == Exit::AsExpected)
-        .then(|| format!("with {}", counted(result.warnings.len(), "warning")));
+        .then(|| format!("with {}", warnings::counts(result.warnings.iter()).join(" and ")));
     let reservations: Vec<_> =
         warnings.into_iter().chain(result.coverage.iter().flat_map(Coverage::reservation)).collect();
     let reservations = if reservations.is_empty() { String::new() } else { format!("  ({})", reservations.join("; ")) };
@@ -41,6 +42,14 @@ fn expectation(result: &ScenarioResult) -> String {
         Some(_) if !result.other_bounds.is_empty() => format!(" (expected with its own bounds: {expected})"),
         Some(_) => format!(" (expected: {expected})"),
     }
+}
+
+/// Prints what a pass has run, so that its author sees a check that has missed its data.
+pub(super) fn tested(tested: &Tested) -> Outcome<()> {
+    for (at, outcome) in tested.results.iter().enumerate() {
+        field(if at == 0 { "results" } else { "or" }, outcome)?;
+    }
+    if tested.written.is_empty() { Ok(()) } else { field("written", tested.written.join(", ")) }
 }
 
 /// Prints every bound and assumption of a pass, one to a line if `verbose`, or the reason for another verdict.

@@ -152,10 +152,24 @@ export interface Options extends Servers, Faults, Bounds, Search, Output {
   mayFail?: boolean;
   /** Whether a pass with a warning is a violation. Default: true. */
   denyWarnings?: boolean;
+  /** Whether a pass with a notice is a violation. By default, a notice is only a warning of the process. */
+  denyNotices?: boolean;
+  /** Accepts a check in which no client changes any data. */
+  readOnly?: boolean;
   /** Leaves matching keys, paths, collections or fields out of the comparison with serial orders. */
   ignore?: string | readonly string[];
   /** Turns off default properties. */
   without?: Property | readonly Property[];
+}
+
+/** A warning or a notice of a pass. */
+export interface Warning {
+  kind: string;
+  property: string;
+  message: string;
+  help: string;
+  /** The path of its trace. */
+  file: string | null;
 }
 
 /** One scenario in the JSON of `overtake check --json`. */
@@ -164,15 +178,18 @@ export interface Report {
   verdict: string;
   assumptions: unknown[];
   findings: { property: string; because: string; steps: string[]; file: string | null }[];
-  warnings: { kind: string; property: string; message: string; help: string; file: string | null }[];
+  warnings: Warning[];
+  notices: Warning[];
+  /** What a pass has run: the distinct results of the serial orders, and the tables or keys that were written. */
+  tested: { results: string[]; written: string[] };
   [field: string]: unknown;
 }
 
 /** A check that has found no violation. */
 export interface Pass {
-  /** The verdict, with every bound and assumption. */
+  /** The verdict, with what ran and every bound and assumption. */
   text: string;
-  /** The paths of the traces of warnings, if `denyWarnings` is false. */
+  /** The paths of the traces of notices, and of warnings if `denyWarnings` is false. */
   traces: string[];
   /** Absent for {@link guard}. */
   report?: Report;
@@ -233,6 +250,12 @@ export function call<A extends unknown[]>(fn: (...args: A) => unknown, ...args: 
 
 /** Ends a client that has rightly done nothing, so that a serial order may leave it out. It does so by throwing. */
 export function skip(): never;
+
+/**
+ * Declares an effect, for a stub to call in place of sending a mail or charging a card. More of an effect than in any
+ * serial order is a violation. Effects are compared by value, like results. Outside a client, this does nothing.
+ */
+export function effect(value: unknown): void;
 
 /**
  * Runs the callback as a critical section: two clients in one at the same time are a violation. Outside a client, it

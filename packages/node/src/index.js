@@ -3,6 +3,7 @@
 
 const { call } = require("./call.js");
 const { client, criticalSection, skip } = require("./client/marks.js");
+const { effect } = require("./client/values.js");
 const { Inconclusive, NotCheckable, OvertakeError, Violation } = require("./errors.js");
 const { planOf } = require("./plan.js");
 
@@ -30,4 +31,15 @@ async function guard(trace, clients, options) {
   return backend.run({ ...planOf(clients, options), trace });
 }
 
-module.exports = { call, check, criticalSection, guard, skip, Inconclusive, NotCheckable, OvertakeError, Violation };
+module.exports = {
+  call,
+  check,
+  criticalSection,
+  effect,
+  guard,
+  skip,
+  Inconclusive,
+  NotCheckable,
+  OvertakeError,
+  Violation,
+};

@@ -44,7 +44,7 @@ const SERVER_PORTS = { redis: 6379, mongodb: 27017, postgres: 5432, zookeeper: 2
 /** The keys of a scenario in overtake.toml. */
 const KEYS = {
   ...all(SERVERS, "redis memcached"),
-  ...all(BOOLEAN, "zookeeper mongodb postgres zxids mayFail denyWarnings"),
+  ...all(BOOLEAN, "zookeeper mongodb postgres zxids mayFail denyWarnings denyNotices readOnly"),
   ...all(TEXTS, "ignore without"),
   ...all(COUNT, "expiries disconnects crashes restarts interrupts sweeps elections resyncs keyExpiries evictions"),
   ...all(COUNT, "timeouts duplicates nodeLosses nodeReturns nodeRestarts redeliveries pauses connectionLosses"),

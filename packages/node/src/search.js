@@ -102,7 +102,7 @@ async function search(plan, { place, modules }, earlier, signal) {
     if (first.exit !== 0) for (const file of tracesIn(first.report)) fs.rmSync(file, { force: true });
     write(true);
     ended = await execute(["--config", config, ...command], signal);
-    // The warnings of a first pass still count, and their traces need its job.
+    // The warnings and notices of a first pass still count, and their traces need its job.
     if (first.exit === 0 && ended.exit === 0 && tracesIn(first.report).length > 0) {
       write(false);
       ended = first;
@@ -111,15 +111,28 @@ async function search(plan, { place, modules }, earlier, signal) {
   if (options.save) files.save(options.save, scenarioText(plan, { name, config: options.save, job, place, mayOmit }));
 
   const { exit, report, text } = ended;
-  if (exit === 0) return { text, report, traces: tracesIn(report) };
+  if (exit === 0) {
+    for (const notice of report?.notices ?? []) show(name, notice);
+    return { text, report, traces: tracesIn(report) };
+  }
   const message = typeof exit === "number" ? text : `the binary was killed by ${exit}\n${text}`;
   const Kind = exit === BAD_INPUT && REFUSED_SETUP.test(text) ? NotCheckable : (ERRORS[`${exit}`] ?? OvertakeError);
   throw new Kind(message, { report, traces: tracesIn(report) });
 }
 
+/**
+ * Both test runners print the warnings of a process, and neither fails for one.
+ * @param {string} name
+ * @param {import("./index.js").Warning} notice
+ */
+function show(name, { message, help, file }) {
+  const detail = forLog(`help: ${help}${file ? `\ntrace: ${file}` : ""}`);
+  process.emitWarning(forLog(`${name}: ${message}`), { type: "OvertakeWarning", code: "notice", detail });
+}
+
 /** @param {import("./index.js").Report | undefined} report */
 function tracesIn(report) {
-  const found = report ? [...report.findings, ...report.warnings] : [];
+  const found = report ? [...report.findings, ...report.warnings, ...report.notices] : [];
   return [...new Set(found.flatMap(({ file }) => (file ? [path.resolve(file)] : [])))];
 }
 

@@ -8,6 +8,7 @@
 
 from ._calls import Call, call
 from ._checker import Checker
+from ._effects import effect
 from ._marks import critical_section, skip
 from ._notices import Notice
 from ._options import Options
@@ -26,6 +27,7 @@ __all__ = [
     "call",
     "check",
     "critical_section",
+    "effect",
     "guard",
     "skip",
 ]

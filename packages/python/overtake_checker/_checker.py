@@ -9,6 +9,8 @@ from typing import TYPE_CHECKING
 
 from . import _marks
 from ._calls import call
+from ._effects import effect
+from ._escape import for_log
 from ._options import FilePath, Options
 from ._verdicts import Passed
 
@@ -26,6 +28,7 @@ class Checker:
     """Runs checks. This is the type of the pytest fixture `overtake`."""
 
     call = staticmethod(call)
+    effect = staticmethod(effect)
     skip = staticmethod(_marks.skip)
     critical_section = _marks.critical_section
 
@@ -66,7 +69,8 @@ class Checker:
             options: A server, such as `redis=True`, and any other flag of `overtake run`.
 
         Raises:
-            Violation: A run violates a property, or has a warning and `deny_warnings` is not False.
+            Violation: A run violates a property, or has a warning and `deny_warnings` is not False, or has a notice
+                and `deny_notices` is True.
             Inconclusive: The search has reached a limit.
             NotCheckable: The clients do something that Overtake cannot control or compare.
         """
@@ -100,6 +104,10 @@ class Checker:
         except (TypeError, ValueError, OSError) as error:
             # These are about the arguments, so the frames of this package would only hide the message.
             raise error.with_traceback(None) from error.__cause__
+        if patches and any(warning["kind"] == "no-writes" for warning in verdict.report.get("warnings", ())):
+            verdict.text += f"\n\n{for_log(_patches.explanation(patches))}"
         if not isinstance(verdict, Passed):
             raise verdict
+        for notice in verdict.report.get("notices", ()):
+            _notices.show(_notices.text_of(notice))
         return verdict

@@ -1,11 +1,15 @@
 """Gives each process the test's Django settings, with the check's PostgreSQL as the database."""
 
+import dataclasses
+import functools
 import importlib.util
 import os
 import pickle
 import sys
+from collections.abc import Iterable
 from typing import Any
 
+from ._effects import effect
 from ._job import DjangoSettings
 from ._refusal import refuse
 
@@ -60,6 +64,7 @@ def configure(module: str | None, packed_overrides: bytes | None) -> None:
     connection_created.connect(_refuse_sqlite)
     django.setup()
     setup_test_environment(debug=False)
+    _declare_mails()
 
 
 def migrate() -> None:
@@ -67,6 +72,32 @@ def migrate() -> None:
     from django.core.management import call_command
 
     call_command("migrate", run_syncdb=True, interactive=False, verbosity=0, skip_checks=True)
+
+
+@dataclasses.dataclass
+class Mail:
+    """What counts of a mail. Its other headers, such as Message-ID and Date, differ each time."""
+
+    to: list[str]
+    subject: str
+    body: str
+
+
+def _declare_mails() -> None:
+    """Makes each mail an effect when it is sent. The outbox would be lost with a client that crashes afterwards."""
+    from django.core.mail.backends.locmem import EmailBackend
+
+    send = EmailBackend.send_messages
+
+    @functools.wraps(send)
+    def send_and_declare(self: object, messages: Iterable[Any]) -> int:
+        count = 0
+        for message in messages:
+            count += send(self, [message])
+            effect(Mail(sorted(map(str, message.recipients())), str(message.subject), str(message.body)))
+        return count
+
+    EmailBackend.send_messages = send_and_declare
 
 
 def _redirect(database: dict[str, Any]) -> None:

@@ -4,6 +4,8 @@ import os
 import sys
 import types
 import warnings
+from collections.abc import Mapping
+from typing import Any
 
 from ._escape import for_log
 
@@ -14,6 +16,12 @@ class Notice(UserWarning):
     """A check has a notice, or the test has a patch that clients do not see. No filter makes it an error."""
 
     __module__ = "overtake_checker"
+
+
+def text_of(notice: Mapping[str, Any]) -> str:
+    """Describes an entry of the report's `notices`."""
+    trace = f"\ntrace: {notice['file']}" if notice["file"] else ""
+    return f"{notice['message']}\nhelp: {notice['help']}{trace}"
 
 
 def show(text: str) -> None:

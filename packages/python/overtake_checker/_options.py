@@ -44,6 +44,8 @@ class ScenarioOptions(TypedDict, total=False):
     ignore: str | Sequence[str]
     without: Property | Sequence[Property]
     deny_warnings: bool
+    deny_notices: bool
+    read_only: bool
     may_fail: bool
     hit_while: str
 

@@ -1,4 +1,4 @@
-"""Writes a return value as one line that is the same for equal values, and differs for different ones.
+"""Writes a result or an effect as one line that is the same for equal values, and differs for different ones.
 
 `repr` does neither: it shows addresses and the order of sets, and many classes leave their fields out of it.
 """
@@ -37,14 +37,23 @@ class _Opaque(Exception):
 
 def result_text(value: object) -> str:
     """The text, or the end of the check if the value cannot be compared."""
+    return _line(value, "returned", "return plain data, or None")
+
+
+def effect_text(value: object) -> str:
+    """Like `result_text`, for the argument of `effect`."""
+    return _line(value, "declared as an effect", "give `effect` plain data")
+
+
+def _line(value: object, verb: str, advice: str) -> str:
     try:
         text = value if type(value) is str and _WORDS.fullmatch(value) else _text(value, ())
     except _Opaque as error:
         kind, inner = type(value).__qualname__, error.args[0]
         where = f"a {kind}" if inner is value else f"a {kind} that contains a {type(inner).__qualname__}"
-        refuse(f"a client has returned {where}, which cannot be compared; return plain data, or None")
+        refuse(f"a client has {verb} {where}, which cannot be compared; {advice}")
     except Exception as error:
-        refuse(f"the result of a client cannot be read; return plain data, or None:\n{describe(error)}")
+        refuse(f"what a client has {verb} cannot be read; {advice}:\n{describe(error)}")
     # Overtake would take that word for the start of another directive.
     return text.replace("overtake:", "overtake\\x3a")
 

@@ -5,7 +5,7 @@ import pickle
 import sys
 from collections.abc import Sequence
 
-from . import _background, _django, _marks, _private, _refusal
+from . import _background, _django, _effects, _marks, _private, _refusal
 from ._calls import Call
 from ._checker import CheckInClient
 from ._job import RETURNED_NONE, SKIPPED, SUCCEEDED, Job
@@ -26,6 +26,7 @@ def run(job: Job, folder: str, role: str, arguments: Sequence[str]) -> int:
     if role not in ("setup", "invariant"):
         _background.install(job["modules"])
     calls = _load(job, part)
+    _effects.are_counted = role not in ("setup", "invariant")
     if part == "calls":
         from ._one_process import run_calls
 

@@ -74,7 +74,7 @@ class Session:
         second = self._attempt(folder, name, trace)
         if not isinstance(second, Passed) or not first.traces:
             return second
-        # The first search has warnings, and their traces need its job.
+        # The first search has warnings or notices, and their traces need its job.
         self.scenario.job["declares_success"] = False
         self.scenario.write(folder, name)
         return first
@@ -106,7 +106,7 @@ class Session:
         report = json.loads((folder / _REPORT).read_bytes())["scenarios"][0]
         if "json_to" in self.options:
             shutil.copyfile(folder / _REPORT, self.options["json_to"])
-        files = [entry["file"] for entry in report["findings"] + report["warnings"]]
+        files = [entry["file"] for entry in report["findings"] + report["warnings"] + report["notices"]]
         traces = [(self.directory / file).resolve() for file in dict.fromkeys(files) if file]
         return _VERDICTS[code](text, report, traces)
 

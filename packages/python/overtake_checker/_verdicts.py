@@ -13,7 +13,7 @@ class _Verdict:
     report: Mapping[str, Any]
     """The JSON of `overtake check --json` for this scenario. It is empty for a guard."""
     traces: Sequence[Path]
-    """The traces of this check's counterexamples and warnings."""
+    """The traces of this check's counterexamples, warnings and notices."""
 
     def __init__(self, text: str, report: Mapping[str, Any] | None = None, traces: Sequence[Path] = ()) -> None:
         self.text, self.report, self.traces = text, report or {}, traces
@@ -23,7 +23,7 @@ class _Verdict:
 
 
 class Passed(_Verdict):
-    """No run violates a property. The text has every bound and assumption."""
+    """No run violates a property. The text says what ran, and has every bound and assumption."""
 
     __module__ = "overtake_checker"
 

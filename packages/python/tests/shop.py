@@ -135,3 +135,22 @@ def connect_to(path):
 def append_many():
     for number in range(50):
         db.rpush("list", number)
+
+
+def charge_once(is_atomic):
+    if db.setnx("charged", 1) if is_atomic else not db.get("charged") and db.set("charged", 1):
+        overtake_checker.effect({"card": "visa", "amount": 80})
+    return "ok"
+
+
+def print_once_and_say_ok():
+    print_once()
+    return "ok"
+
+
+def is_open():
+    return False
+
+
+def count_if_open():
+    return "closed" if db.get("closed") or not is_open() else count()

@@ -73,6 +73,10 @@ pub struct Definition {
     pub ignore: Vec<String>,
     #[serde(default, skip_serializing_if = "is_default")]
     pub deny_warnings: bool,
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub deny_notices: bool,
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub read_only: bool,
     /// Every other key is a flag for a bound.
     #[serde(flatten)]
     pub bounds: toml::Table,
@@ -178,6 +182,12 @@ impl Definition {
         }
         if self.deny_warnings {
             scenario = scenario.deny_warnings();
+        }
+        if self.deny_notices {
+            scenario = scenario.deny_notices();
+        }
+        if self.read_only {
+            scenario = scenario.read_only();
         }
         scenario.property(properties::no_program_fails())
     }

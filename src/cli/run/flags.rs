@@ -47,6 +47,12 @@ pub struct Running {
     /// Exit with 1 if a pass has a warning
     #[arg(long, help_heading = "Properties")]
     deny_warnings: bool,
+    /// Exit with 1 if a pass has a notice
+    #[arg(long, help_heading = "Properties")]
+    deny_notices: bool,
+    /// Accept a check in which no client changes any data
+    #[arg(long, help_heading = "Properties")]
+    read_only: bool,
     /// Allow clients to exit with an error
     #[arg(long, help_heading = "Properties")]
     may_fail: bool,
@@ -90,6 +96,8 @@ impl Running {
             without: self.without.clone(),
             ignore: self.ignore.clone(),
             deny_warnings: self.deny_warnings,
+            deny_notices: self.deny_notices,
+            read_only: self.read_only,
             bounds: self.bounds.pairs().map(|(flag, text)| (flag.into(), value(text))).collect(),
             ..Definition::default()
         })

@@ -13,6 +13,7 @@ mod files;
 mod go;
 mod kernel;
 mod new_server;
+mod notices;
 mod passes;
 mod postgres;
 mod postgres_ids;

@@ -7,6 +7,7 @@ const { SERVER_PORTS } = require("../options.js");
 const { resultText, sorted } = require("../value-text.js");
 const { errorLine, fail, refuse } = require("./failure.js");
 const { Skipped, client, note, tell } = require("./marks.js");
+const { textOf } = require("./values.js");
 
 /** @typedef {import("../types.js").Plan} Plan */
 /** @typedef {{ group: number, text: string, failure?: string }} Ending */
@@ -14,16 +15,6 @@ const { Skipped, client, note, tell } = require("./marks.js");
 const NOTHING = resultText(undefined);
 // No value has these texts.
 const [NO_RESULT, SUCCEEDED] = ["<no result>", "<succeeded>"];
-
-/** @param {unknown} result */
-function textOf(result) {
-  try {
-    return resultText(result);
-  } catch (error) {
-    const why = /** @type {Error} */ (error).message;
-    return refuse(`the result of a client cannot be compared: ${why}; return plain data, such as a status`);
-  }
-}
 
 /**
  * Makes one of several calls in this process. Its failure does not stop the others, as in a web server.
