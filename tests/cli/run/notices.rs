@@ -5,7 +5,7 @@ use super::{command, expect, folder, run};
 use crate::command_line_common::{Folder, Ran, overtake, ran};
 
 const TWICE: &str = "'paid out 80' is printed twice";
-/// Prints its payout, and declares a result that says nothing about it.
+/// Prints its payout, and declares a result that says nothing about it. Its two writers are a second notice.
 const PAYS_AND_SAYS_OK: &str = "./client payout \"\"; echo overtake: result ok";
 
 fn with_notice(folder: &Folder, flags: &[&str]) -> Ran {
@@ -16,13 +16,13 @@ fn with_notice(folder: &Folder, flags: &[&str]) -> Ran {
 
 #[test]
 fn a_notice_is_denied_only_by_its_own_option() {
-    let texts = ["(with 1 notice)", &format!("notice: {TWICE}"), "replay", "::notice title="];
+    let texts = ["(with 2 notices)", &format!("notice: {TWICE}"), "replay", "::notice title="];
     expect(&with_notice(&folder(), &["--deny-warnings"]), 0, &texts);
     expect(&with_notice(&folder(), &["--deny-notices"]), 1, &[TWICE]);
 
     let keys = format!("command = ['sh', '-c', '{PAYS_AND_SAYS_OK}']");
     let lenient = with_config(&scenario("pay", &keys));
-    expect(&lenient.run(&[]), 0, &[TWICE, "1 notice"]);
+    expect(&lenient.run(&[]), 0, &[TWICE, "2 notices"]);
     expect(&lenient.run(&["check", "pay", "--deny-notices"]), 1, &[TWICE, "--deny-notices"]);
     expect(&with_config(&scenario("pay", &format!("{keys}\ndeny-notices = true"))).run(&[]), 1, &[TWICE]);
 }
