@@ -38,9 +38,55 @@ pub fn in_whole_millis(text: &str) -> String {
     format_since_2000(micros - micros.rem_euclid(1000) - 1_000_000 * SECONDS_PER_DAY * DAYS_TO_2000)
 }
 
+/// The same for a time of day or an interval. It is rounded, because a difference can have lost such microseconds.
+pub fn span_in_whole_millis(text: &str) -> String {
+    rounded_span(text).unwrap_or_else(|| text.into())
+}
+
+/// `None` unless the text ends with a time that has microseconds, as `2 days 23:59:59.999999` does.
+fn rounded_span(text: &str) -> Option<String> {
+    const DAY: i64 = 1000 * SECONDS_PER_DAY;
+    let mut words: Vec<String> = text.split(' ').map(String::from).collect();
+    let last = words.pop()?;
+    let (clock, fraction) = last.split_once('.')?;
+    let (fraction, zone) = fraction.split_at(fraction.find(['+', '-']).unwrap_or(fraction.len()));
+    let micros: i64 = Some(fraction).filter(|it| it.len() > 3).and_then(|it| format!("{it:0<6}").parse().ok())?;
+    let (sign, clock) = clock.strip_prefix('-').map_or((1, clock), |clock| (-1, clock));
+    let seconds = clock.split(':').try_fold(0, |sum, part| Some(60 * sum + part.parse::<i64>().ok()?))?;
+    let mut millis = 1000 * seconds + (micros + 500) / 1000;
+    if millis == DAY && seconds < SECONDS_PER_DAY {
+        let has_days = words.last().is_some_and(|unit| unit.starts_with("day"));
+        let days = sign + if has_days { words.split_off(words.len() - 2)[0].parse().ok()? } else { 0 };
+        words.push(format!("{days} day{}", if days == 1 { "" } else { "s" }));
+        millis = 0;
+    }
+    if millis > 0 || words.is_empty() {
+        let (hour, minute, second) = (millis / 3_600_000, millis / 60_000 % 60, millis / 1000 % 60);
+        let (sign, fraction) = (if sign * millis < 0 { "-" } else { "" }, format!(".{:03}", millis % 1000));
+        words.push(format!("{sign}{hour:02}:{minute:02}:{second:02}{}{zone}", fraction.trim_end_matches(['0', '.'])));
+    }
+    Some(words.join(" "))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_span_reads_as_the_server_writes_it_without_the_microseconds() {
+        for (text, rounded) in [
+            ("23:59:59.999001", "23:59:59.999"),
+            ("23:59:59.999002+00", "23:59:59.999+00"),
+            ("-00:00:00.000001", "00:00:00"),
+            ("-00:59:59.999999", "-01:00:00"),
+            ("1 day 00:00:00.000001", "1 day"),
+            ("23:59:59.999999", "1 day"),
+            ("1 mon 2 days 23:59:59.999999", "1 mon 3 days"),
+            ("36:00:00.5", "36:00:00.5"),
+        ] {
+            assert_eq!(span_in_whole_millis(text), rounded);
+        }
+    }
 
     #[test]
     fn both_directions_agree_with_known_instants() {

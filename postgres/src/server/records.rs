@@ -51,6 +51,7 @@ impl Postgres {
         match () {
             () if cell == NULL => "NULL".into(),
             () if column.is_timestamp => time::in_whole_millis(&wire::text(cell)),
+            () if column.is_span => time::span_in_whole_millis(&wire::text(cell)),
             () => ignored.data(&self.resolved(cell)),
         }
     }
