@@ -9,6 +9,7 @@ use overtake_sim::world::{Budget, Engine, Reductions, World};
 use super::Options;
 use super::rounds::Round;
 use crate::finding::replay::{LASSO, Taken, follow, judge, replay, take};
+use crate::finding::stored::record_ticks;
 use crate::finding::trace::Trace;
 use crate::property::final_data::split_advice;
 use crate::property::{Kind, Property};
@@ -180,7 +181,7 @@ pub(crate) fn finding(
     let texts: Vec<String> = taken.iter().map(|t| t.text.clone()).collect();
     let (steps, repeated) = texts.split_at(taken.len() - cycle);
     let (fixed_by, holds_within) = repair(scenario);
-    let trace = Trace {
+    let mut trace = Trace {
         title: format!("{}: {}", scenario.name(), split_advice(&because).0),
         source: scenario.link().into(),
         scenario: scenario.name().into(),
@@ -194,5 +195,6 @@ pub(crate) fn finding(
         steps: steps.to_vec(),
         cycle: repeated.to_vec(),
     };
+    record_ticks(&mut trace, scenario.time().ticks);
     Finding { property: property.name, because, trace, taken, cycle }
 }

@@ -60,12 +60,26 @@ pub struct Coverage {
     wording: Source,
 }
 
+/// The runs beyond the complete searches, for which a pass claims nothing.
+#[derive(Clone, Copy)]
+pub(super) struct FurtherRuns {
+    pub has_tried_other_instants: bool,
+    /// How many had a clock that moves with every request; `None` if nobody can tell the time.
+    pub moving_runs: Option<usize>,
+}
+
 fn count(count: usize, noun: &str) -> String {
     format!("{count} {noun}{}", if count == 1 { "" } else { "s" })
 }
 
 impl Coverage {
-    pub(super) fn new(scenario: &Scenario, world: &World, selection: &Selection, cuts: &Cuts) -> Self {
+    pub(super) fn new(
+        scenario: &Scenario,
+        world: &World,
+        selection: &Selection,
+        cuts: &Cuts,
+        further: FurtherRuns,
+    ) -> Self {
         let (bounds, setup, millis) = (selection.bounds, world.setup(), Duration::from_millis);
         let random_streams = match setup.programs.iter().any(|program| program.has_drawn() || program.draws_numbers()) {
             true if scenario.draws_numbers() => scenario.streams().len(),
@@ -80,6 +94,7 @@ impl Coverage {
         let reads_wall_clock = setup.programs.iter().any(|program| program.reads_wall_clock());
         let may_start_late = setup.clients.len() > 1 && bounds.start_window != Some(0);
         let selects = cuts.has_selected
+            || scenario.time().ticks.are_on()
             || cuts.long_waits
             || cuts.overtakes
             || may_start_late && (selection.long_waits == 0 || reads_wall_clock || world.ever_had_keys_that_expire())
@@ -114,7 +129,7 @@ impl Coverage {
             lines: Vec::new(),
             wording: scenario.wording(),
         };
-        coverage.lines = coverage.describe(scenario, selection, cuts);
+        coverage.lines = coverage.describe(scenario, selection, cuts, further);
         coverage
     }
 
@@ -178,10 +193,11 @@ impl Coverage {
         (self.is_exhaustive, reached, overtakes, self.waits_beside_pauses, depth, self.long_waits)
     }
 
-    fn describe(&self, scenario: &Scenario, selection: &Selection, cuts: &Cuts) -> Vec<String> {
+    fn describe(&self, scenario: &Scenario, selection: &Selection, cuts: &Cuts, further: FurtherRuns) -> Vec<String> {
         let clients = scenario.size();
         let time = |time: Duration| seconds(time.as_millis() as u64);
         let pauses = match self.pauses {
+            0 if scenario.time().ticks.are_on() => "0 pauses".into(),
             0 => "0 pauses: requests and replies take no time".into(),
             pauses => {
                 let alone = if self.waits_beside_pauses { "" } else { ", in runs without late starts and long work" };
@@ -257,8 +273,23 @@ impl Coverage {
         let late = cuts
             .late_requests
             .then(|| format!("an abandoned request arrives within {}", seconds(selection.bounds.longest_pause())));
-        let selected = cuts.has_selected.then(|| "starts, work and pauses end at selected instants".into());
+        let selected = cuts.has_selected.then(|| {
+            let others = if further.has_tried_other_instants { "; random runs tried others" } else { "" };
+            format!("starts, work and pauses end at selected instants{others}")
+        });
+        let searched = match scenario.time().ticks.are_on() {
+            true => Some("each change of a server takes 1 ms, and reads take no time"),
+            false => further.moving_runs.map(|_| "the clock stands still between requests"),
+        };
+        let ticks = searched.map(|searched| match further.moving_runs {
+            Some(runs @ 1..) => format!("{searched}; in {}, each request took 1 ms", count(runs, "further run")),
+            _ => searched.into(),
+        });
         let bounds = [Some(pauses), work, starts, Some(others.join(", ")), threads, overtakes, turns];
-        bounds.into_iter().chain([cut, lowered, short, horizon, capped, idle, late, selected]).flatten().collect()
+        bounds
+            .into_iter()
+            .chain([cut, lowered, short, horizon, capped, idle, late, selected, ticks])
+            .flatten()
+            .collect()
     }
 }

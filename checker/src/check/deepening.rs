@@ -3,14 +3,18 @@
 //! Each [`Level`] is one exhaustive search within its bounds, and all levels share the tree. A pass reports the last
 //! level that was complete, which is at least that of the default bounds.
 
+mod moving_clock;
+mod other_instants;
+
 use std::time::Instant;
 
 use overtake_sim::program::{Program, ProgramError};
-use overtake_sim::world::{Budget, Cuts, Reductions, World};
+use overtake_sim::world::{Budget, Cuts, Reductions, Ticks, World};
 
+use self::moving_clock::{Moved, MovingClock};
 use super::alone::Alone;
 use super::counterexample::{self, Finding, NoCounterexample};
-use super::coverage::Coverage;
+use super::coverage::{Coverage, FurtherRuns};
 use super::evaluate::{self, Conclusion, Objection};
 use super::inconclusive::Reason;
 use super::largest_factor::Factor;
@@ -19,7 +23,7 @@ use super::random_runs::{self, Sampled};
 use super::rounds::Round;
 use super::scouts::Scouts;
 use super::warnings::{Suspects, Warning};
-use super::{Options, Vacuity, has_results, timed_liveness, vacuity};
+use super::{Options, Vacuity, audit, has_results, timed_liveness, vacuity};
 use crate::property::final_data::SERIALIZABLE;
 use crate::property::leniency::Leniency;
 use crate::property::{Kind, Property, everybody_is_done, is_default_goal, no_writes};
@@ -40,6 +44,12 @@ struct Passed<'w> {
     space: WorldSpace<'w>,
 }
 
+/// The first complete level with the default bounds, and what the check had cost by then.
+struct DefaultLevel<'w> {
+    level: Level<'w>,
+    cost: u64,
+}
+
 enum Outcome<'w> {
     Passed(Box<Passed<'w>>),
     /// The search must be repeated at this level.
@@ -56,7 +66,7 @@ pub(super) struct Deepened {
     pub warnings: Vec<Warning>,
     /// Whether the counterexamples of invariants are the shortest.
     pub is_shortest: bool,
-    /// Where the counterexample replays, if a random run has found it or it was repeated without a shortcut.
+    /// Where the traces replay, if a random run has found them or the search was repeated without a shortcut.
     pub world_of_finding: Option<World>,
     pub scenario_of_finding: Option<Scenario>,
 }
@@ -128,9 +138,40 @@ impl<'a> Deepening<'a> {
         if let Conclusion::Undecided(Reason::CutOff { factor, states, .. }) = &mut conclusion {
             (*factor, *states) = (Some(self.largest_factor()), self.most_states);
         }
+        if let Conclusion::Falsified(findings) = &conclusion
+            && self.is_due_to_frozen_clock(findings)
+            && let Some(deepened) = self.run_with_ticks()
+        {
+            return deepened;
+        }
         let Self { warnings, is_shortest, sampled, .. } = self;
         let (scenario_of_finding, world_of_finding) = sampled.unzip();
         Deepened { seen, conclusion, coverage, warnings, is_shortest, world_of_finding, scenario_of_finding }
+    }
+
+    fn is_due_to_frozen_clock(&self, findings: &[Finding]) -> bool {
+        let (scenario, world) = self.sampled.as_ref().map_or((self.scenario, self.world), |(it, world)| (it, world));
+        !scenario.time().ticks.are_on()
+            && MovingClock::new(scenario, self.alone, &self.options.limits, self.start).refutes(world, findings)
+    }
+
+    /// Searches again, without the shortcut of a frozen clock. Returns `None` if the setup fails at its new time.
+    fn run_with_ticks(&self) -> Option<Deepened> {
+        let scenario = self.scenario.clone().with_ticks(Ticks::AfterChanges);
+        loop {
+            let options = self.options.since(self.start);
+            let world = options.limits.around(|| scenario.try_world_until(Some(&options.limits.end()))).ok()?;
+            let mut deepened = Deepening::new(&scenario, &world, &options, self.alone, &mut false).run();
+            if matches!(world.error(), Some(ProgramError::LearntMore { .. })) {
+                continue;
+            }
+            if matches!(deepened.conclusion, Conclusion::Proved) {
+                deepened = audit::audited(&world, deepened, options.reductions);
+            }
+            deepened.world_of_finding.get_or_insert(world);
+            deepened.scenario_of_finding.get_or_insert(scenario);
+            return Some(deepened);
+        }
     }
 
     fn largest_factor(&self) -> Factor {
@@ -152,7 +193,7 @@ impl<'a> Deepening<'a> {
 
     fn deepen(&mut self) -> (Seen, Conclusion, Option<Coverage>) {
         let mut level = Level::first(self.scenario, self.alone);
-        let (mut passed, mut may_deepen, mut sides) = (None, true, Vec::new());
+        let (mut passed, mut may_deepen, mut sides, mut default) = (None, true, Vec::new(), None);
         loop {
             match self.search(&level) {
                 Outcome::Decided(seen, conclusion) => return (seen, conclusion, None),
@@ -177,6 +218,7 @@ impl<'a> Deepening<'a> {
             let (clients, spent) = (self.scenario.size(), self.share * self.spent());
             if last.level.is_default() {
                 sides = last.level.side_searches(&last.cuts, clients, spent);
+                default.get_or_insert_with(|| DefaultLevel { level: last.level.clone(), cost: self.spent() });
             }
             let need = match () {
                 () if !last.space.has_complete_run() && self.alone.endless().next().is_none() => DepthNeed::Required,
@@ -189,17 +231,31 @@ impl<'a> Deepening<'a> {
             }
         }
         while let Some(side) = sides.pop() {
-            match self.search(&side) {
-                Outcome::Decided(seen, conclusion) => return (seen, conclusion, None),
-                Outcome::Repeat(again) => sides.push(*again),
-                Outcome::Passed(_) | Outcome::OverBudget(_) => {}
+            if let Outcome::Decided(seen, conclusion) = self.search_until_settled(side) {
+                return (seen, conclusion, None);
             }
         }
-        self.raise_overtakes(passed.expect("the first level is required"))
+        let passed = passed.expect("the first level is required");
+        let default = default.unwrap_or_else(|| DefaultLevel { level: passed.level.clone(), cost: self.spent() });
+        self.raise_overtakes(passed, &default)
+    }
+
+    /// Repeats the search of a level for as long as it asks for that.
+    fn search_until_settled(&mut self, mut level: Level<'a>) -> Outcome<'a> {
+        loop {
+            match self.search(&level) {
+                Outcome::Repeat(again) => level = *again,
+                outcome => return outcome,
+            }
+        }
     }
 
     /// Comes last, because it multiplies the histories most. The other bounds stay as they are.
-    fn raise_overtakes(&mut self, mut passed: Passed<'a>) -> (Seen, Conclusion, Option<Coverage>) {
+    fn raise_overtakes(
+        &mut self,
+        mut passed: Passed<'a>,
+        default: &DefaultLevel<'a>,
+    ) -> (Seen, Conclusion, Option<Coverage>) {
         let mut next = self.more_overtakes(&passed);
         while let Some(level) = next.take() {
             match self.search(&level) {
@@ -219,7 +275,32 @@ impl<'a> Deepening<'a> {
         {
             self.suspects.add(Leniency::SendingOrder, &passed.level.selection);
         }
-        self.conclude(passed)
+        self.look_beyond(passed, default)
+    }
+
+    /// Tries times that the complete searches have left out. That can only add a counterexample.
+    fn look_beyond(&mut self, passed: Passed<'a>, default: &DefaultLevel<'a>) -> (Seen, Conclusion, Option<Coverage>) {
+        if passed.cuts.has_selected
+            && let Some((seen, conclusion)) = self.try_other_instants(default, &passed)
+        {
+            return (seen, conclusion, None);
+        }
+        self.world.automaton().unpark();
+        let clock = MovingClock::new(self.scenario, self.alone, &self.options.limits, self.start);
+        let moving_runs = match clock.after_pass(self.world) {
+            Some(Moved::Violated(sampled)) => {
+                let (seen, conclusion) = self.falsified_by(*sampled, passed.seen);
+                return (seen, conclusion, None);
+            }
+            Some(Moved::Passed(runs)) => Some(runs),
+            None => None,
+        };
+        self.conclude(passed, FurtherRuns { has_tried_other_instants: *self.has_sampled, moving_runs })
+    }
+
+    fn falsified_by(&mut self, Sampled { scenario, world, finding }: Sampled, seen: Seen) -> (Seen, Conclusion) {
+        (self.is_shortest, self.sampled) = (false, Some((scenario, world)));
+        (Seen { stopped: Some(Stopped::Violation), ..seen }, Conclusion::Falsified(vec![finding]))
     }
 
     /// A strict scenario needs all orders. Those between several servers or sessions are too many to try, and the
@@ -239,11 +320,16 @@ impl<'a> Deepening<'a> {
         let (after, observed) = (self.scenario.policy().random_runs_after, self.world.automaton().observed());
         let cost = if self.scenario.has_processes() { self.scenario.policy().process_cost } else { 1 };
         let budgets = [(after / cost).saturating_sub(observed), after].map(|left| left.min(budget));
-        (!*self.has_sampled && !self.options.limits.every_property && budgets != [budget; 2]).then_some(budgets)
+        (self.may_sample() && budgets != [budget; 2]).then_some(budgets)
+    }
+
+    fn may_sample(&self) -> bool {
+        let is_wanted = self.scenario.policy().random_runs_after != u64::MAX && !self.options.limits.every_property;
+        is_wanted && !*self.has_sampled
     }
 
     /// Interrupts the search of a level for the random runs, unless a probe of the clients restarts the check.
-    fn sample(&mut self, level: &Level<'a>, seen: Seen) -> Outcome<'a> {
+    fn sample(&mut self, level: &Level<'a>, seen: Seen, budget: u64) -> Outcome<'a> {
         self.world.automaton().probe_longest_histories();
         if let Some(error) = self.world.error() {
             return Outcome::Decided(seen, Conclusion::Undecided(Reason::Client(error.clone())));
@@ -251,13 +337,13 @@ impl<'a> Deepening<'a> {
         *self.has_sampled = true;
         self.world.automaton().unpark();
         let limits = self.options.limits.since(self.start);
-        let Some(Sampled { scenario, world, finding }) =
-            random_runs::sample(self.scenario, self.alone, &level.selection, &limits)
-        else {
+        let mut selection = level.selection.clone();
+        other_instants::draw_start(&mut selection, &self.world.cuts(), 0);
+        let Some(sampled) = random_runs::sample(self.scenario, self.alone, &selection, budget, &limits) else {
             return Outcome::Repeat(Box::new(level.clone()));
         };
-        (self.is_shortest, self.sampled) = (false, Some((scenario, world)));
-        Outcome::Decided(Seen { stopped: Some(Stopped::Violation), ..seen }, Conclusion::Falsified(vec![finding]))
+        let (seen, conclusion) = self.falsified_by(sampled, seen);
+        Outcome::Decided(seen, conclusion)
     }
 
     fn spent(&self) -> u64 {
@@ -294,7 +380,11 @@ impl<'a> Deepening<'a> {
         self.suspects.note(world, &selection);
         let is_over_budget = space.is_too_dear() || seen.stopped == Some(Stopped::States) && seen.states >= max_states;
         if is_over_budget && seen.violated == 0 && world.error().is_none() {
-            return if until_random_runs.is_some() { self.sample(level, seen) } else { Outcome::OverBudget(seen) };
+            return if until_random_runs.is_some() {
+                self.sample(level, seen, self.scenario.policy().random_budget)
+            } else {
+                Outcome::OverBudget(seen)
+            };
         }
 
         let cuts = world.cuts();
@@ -346,7 +436,7 @@ impl<'a> Deepening<'a> {
         self.world.verify_run(std::iter::once(self.world.initial()).chain(states));
     }
 
-    fn conclude(&mut self, passed: Passed<'_>) -> (Seen, Conclusion, Option<Coverage>) {
+    fn conclude(&mut self, passed: Passed<'_>, further: FurtherRuns) -> (Seen, Conclusion, Option<Coverage>) {
         let Passed { level, cuts, seen, space } = passed;
         let (world, scenario) = (self.world, self.scenario);
         let limits = Limits { threads: 1, ..self.options.limits.since(self.start) };
@@ -358,7 +448,7 @@ impl<'a> Deepening<'a> {
             return (seen, Conclusion::Undecided(Reason::Client(error.clone())), None);
         }
         world.select(level.selection.clone());
-        let mut coverage = Coverage::new(scenario, world, &level.selection, &cuts);
+        let mut coverage = Coverage::new(scenario, world, &level.selection, &cuts, further);
         coverage.set_ends(world, self.alone, space.has_complete_run());
         let vacuous = self.vacuous(&seen, &space, &mut coverage);
         let conclusion = match confirmed.undecided {

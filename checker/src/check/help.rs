@@ -2,7 +2,7 @@
 
 use overtake_platform::advice::Setting;
 use overtake_sim::program::Program;
-use overtake_sim::world::{Fault, World};
+use overtake_sim::world::{Fault, Ticks, World};
 
 use super::alone::Alone;
 use super::assumptions::merged_hosts;
@@ -38,6 +38,9 @@ pub(super) fn for_verdict(
     let merged = merged_hosts(&world.setup().programs).next();
     let merged = merged.map(|merged| format!("{merged} here; check that this run does not depend on that"));
     let help = |finding| help(finding).or_else(|| merged.clone()).or_else(|| lists_connections.then(|| note.into()));
+    let needs_ticks = world.config().ticks == Ticks::AfterRequests;
+    let ticks = "each request takes 1 ms in this run, which the violation needs; look at where the clock is read";
+    let help = |finding| help(finding).or_else(|| needs_ticks.then(|| ticks.into()));
     findings.iter().filter_map(|finding| Some((finding.property, help(finding)?))).collect()
 }
 

@@ -20,6 +20,8 @@ enum Stage {
     Slow(usize),
     /// A search for violations at further instants, which changes no bound.
     Side,
+    /// The same at random instants.
+    Drawn,
     /// More requests overtake an earlier one of their client.
     Overtaking,
 }
@@ -92,6 +94,7 @@ impl<'a> Level<'a> {
                 self.policy.side_budget
             }
             Stage::Overtaking if self.selection.overtakes == Some(1) => self.policy.first_overtake_budget / streams,
+            Stage::Drawn => self.policy.instants_budget,
             Stage::Side => 2 * self.side_budget(),
             _ => self.policy.optional_budget.max(spent),
         }
@@ -191,6 +194,13 @@ impl<'a> Level<'a> {
         let has_long_work = cuts.has_work && self.selection.long_waits > 0 && self.selection.bounds.work != Some(0);
         probed.selection.probes_work = has_long_work && spent < self.policy.side_budget;
         [aligned, probed].into_iter().filter(|side| side.selection != self.selection).collect()
+    }
+
+    /// This complete level with further instants, which `draw` adds to its selection.
+    pub fn with_drawn_instants(&self, draw: impl FnOnce(&mut Selection)) -> Self {
+        let mut next = Self { stage: Stage::Drawn, is_required: false, ..self.clone() };
+        draw(&mut next.selection);
+        next
     }
 
     /// A stated window has few start times, and its user cares about them.

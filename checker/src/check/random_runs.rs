@@ -19,6 +19,7 @@ use super::alone::Alone;
 use super::counterexample::{Finding, confirm};
 use crate::finding::replay::take;
 use crate::finding::stored::record_stream;
+use crate::property::Property;
 use crate::property::final_data::SERIALIZABLE;
 use crate::scenario::Scenario;
 use crate::search::Limits;
@@ -40,12 +41,19 @@ pub(super) struct Sampled {
     pub finding: Finding,
 }
 
-/// Returns the first violation that the runs find, shrunk. `base` has the bounds of the search so far.
-pub(super) fn sample(scenario: &Scenario, alone: &Alone, base: &Selection, limits: &Limits) -> Option<Sampled> {
+/// Returns the first violation that the runs find, shrunk. `base` has the bounds of the search so far. No run
+/// begins once the budget is spent.
+pub(super) fn sample(
+    scenario: &Scenario,
+    alone: &Alone,
+    base: &Selection,
+    budget: u64,
+    limits: &Limits,
+) -> Option<Sampled> {
     let (policy, start) = (scenario.policy(), Instant::now());
     let fresh = (FIRST_FRESH_STREAM..).take(policy.fresh_streams).filter(|_| scenario.has_drawn());
     let streams: Vec<_> = std::iter::once(None).chain(fresh.map(Some)).collect();
-    let [runs, budget] = [policy.random_runs, policy.random_budget].map(|all| all / streams.len() as u64);
+    let [runs, budget] = [policy.random_runs, budget].map(|all| all / streams.len() as u64);
     streams.into_iter().zip(0..).find_map(|(stream, at)| {
         let (scenario, numbers) = (scenario.detached(stream), at * runs..(at + 1) * runs);
         let (mut limits, mut shrinks) = (limits.since(start), true);
@@ -72,7 +80,8 @@ pub(super) fn sample(scenario: &Scenario, alone: &Alone, base: &Selection, limit
     })
 }
 
-fn within_limits<T>(code: impl FnOnce() -> Option<T>) -> Option<T> {
+/// `None` if the code exceeds a limit of the checker.
+pub(super) fn within_limits<T>(code: impl FnOnce() -> Option<T>) -> Option<T> {
     match panics::catch(code) {
         Ok(finding) => finding,
         Err(Unwind::Refused(refusal)) if refusal.cause == Cause::Limit => None,
@@ -127,21 +136,11 @@ impl Sampler<'_> {
     }
 
     fn run(&self, walk: impl FnOnce(Execution<'_, '_>) -> Run) -> Run {
-        let mut engine = Engine::new(self.world, Reductions::NONE);
-        let mut monitor = Monitor::new(&mut engine, self.scenario.all_properties());
-        walk(Execution::new(&mut engine, &mut monitor).max_steps(usize::MAX))
+        monitored(self.world, self.scenario.all_properties(), walk)
     }
 
-    /// Replays a violating run from its text, and verifies its histories.
     fn confirmed(&self, run: &Run) -> Option<Finding> {
-        let (world, property) = (self.world, &self.scenario.all_properties()[run.violated?]);
-        let mut selection = Selection::clone(&*world.selection()?);
-        selection.max_observed = u64::MAX;
-        world.select(selection);
-        let taken = take(&mut Engine::new(world, Reductions::NONE), world.initial(), run.steps.iter().copied())?;
-        let finding = confirm(self.scenario, world, property, &taken, 0).ok()?;
-        world.verify_run(std::iter::once(world.initial()).chain(finding.taken.iter().map(|it| &it.state[..])));
-        Some(finding)
+        confirmed(self.scenario, self.world, &self.scenario.all_properties()[run.violated?], run)
     }
 
     /// Removes faults and waits first, and then ever smaller pieces of the run (Zeller and Hildebrandt, 2002).
@@ -166,6 +165,24 @@ impl Sampler<'_> {
         }
         self.confirmed(&best)
     }
+}
+
+/// One run, which ends at the first violation of these properties.
+pub(super) fn monitored(world: &World, properties: &[Property], walk: impl FnOnce(Execution<'_, '_>) -> Run) -> Run {
+    let mut engine = Engine::new(world, Reductions::NONE);
+    let mut monitor = Monitor::new(&mut engine, properties);
+    walk(Execution::new(&mut engine, &mut monitor).max_steps(usize::MAX))
+}
+
+/// Replays a violating run from its text, and verifies its histories.
+pub(super) fn confirmed(scenario: &Scenario, world: &World, property: &Property, run: &Run) -> Option<Finding> {
+    let mut selection = Selection::clone(&*world.selection()?);
+    selection.max_observed = u64::MAX;
+    world.select(selection);
+    let taken = take(&mut Engine::new(world, Reductions::NONE), world.initial(), run.steps.iter().copied())?;
+    let finding = confirm(scenario, world, property, &taken, 0).ok()?;
+    world.verify_run(std::iter::once(world.initial()).chain(finding.taken.iter().map(|it| &it.state[..])));
+    Some(finding)
 }
 
 /// Whether the step is a fault, or a choice such as a late start.

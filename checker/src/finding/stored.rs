@@ -11,10 +11,15 @@ use crate::scenario::Scenario;
 use overtake_platform::Diagnostic;
 use overtake_sim::program::{Program, ProgramError};
 use overtake_sim::runner::{Shortcut, Shortcuts};
-use overtake_sim::world::{Budget, Fault, MOST_CLIENTS, World};
+use overtake_sim::world::{Budget, Fault, MOST_CLIENTS, Ticks, World};
 
 /// Precedes the number of a stream at the end of the line `found by`.
 const STREAM: &str = " in random stream ";
+/// What that line says before it, if the trace needs a moving clock.
+const TICKS: [(Ticks, &str); 2] = [
+    (Ticks::AfterChanges, " where each change of a server takes 1 ms"),
+    (Ticks::AfterRequests, " where each request takes 1 ms"),
+];
 
 /// The outcome of replaying a trace, with the resulting run.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -139,10 +144,11 @@ pub(crate) fn translate(scenario: &Scenario, trace: &Trace) -> Translated {
 
 /// Replays a trace within the bounds that the scenario has.
 pub(crate) fn replay_in(scenario: &Scenario, translated: &Translated) -> Result<Replay<Run>, String> {
+    let scenario = &scenario.clone().with_ticks(recorded_ticks(&translated.trace));
     let replay = replay_with_either_seed(scenario, translated)?;
     // Releases without a clock fired timers at any moment, and their traces do not say so.
     let has_times = translated.trace.all_steps().iter().any(|step| World::is_timed_step(step));
-    if replay.reproduced || has_times || !scenario.has_clock() {
+    if replay.reproduced || has_times || scenario.time().ticks.are_on() || !scenario.has_clock() {
         return Ok(replay);
     }
     let clockless = replay_in_any_stream(&scenario.without_clock(), translated)?;
@@ -167,9 +173,24 @@ fn replay_with_either_seed(scenario: &Scenario, translated: &Translated) -> Resu
 
 /// Notes in the trace that it needs a stream of random numbers that no search uses.
 pub(crate) fn record_stream(trace: &mut Trace, stream: u64) {
-    let command = Some(trace.found_by.clone()).filter(|command| !command.is_empty());
-    trace.found_by =
-        format!("{}{STREAM}{stream}", command.unwrap_or_else(|| format!("check --clients {}", trace.clients)));
+    extend_found_by(trace, &format!("{STREAM}{stream}"));
+}
+
+/// Notes in the trace which of its requests take time.
+pub(crate) fn record_ticks(trace: &mut Trace, ticks: Ticks) {
+    TICKS.iter().filter(|(known, _)| *known == ticks).for_each(|(_, words)| extend_found_by(trace, words));
+}
+
+fn recorded_ticks(trace: &Trace) -> Ticks {
+    let command = trace.found_by.rsplit_once(STREAM).map_or(&*trace.found_by, |(command, _)| command);
+    TICKS.iter().find(|(_, words)| command.ends_with(words)).map_or(Ticks::Never, |(ticks, _)| *ticks)
+}
+
+fn extend_found_by(trace: &mut Trace, words: &str) {
+    if trace.found_by.is_empty() {
+        trace.found_by = format!("check --clients {}", trace.clients);
+    }
+    trace.found_by += words;
 }
 
 fn replay_in_any_stream(scenario: &Scenario, translated: &Translated) -> Result<Replay<Run>, String> {
@@ -328,6 +349,7 @@ pub fn bounded_as(scenarios: &[Scenario], trace: &Trace) -> Result<Scenario, Str
         };
         budget = budget.with(fault, *number);
     }
+    let scenario = scenario.with_ticks(recorded_ticks(trace));
     let scenario = scenario.with_budget(budget).with_time_flags_of(&trace.found_by).map_err(|evidence| {
         Diagnostic::new("invalid scenario", evidence, "correct the trace's `found by:` line").to_string()
     })?;

@@ -3,7 +3,7 @@
 use std::io::Write as _;
 use std::time::Instant;
 
-use overtake_sim::world::{Budget, Fault};
+use overtake_sim::world::{Budget, Fault, Ticks};
 
 use super::is_over;
 use crate::check::{Options, Verdict, check};
@@ -123,6 +123,8 @@ fn search(declared: &Scenario, trace: &Trace, options: &Options) -> Result<Searc
     let declared = without_expected_violation(declared, trace)?;
     let has_bounds = trace.clients > 0 || !trace.faults.is_empty();
     let mut scenario = if has_bounds { bounded_as(std::slice::from_ref(&declared), trace)? } else { declared.clone() };
+    // A check finds out by itself whether it needs the ticks of the trace.
+    scenario = scenario.with_ticks(Ticks::Never);
     // A scenario that expects another violation promises nothing within its own budget.
     if trace.faults.is_empty() || !expects_violation {
         let budget = union(scenario.budget(), declared.budget());

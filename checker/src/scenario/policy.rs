@@ -78,6 +78,13 @@ pub struct Policy {
     /// The search for the shortest counterexample has no partial-order reduction, and is abandoned when it has this
     /// many states more than four times those of the search that has found the violation.
     pub shortest_states: usize,
+
+    /// What a cheap pass may spend on waits of random lengths.
+    pub instants_budget: u64,
+    /// How many runs with a moving clock follow the pass of a client that can tell the time.
+    pub moving_runs: usize,
+    /// No further one begins when they have cost this much.
+    pub moving_budget: u64,
 }
 
 impl Default for Policy {
@@ -117,6 +124,9 @@ impl Default for Policy {
             random_budget: 6_000,
             shrink_budget: 4_000,
             shortest_states: 100_000,
+            instants_budget: 2_000,
+            moving_runs: 24,
+            moving_budget: 1_000,
         }
     }
 }
@@ -136,6 +146,8 @@ impl Policy {
             endless_budget: budget,
             first_overtake_budget: budget,
             random_runs_after,
+            instants_budget: 0,
+            moving_runs: 0,
             ..self
         }
     }

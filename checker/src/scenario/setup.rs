@@ -4,7 +4,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use overtake_sim::program::{Context, End, Naming, Outcome, Program, ProgramError, ProgramResult};
 use overtake_sim::stores::server::ServerSet;
-use overtake_sim::world::{Ending, ServerData, Solo, SoloRun};
+use overtake_sim::world::{Ending, ServerData, Solo, SoloRun, Ticks};
 use overtake_sim::zookeeper::{Config, ZooKeeper};
 
 use super::auxiliary::Auxiliary;
@@ -76,10 +76,17 @@ impl Scenario {
         let Some(program) = &self.setup.program else { return Ok((tree, stores)) };
         // The result must not depend on the bounds, which decide whether zxids are tracked.
         let data = ServerData::initial(tree.clone().into_seed(Config { track_zxids: true }), stores.clone());
+        let is_later = self.time.ticks.are_on() && !self.time.reuses_setup;
+        let data = if is_later { data.at(Ticks::SETUP_TIME) } else { data };
         let mut results = self.setup.results.lock().unwrap_or_else(PoisonError::into_inner);
         let at = results.iter().position(|(known, _)| *known == data).unwrap_or(results.len());
         if at == results.len() {
-            match Solo::new(self.alone(program, naming, true).into()).until(end.cloned()).seed(0, &data) {
+            let setup = self.alone(program, naming, true);
+            if is_later {
+                // No verification shows whether it needs its true wall clock.
+                setup.programs.iter().for_each(Program::assume_wall_clock);
+            }
+            match Solo::new(setup.into()).until(end.cloned()).seed(0, &data) {
                 Err(ProgramError::Stopped) => return Ok((tree, stores)),
                 run => results.push((data, result_of(run.map_err(|error| error.message(self.wording))))),
             }

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use overtake_sim::world::TimeBounds;
+use overtake_sim::world::{Ticks, TimeBounds};
 
 use super::error::Mistake;
 use super::{Policy, Scenario, ScenarioError};
@@ -24,6 +24,10 @@ pub(crate) struct TimeSettings {
     pub reorderings: Option<u8>,
     pub overtakes: Option<u8>,
     pub depth: Option<u16>,
+    /// No method sets these two. A check or a trace does, where the frozen clock does not suffice.
+    pub ticks: Ticks,
+    /// Whether a world with ticks has the initial data of the frozen clock, whose date is the day before.
+    pub reuses_setup: bool,
 }
 
 impl TimeSettings {
@@ -58,6 +62,21 @@ impl TimeSettings {
         ];
         let all = self.times().into_iter().map(|(method, time)| (method, time.is_some())).chain(counts);
         all.filter(|(_, is_stated)| *is_stated).map(|(method, _)| method).next()
+    }
+}
+
+impl Scenario {
+    /// The same scenario with a clock that moves after these requests.
+    pub(crate) fn with_ticks(mut self, ticks: Ticks) -> Self {
+        (self.time.ticks, self.time.reuses_setup) = (ticks, false);
+        self
+    }
+
+    /// Like [`with_ticks`](Self::with_ticks), but saves running the setup again. That can invent a violation.
+    pub(crate) fn with_ticks_after_same_setup(mut self, ticks: Ticks) -> Self {
+        self.time.reuses_setup |= !self.time.ticks.are_on();
+        self.time.ticks = ticks;
+        self
     }
 }
 

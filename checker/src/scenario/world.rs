@@ -195,6 +195,9 @@ impl Scenario {
             zxids,
         };
         let mut config = WorldConfig::new(setup, stores);
+        if self.has_clock() {
+            config.ticks = self.time.ticks;
+        }
         if self.requires(Requirement::RecordedCalls) {
             config.record_calls();
         }

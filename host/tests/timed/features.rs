@@ -5,6 +5,7 @@ use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
 use overtake_checker::finding::stored::{Replayed, bounded_as, replay};
 use overtake_checker::property::no_program_panics;
+use overtake_checker::scenario::Policy;
 use overtake_checker::story::{Timeline, sentences};
 use overtake_checker::{Coverage, Finding, Property, Scenario, Trace, Verdict, scenario};
 use overtake_sim::program::Context;
@@ -183,7 +184,10 @@ fn every_clock_of_redis_and_of_the_client_agrees() {
         assert_eq!(redis.line().await?, SystemTime::now().duration_since(UNIX_EPOCH).unwrap().as_secs().to_string());
         Ok(())
     };
-    holds(alone(client).redis());
+    // The times are exact only while requests take none.
+    let mut frozen = Policy::default();
+    frozen.moving_runs = 0;
+    holds(alone(client).redis().with_policy(frozen));
 }
 
 #[test]

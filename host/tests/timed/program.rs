@@ -3,6 +3,7 @@
 use std::io::Result;
 use std::time::Duration;
 
+use overtake_checker::scenario::Policy;
 use overtake_checker::{Property, Scenario, scenario};
 use overtake_sim::program::Context;
 use overtake_sim::time::Rng;
@@ -119,7 +120,10 @@ impl Case {
                 }
             });
         }
-        scenario.property(one_holder())
+        // The interpreter knows no waits between its ticks.
+        let mut policy = Policy::default();
+        policy.instants_budget = 0;
+        scenario.property(one_holder()).with_policy(policy)
     }
 }
 

@@ -23,7 +23,7 @@ fn with_policy(scenario: Scenario, change: impl FnOnce(&mut Policy)) -> Scenario
 }
 
 fn only_searched(scenario: Scenario) -> Scenario {
-    with_policy(scenario, |policy| policy.random_runs_after = u64::MAX)
+    with_policy(scenario, |policy| (policy.random_runs_after, policy.instants_budget) = (u64::MAX, 0))
 }
 
 fn sampled_first(scenario: Scenario) -> Scenario {

@@ -3,7 +3,7 @@
 use overtake_platform::Refusal;
 use overtake_postgres::Postgres;
 use overtake_sim::names::{slot_of, who};
-use overtake_sim::world::{Action, ClientView, Detail, ServerData, Step, StepKind, View};
+use overtake_sim::world::{Action, ClientView, Detail, ServerData, Step, StepKind, Ticks, View};
 
 use super::calls::{self, Served};
 use super::client::{Client, Stage, State};
@@ -117,12 +117,15 @@ impl Gate<'_> {
 
     /// Runs the setup, and starts the clients that are not held back.
     fn begin(&mut self, scenario: &str, view: &View<'_>) -> Result<()> {
-        if let Some(reaction) = self.run_alone("the setup", &Role::Setup(scenario.into()), None)? {
+        let start = if view.world().config().ticks.are_on() { Ticks::SETUP_TIME } else { 0 };
+        self.stage.servers.set_time(start)?;
+        if let Some(reaction) = self.run_alone("the setup", &Role::Setup(scenario.into()), start)? {
             Stop::unless_equal("the end of the setup", SUCCESS.into(), ending(&reaction))?;
             self.stage.sessions.end_all(&mut self.stage.servers)?;
             self.stage.servers.compare_data(view)?;
             self.stage.postgres.iter_mut().try_for_each(|database| database.compare_data(view))?;
         }
+        self.stage.servers.set_time(millis(view))?;
         self.take_turns(None, view)
     }
 
@@ -133,7 +136,7 @@ impl Gate<'_> {
         self.clients.clear();
         self.stage.sessions.end_all(&mut self.stage.servers)?;
         self.stage.servers.set_time(millis(view))?;
-        let reaction = self.run_alone("the check", &Role::Check(run.scenario.into()), Some(millis(view)))?;
+        let reaction = self.run_alone("the check", &Role::Check(run.scenario.into()), millis(view))?;
         let reaction = reaction.ok_or_else(|| Refusal::internal("the check was not run in the simulation"))?;
         let because = because.lines().next().unwrap_or_default();
         let agrees = match &reaction.rest {
@@ -144,11 +147,13 @@ impl Gate<'_> {
     }
 
     /// Returns `None` if the scenario has no such program.
-    fn run_alone(&mut self, name: &str, role: &Role, origin: Option<u64>) -> Result<Option<Reaction>> {
+    fn run_alone(&mut self, name: &str, role: &Role, start: u64) -> Result<Option<Reaction>> {
         let Some((command, launch)) = self.recording.auxiliary(role) else { return Ok(None) };
-        let wall_clock = ServerData::START as u64 + origin.unwrap_or(0);
+        let wall_clock = ServerData::START as u64 + start;
         let mut client = Client::new(name, postgres::ALONE);
         client.start(&command, &self.unique(Launch { wall_clock, ..launch }))?;
+        // The clients' clock starts when that of the setup did, even if the setup sleeps.
+        let origin = matches!(role, Role::Check(_)).then_some(start);
         client.run_alone(origin, &mut self.stage).map(Some)
     }
 

@@ -6,6 +6,7 @@ pub mod conditions;
 mod monitor;
 mod outages;
 mod pct;
+mod preempted;
 mod random;
 mod spread;
 mod timed;
@@ -16,6 +17,8 @@ use crate::world::{Engine, Reductions, Step, World};
 pub use clocks::causes;
 pub use monitor::Monitor;
 pub use pct::pct;
+#[doc(hidden)]
+pub use preempted::{Preemption, preempted_walk};
 pub use random::random_walk;
 pub use spread::{retrace, spread_walk};
 pub use timed::in_conditions;

@@ -129,6 +129,9 @@ pub struct Config {
     pub stores: ServerSet,
     /// Whether the history of calls is part of the state.
     pub(super) records_calls: bool,
+    /// Which requests take time under the shared clock.
+    #[doc(hidden)]
+    pub ticks: super::Ticks,
 }
 
 impl Config {
@@ -139,7 +142,7 @@ impl Config {
             setup.naming = Naming { literal_owners: true, literal_numbers: true, ..setup.naming };
         }
         setup.naming.literal_numbers |= stores.has_real();
-        Self { records_calls: setup.stores.recorded_calls().is_some(), setup, stores }
+        Self { records_calls: setup.stores.recorded_calls().is_some(), setup, stores, ticks: Default::default() }
     }
 
     /// Whether the history of calls is part of the state.

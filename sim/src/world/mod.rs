@@ -37,6 +37,8 @@ pub use client::CRASHED;
 #[doc(hidden)]
 pub use client::{AbandonedCall, CallStatus};
 #[doc(hidden)]
+#[doc(hidden)]
+pub use clock::Ticks;
 pub use clock::{Cuts, Selection, TimeBounds, seconds};
 #[doc(hidden)]
 pub use config::Config;
@@ -152,6 +154,9 @@ impl World {
         world.setup.stores = declared;
         let start = clock::Clock::new(world.setup.clients.len());
         world.initial.push(world.timekeeping().clocks.intern(start));
+        if world.setup.ticks.are_on() {
+            world.initial = Engine::new(&world, Reductions::NONE).initial_at(Ticks::START_TIME);
+        }
         world
     }
 

@@ -4,6 +4,7 @@
 mod action;
 #[expect(dead_code, reason = "it is a program of its own, and a module only so that it is linted")]
 mod client;
+mod clock;
 mod config;
 mod digest;
 mod ends_with;

@@ -8,7 +8,7 @@ mod allowance;
 mod reason;
 mod steps;
 
-use overtake_sim::world::{Budget, Step, World};
+use overtake_sim::world::{Budget, Step, Ticks, World};
 
 use self::allowance::Allowance;
 use crate::check::Finding;
@@ -115,6 +115,8 @@ pub(crate) fn shrink_or_stop(
         }
     }
     let Trace { source, fixed_by, holds_within, found_by, .. } = trace.clone();
+    let has_same_ticks = found.scenario.time().ticks == scenario.time().ticks;
+    let found_by = if has_same_ticks { found_by } else { found.finding.trace.found_by };
     found.finding.trace = Trace { source, fixed_by, holds_within, found_by, ..found.finding.trace };
     Ok((Shrunk { doubts, ..found }, allowance.was_cut_short()))
 }
@@ -125,8 +127,12 @@ fn counterexample(
     property: &Property,
     allowance: &Allowance<'_>,
 ) -> Result<Result<Option<Shrunk>, String>, String> {
-    Ok(match allowance.decide(&scenario.with_only(property))? {
-        Decided::Violated(world, mut found) => Ok(found.pop().map(|finding| Shrunk::new(scenario, *world, finding))),
+    // A check finds out by itself whether it needs ticks.
+    Ok(match allowance.decide(&scenario.with_only(property).with_ticks(Ticks::Never))? {
+        Decided::Violated(world, mut found) => {
+            let scenario = scenario.clone().with_ticks(world.config().ticks);
+            Ok(found.pop().map(|finding| Shrunk::new(&scenario, *world, finding)))
+        }
         Decided::Cut(why) => Err(why),
         _ => Ok(None),
     })

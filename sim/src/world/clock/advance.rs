@@ -6,7 +6,7 @@ use smallvec::SmallVec;
 use super::idle::{Instant, Poll, Round};
 use super::scene::world_time;
 use super::selection::lower;
-use super::{ClientClock, Phase, START, Scene, Selection, Snapshot};
+use super::{ClientClock, Phase, START, Scene, Selection, Snapshot, Ticked};
 use crate::world::{Fault, World};
 
 /// Work without a stated bound may always end after this long, and later only when a timer makes an instant busy.
@@ -53,7 +53,8 @@ impl Scene<'_> {
     /// `is_lagging`: replication is pending. `may_pause`: the budget allows another pause.
     pub fn advance(&self, is_lagging: bool, may_pause: bool) -> Option<Advance> {
         let (world, selection, waits) = (self.world, self.selection, self.waits());
-        let fresh = self.slots().filter(|slot| self.work_since(*slot) == Some(self.clock.now)).count();
+        let instant = self.clock.now - self.clock.ticked.0;
+        let fresh = self.slots().filter(|slot| self.work_since(*slot) >= Some(instant)).count();
         let long_waits = self.clock.long_waits.saturating_add(fresh as u8 + u8::from(is_lagging));
         if long_waits > selection.long_waits {
             world.cuts_mut().long_waits = true;
@@ -82,7 +83,7 @@ impl Scene<'_> {
         }
         has_advanced?;
         let clock = &mut advance.to.clock;
-        (clock.is_opening, clock.is_quiet) = (false, true);
+        (clock.is_opening, clock.is_quiet, clock.ticked) = (false, true, Ticked(0));
         if selection.bounds.horizon.is_some_and(|horizon| clock.now > horizon)
             && !clock.is_stalled
             && !self.follows_trace()

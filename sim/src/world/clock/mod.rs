@@ -4,6 +4,7 @@
 //! urgent is left. A *free wait* is one whose length the search chooses: a late start, a `work()` step or a pause. Its
 //! end is offered lazily, at each later *busy* instant, and is forced at its bound. An instant is *idle* if timers and
 //! requests change no data and no mark in it; idle instants are run, but are not states.
+//! In a world with [`Ticks`], requests take a millisecond, and an instant lasts until the next such step.
 //!
 //! A row of a world with this clock has one more word, after the clients. All times are milliseconds since the start.
 
@@ -15,6 +16,7 @@ mod scene;
 mod selection;
 mod stall;
 mod state;
+mod ticks;
 
 use std::sync::{Arc, Mutex, MutexGuard, RwLock};
 
@@ -24,7 +26,8 @@ pub use self::describe::seconds;
 pub(crate) use self::event::{ClockEvent, TimedStep};
 pub(super) use self::scene::{Scene, Snapshot, Urgency};
 pub use self::selection::{Cuts, Selection, TimeBounds};
-pub(super) use self::state::{ClientClock, Clock, Delay, Phase};
+pub(super) use self::state::{ClientClock, Clock, Delay, Phase, Ticked};
+pub use self::ticks::Ticks;
 use super::{Interner, World};
 use crate::heap::STILL;
 

@@ -26,6 +26,20 @@ pub(in crate::world) struct Clock {
     pub is_quiet: bool,
     /// Only idle instants follow.
     pub is_stalled: bool,
+    pub ticked: Ticked,
+}
+
+/// The milliseconds that requests and starts have taken in this instant.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(in crate::world) struct Ticked(pub u64);
+
+/// Hashes break ties between counterexamples, so the usual value hashes nothing.
+impl Hash for Ticked {
+    fn hash<H: Hasher>(&self, state: &mut H) {
+        if self.0 > 0 {
+            self.0.hash(state);
+        }
+    }
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
@@ -117,6 +131,7 @@ impl Clock {
             is_opening: true,
             is_quiet: false,
             is_stalled: false,
+            ticked: Ticked(0),
         }
     }
 

@@ -147,6 +147,8 @@ impl<'w> Engine<'w> {
         let records = world.setup.records_calls;
         reductions.symmetry &= !records;
         reductions.deliver_first &= !records;
+        // With ticks, a reply that comes later shows its client another time.
+        reductions.deliver_first &= !world.setup.ticks.are_on();
         let literal = world.automaton.names_return();
         reductions.forget_gone &= reductions.renumber && world.setup.calls_are_steps && !literal;
         let mut kinds = Vec::new();

@@ -57,8 +57,35 @@ impl Engine<'_> {
             let slack = scene.tighter_renewal(&Scene { clock: &clock, ..Scene::of(world, &selection, next) }, slot);
             clock.clients[slot].least_slack = slack.or(clock.clients[slot].least_slack);
         }
+        if world.takes_time(&before, step.into(), next[1] != before[1]) {
+            self.tick(next, &mut clock);
+        }
         next[self.width] = world.timekeeping().clocks.intern(clock);
         notified
+    }
+
+    fn tick(&mut self, next: &mut Words, clock: &mut Clock) {
+        if !clock.is_before_deadline(self.world.services.get(next[1])) {
+            clock.ticked.0 += 1;
+            self.set_time(next, clock, clock.now + 1);
+        }
+    }
+
+    fn set_time(&mut self, next: &mut Words, clock: &mut Clock, now: u64) {
+        clock.now = now;
+        self.change(next, |services| services.stores.set_time(START + now as i64));
+    }
+
+    /// The initial state, with every client starting at this time.
+    pub(in crate::world) fn initial_at(&mut self, now: u64) -> Vec<u32> {
+        let (world, mut next) = (self.world, super::words(&self.world.initial));
+        let mut clock = Clock::new(world.setup.clients.len());
+        self.set_time(&mut next, &mut clock, now);
+        for slot in 0..clock.clients.len() {
+            self.relaunch(&mut next, &mut clock, slot);
+        }
+        next[self.width] = world.timekeeping().clocks.intern(clock);
+        next[..=self.width].to_vec()
     }
 
     fn advance(&mut self, next: &mut Words) {
@@ -103,6 +130,10 @@ impl Engine<'_> {
                     ClientClock { phase: Phase::Unstarted, skew: clock.clients[slot].skew, ..Default::default() };
             }
             ClockEvent::Start => {
+                // Otherwise it could never read a later time than another client before the first request.
+                if self.world.setup.ticks.are_on() {
+                    self.tick(next, clock);
+                }
                 self.relaunch(next, clock, slot);
                 clock.note_change();
             }

@@ -193,6 +193,8 @@ impl TimedSteps {
             let urgency = if deadline.latest <= unix_now { Urgency::Urgent } else { Urgency::Optional };
             self.steps.push((ClockEvent::Expire(index).step(0), urgency));
         }
+        // Each start time costs a start of the application, so none lies between two ticks of an instant.
+        let may_start = scene.clock.ticked.0 == 0 || self.urgent().next().is_none();
         for (slot, clock) in scene.clock.clients.iter().enumerate() {
             for (index, _) in clock.sessions.iter().filter(|(_, expiry)| *expiry <= now) {
                 let step = Step::new(StepKind::Lapse, slot, who(slot, (*index).into()));
@@ -200,7 +202,9 @@ impl TimedSteps {
                 self.steps.extend((!self.steps.contains(&lapse)).then_some(lapse));
             }
             self.steps.extend(match clock.phase {
-                Phase::Unstarted => Some((ClockEvent::Start.step(slot), scene.urgency(scene.start_limit()))),
+                Phase::Unstarted if may_start => {
+                    Some((ClockEvent::Start.step(slot), scene.urgency(scene.start_limit())))
+                }
                 Phase::Paused(since) if since < now => {
                     Some((ClockEvent::Resume.step(slot), scene.urgency(scene.pause_limit(since))))
                 }

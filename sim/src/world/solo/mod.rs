@@ -1,5 +1,6 @@
 //! Runs one program alone and without faults, under the clock, against a copy of some data.
 
+mod clock_probe;
 mod interleavings;
 mod measure;
 mod seeding;
@@ -8,8 +9,8 @@ pub use self::interleavings::Interleavings;
 pub use self::measure::Measures;
 use super::clock::{Clock, ClockEvent, TimedStep, Timekeeping};
 use super::{
-    Budget, ClientSetup, Config, Engine, Reductions, Selection, ServerData, Setup, Step, StepKind, TimeBounds, View,
-    World,
+    Budget, ClientSetup, Config, Engine, Reductions, Selection, ServerData, Setup, Step, StepKind, Ticks, TimeBounds,
+    View, World,
 };
 use crate::names::{Id, VisitIds, slot_of, who};
 use crate::program::{Automaton, Declared, End, Outcome, Output, ProgramError};
@@ -252,8 +253,14 @@ impl Solo {
 
     fn world(&mut self, client: ClientSetup, mut data: ServerData, selection: Selection) -> World {
         data.vacate_first_slot();
+        if self.setup.ticks.are_on() {
+            // With the tick of its start, a client on the initial data starts when those of a search do.
+            let later = data.now + Ticks::SETUP_TIME;
+            data = data.at(later);
+        }
         let ServerData { zookeeper, stores, now } = data;
-        let setup = Config::new(Setup { zookeeper, clients: vec![client], ..Setup::clone(&self.setup) }, stores);
+        let mut setup = Config::new(Setup { zookeeper, clients: vec![client], ..Setup::clone(&self.setup) }, stores);
+        setup.ticks = self.setup.ticks;
         let mut world = match &self.automaton {
             Some(automaton) => World::with(setup, automaton.share()),
             None => World::build(setup, Some(selection.bounds), self.end.clone()),
@@ -269,7 +276,7 @@ impl Solo {
 /// The state in which the client has started at this time.
 fn start(engine: &mut Engine<'_>, now: u64) -> Vec<u32> {
     let mut state = engine.initial();
-    if now > 0 {
+    if now > 0 || engine.world().setup.ticks.are_on() {
         engine.take(&mut state, ClockEvent::Hold.step(0).into());
         engine.take(&mut state, ClockEvent::Start.step(0).into());
     }
