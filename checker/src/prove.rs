@@ -197,7 +197,7 @@ fn proof(scenario: &Scenario, checked: &Checked) -> String {
         list("covered", coverage.iter().map(|it| it.extent().into()).collect()),
         list("not tested", coverage.iter().flat_map(|it| &it.untested).map(|it| it.to_string()).collect()),
         list("results", checked.tested().results.clone()),
-        list("written", checked.tested().written.clone()),
+        list("written", checked.tested().written_in_short()),
         list("warnings", checked.warnings().iter().map(|it| it.kind.into()).collect()),
         list("notices", checked.notices().iter().map(|it| it.kind.into()).collect()),
     ];

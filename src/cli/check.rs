@@ -227,15 +227,17 @@ fn properties(scenario: &Scenario) -> impl Iterator<Item = &Property> {
 
 /// Prints the properties that hold, the goals that were reached, and the properties that no run has tested.
 fn held(scenario: &Scenario, checked: &Checked) -> Outcome<()> {
-    let is_tested = |p: &&Property| !checked.coverage.iter().any(|coverage| coverage.untested.contains(&p.name));
-    let tested = properties(scenario).filter(is_tested);
-    let (seen, held): (Vec<&Property>, Vec<_>) = tested.partition(|p| p.is_sometimes());
-    let names = |of: &[&Property]| of.iter().map(|property| property.name).collect::<Vec<_>>().join("; ");
-    field("holds", names(&held))?;
-    if !seen.is_empty() {
-        field("seen", names(&seen))?;
-    }
     let untested = checked.coverage.as_ref().map_or(&[][..], |coverage| &coverage.untested);
+    let tested = |is_goal: bool| {
+        let stated = properties(scenario).filter(|it| it.is_sometimes() == is_goal).map(|it| it.name);
+        let implied = checked.tested().implied.iter().copied().filter(|_| !is_goal);
+        stated.chain(implied).filter(|name| !untested.contains(name)).collect::<Vec<_>>().join("; ")
+    };
+    field("holds", tested(false))?;
+    let seen = tested(true);
+    if !seen.is_empty() {
+        field("seen", seen)?;
+    }
     if untested.is_empty() { Ok(()) } else { field("not tested", untested.join("; ")) }
 }
 

@@ -93,7 +93,9 @@ fn printed(world: &World, taken: &[Taken]) -> Outcome<()> {
         let mut lines: Vec<_> = views[0].client(slot).logged_since(None).into_iter().chain(later).collect();
         let last = views[views.len() - 1].client(slot);
         // The digest has a row for each result.
-        lines.retain(|line| !has_only_commands(world) || !line.starts_with("result: "));
+        lines.retain(|line| {
+            !has_only_commands(world) || !["result: ", "effect: "].iter().any(|it| line.starts_with(it))
+        });
         let has_failed = last.outcome().is_some_and(|it| *it != Ending::Finished)
             || last.output().is_some_and(|output| output.uncaught.is_some());
         let max = if has_failed { MAX_LINES_OF_FAILED } else { MAX_LINES };

@@ -49,7 +49,7 @@ pub(super) fn tested(tested: &Tested) -> Outcome<()> {
     for (at, outcome) in tested.results.iter().enumerate() {
         field(if at == 0 { "results" } else { "or" }, outcome)?;
     }
-    if tested.written.is_empty() { Ok(()) } else { field("written", tested.written.join(", ")) }
+    if tested.written.is_empty() { Ok(()) } else { field("written", tested.written_in_short().join(", ")) }
 }
 
 /// Prints every bound and assumption of a pass, one to a line if `verbose`, or the reason for another verdict.

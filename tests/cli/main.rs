@@ -13,6 +13,7 @@ mod flags;
 mod frozen_api;
 mod frozen_commands;
 mod frozen_hunts;
+mod frozen_ids;
 mod frozen_run;
 mod frozen_times;
 mod frozen_traces;

@@ -1,5 +1,7 @@
 //! Messages about setup programs and the properties of the final data.
 
+use std::time::Duration;
+
 use overtake_checker::{Scenario, scenario};
 use overtake_sim::program::Context;
 use redis::RedisResult;
@@ -51,4 +53,15 @@ fn models_have_no_final_data() {
 fn nobody_sends_a_request() {
     provoke("no client sends a request", one(works).redis().serializable())
         .proved_by("server's address", one_sends("INCR n").serializable());
+}
+
+#[test]
+fn a_worker_only_reads() {
+    let polls = async |host: Context| {
+        while sends(host.clone(), "GET job").await.is_ok() {
+            tokio::time::sleep(Duration::from_secs(1)).await;
+        }
+    };
+    let worker = || one(polls).redis().serializable_if_it_applies().horizon(Duration::from_secs(3)).deny_warnings();
+    provoke("no client changes any data", worker()).proved_by("`.read_only()`", worker().read_only());
 }

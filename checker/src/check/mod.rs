@@ -83,7 +83,7 @@ pub(crate) fn try_check(scenario: &Scenario, options: &Options) -> Result<Checke
         let start = Instant::now();
         let mut scenario = with_default_goal(scenario).with_shortcuts(Shortcuts::ALL);
         validate(&scenario)?;
-        let alone = follow_alone(&scenario, options)?;
+        let (alone, stated) = (follow_alone(&scenario, options)?, scenario.all_properties().len());
         if alone.has_effects && scenario.leaves_effects_open() {
             scenario = scenario.comparing_effects();
         }
@@ -96,6 +96,9 @@ pub(crate) fn try_check(scenario: &Scenario, options: &Options) -> Result<Checke
             }
         };
         let mut checked = recheck_small_proof(&scenario, checked, &options.since(start))?;
+        if matches!(checked.verdict, Verdict::Proved) {
+            checked.tested.implied = scenario.all_properties()[stated..].iter().map(|property| property.name).collect();
+        }
         checked.seen.time = start.elapsed();
         Ok(checked)
     })?
@@ -283,7 +286,9 @@ fn search(
     let has_failure = matches!(&verdict, Verdict::Falsified(findings) if findings.iter().any(is_failure));
     let (notices, warnings) = warnings.into_iter().partition(|warning| warning.is_notice);
     let tested = match verdict {
-        Verdict::Proved => Tested { results: Judges::serial_results(&world), written: world.changed_data() },
+        Verdict::Proved => {
+            Tested { results: Judges::serial_results(&world), written: world.changed_data(), implied: Vec::new() }
+        }
         _ => Tested::default(),
     };
     Ok(Checked {

@@ -75,6 +75,22 @@ pub struct Tested {
     pub results: Vec<String>,
     /// The tables, collections, keys and nodes that a client has changed in some run, sorted.
     pub written: Vec<String>,
+    /// The properties that the check has added for declared results or effects.
+    #[doc(hidden)]
+    pub implied: Vec<&'static str>,
+}
+
+impl Tested {
+    /// The written data for a message. Keys with a token or a time can be many.
+    #[doc(hidden)]
+    pub fn written_in_short(&self) -> Vec<String> {
+        const MAX_SHOWN: usize = 12;
+        let mut shown: Vec<_> = self.written.iter().take(MAX_SHOWN).cloned().collect();
+        if let Some(more @ 1..) = self.written.len().checked_sub(MAX_SHOWN) {
+            shown.push(format!("and {more} more"));
+        }
+        shown
+    }
 }
 
 /// The result of a check.

@@ -40,6 +40,8 @@ pub struct Counters {
     pub keys: [&'static str; 2],
     /// What is added to each number that is stored or declared.
     pub offset: i64,
+    /// A result that every client declares last, whatever it has read.
+    pub constant_result: Option<&'static str>,
 }
 
 impl Counters {
@@ -69,7 +71,7 @@ impl Counters {
         if are_alike {
             clients = vec![clients[0].clone(); clients.len()];
         }
-        Self { clients, keys: ["x", "y"], offset: 0 }
+        Self { clients, keys: ["x", "y"], offset: 0, constant_result: None }
     }
 
     pub fn has_results(&self) -> bool {
@@ -78,12 +80,12 @@ impl Counters {
 
     /// Equal neighbours form one group, so that the checker uses their symmetry.
     pub fn scenario(&self) -> Scenario {
-        let (keys, offset) = (self.keys, self.offset);
+        let (keys, offset, constant) = (self.keys, self.offset, self.constant_result);
         let data = keys.iter().fold(stores::Redis::default(), |data, key| data.with(key, &offset.to_string()));
         let mut scenario = scenario("counters").with_redis([data]).redis().serializable();
         for (name, group) in ["a", "b", "c"].into_iter().zip(self.clients.chunk_by(|a, b| a == b)) {
             let client = group[0].clone();
-            let run = move |host| client.clone().run(host, keys, offset);
+            let run = move |host| client.clone().run(host, keys, offset, constant);
             scenario = if group.len() == 1 { scenario.client(name, run) } else { scenario.clients(group.len(), run) };
         }
         scenario
@@ -91,7 +93,7 @@ impl Counters {
 }
 
 impl Client {
-    async fn run(self, host: Context, keys: [&str; 2], offset: i64) -> Result<()> {
+    async fn run(self, host: Context, keys: [&str; 2], offset: i64, constant_result: Option<&str>) -> Result<()> {
         let mut redis = Redis::connect(&host).await?;
         let mut variable = offset;
         for op in self.ops {
@@ -112,6 +114,7 @@ impl Client {
         if self.declares {
             host.result(variable);
         }
+        constant_result.into_iter().for_each(|result| host.result(result));
         Ok(())
     }
 }

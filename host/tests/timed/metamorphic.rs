@@ -11,13 +11,15 @@ const PASSES: &str = "the violation has become a pass";
 const UNEXPLAINED: &str = "there is no verdict, and the budget is not the cause";
 
 /// Names that suggest a lock, a time, an id or a log.
-const KEYS: [[&str; 2]; 6] = [
+const KEYS: [[&str; 2]; 8] = [
     ["lock", "lock:owner"],
     ["updated_at", "expires"],
     ["session:9f86d081884c7d65", "session:2c26b46b68ffc68f"],
     ["{user}:1830297599", "{user}:1830297600"],
     ["stats:attempts", "log"],
     ["zähler", "a.b*[c]"],
+    ["6f1c2b9e-58d4-4a07-b3c1-92e0d7a45f18", "user:01aa25f9-7bff-7a07-b3c1-92e0d7a45f18"],
+    ["day:2027-12-31", "cart:0d7a45f1858d4407ab3c192e6f1c2b9e"],
 ];
 
 /// Runs start at the Unix time 1,830,297,599.999 s. Most of these look like a time near that, in some unit.
@@ -130,7 +132,7 @@ fn harmless_reads_in_processes() {
 
 #[test]
 fn other_key_names() {
-    compare_variants("other keys", Runner::Hosted, 6, renamed);
+    compare_variants("other keys", Runner::Hosted, 8, renamed);
 }
 
 #[test]
@@ -143,6 +145,28 @@ fn an_offset_on_the_counters() {
 fn other_keys_and_an_offset_in_processes() {
     let variant = |seed| Counters { keys: KEYS[seed as usize % KEYS.len()], ..shifted(seed) };
     compare_variants("other keys and offsets", Runner::Processes, 4, variant);
+}
+
+/// Whether a check reports a violation, a warning or a notice.
+fn has_finding(scenario: Scenario) -> bool {
+    matches!(scenario.deny_warnings().deny_notices().check().verdict, Verdict::Falsified(_))
+}
+
+fn judge_constant_result(seed: u64, change: fn(Scenario) -> Scenario) -> (Judgement, String) {
+    let plain = Counters::random(2, false, seed);
+    let program = Counters { constant_result: Some("ok"), ..plain.clone() };
+    let judgement = match () {
+        () if !has_finding(plain.scenario()) => Judgement::Right("no findings"),
+        () if has_finding(change(program.scenario())) => Judgement::Right("findings"),
+        () => Judgement::Wrong(PASSES),
+    };
+    (judgement, format!("{program:?}"))
+}
+
+#[test]
+fn a_constant_result_silences_no_finding() {
+    compare("constant results", 60, &["findings"], |seed| judge_constant_result(seed, |it| it));
+    catches("results replace the data", PASSES, |seed| Some(judge_constant_result(seed, |it| it.ignoring("x")).0));
 }
 
 fn starved(runner: Runner, seed: u64) -> (Scenario, String) {

@@ -65,7 +65,12 @@ fn racy(has_results: bool, seed: u64) -> Option<Counters> {
 /// The second client can see a value that no serial order shows it, and then leaves no write.
 fn dirty_read(declares: bool) -> Counters {
     let ops = [vec![Op::Increment(0), Op::Increment(0)], vec![Op::Read(0), Op::StopIf(1), Op::Increment(1)]];
-    Counters { clients: ops.map(|ops| Client { ops, declares }).into(), keys: ["x", "y"], offset: 0 }
+    Counters {
+        clients: ops.map(|ops| Client { ops, declares }).into(),
+        keys: ["x", "y"],
+        offset: 0,
+        constant_result: None,
+    }
 }
 
 #[test]

@@ -7,6 +7,7 @@ mod client;
 mod clock;
 mod config;
 mod digest;
+mod effects;
 mod ends_with;
 mod errors;
 mod fail_closed;

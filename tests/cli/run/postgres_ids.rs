@@ -130,3 +130,25 @@ fn a_key_that_is_computed_from_an_id_can_be_ignored() {
     check(schema, &["select nextval('s')", insert], 1, SERIAL);
     check_with(&["--ignore", "t.code"], schema, &["select nextval('s')", insert], 0, "holds");
 }
+
+#[test]
+#[ignore = "needs postgresql"]
+fn a_constant_uuid_is_not_renamed() {
+    let id = "6f1c2b9e-58d4-4a07-b3c1-92e0d7a45f18";
+    let schema = format!("create table t (id uuid primary key, n int); insert into t values ('{id}', 0)");
+    let [read, write] = ["select n from t", "update t set n = 0$ + 1"].map(|it| format!("{it} where id = '{id}'"));
+    check(&schema, &[&read, &write], 1, "is {n: 1}, and would be {n: 2}");
+    let schema = format!("{schema}; create table child (parent uuid references t)");
+    check(&schema, &[&format!("insert into child values ('{id}')")], 0, "holds");
+}
+
+#[test]
+#[ignore = "needs postgresql"]
+fn a_history_whose_ids_fit_only_in_reverse_has_a_notice() {
+    // The clients are in the order of the counter, and the later one may insert first.
+    let schema = "create table history (id serial primary key, n int)";
+    let insert = "insert into history (n) values ($)";
+    check(schema, &[COUNT, insert], 0, "fit a serial order only in reverse");
+    check_with(&["--deny-notices"], schema, &[COUNT, insert], 1, "new ids are in a serial order");
+    check_with(&["--deny-notices"], schema, &["begin", COUNT, insert, "commit"], 0, "holds");
+}

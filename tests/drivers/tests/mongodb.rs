@@ -90,6 +90,21 @@ fn the_order_of_documents_is_incidental() {
 }
 
 #[test]
+fn a_constant_id_is_not_taken_for_a_generated_one_whatever_its_time() {
+    let by_id = || doc! { "_id": mongodb::bson::oid::ObjectId::parse_str("707f1f77bcf86cd799439011").unwrap() };
+    let setup = move |host: Context| async move {
+        items(&host).await?.update_one(by_id(), doc! { "$set": { "n": 10 } }).upsert(true).await.map(drop)
+    };
+    let client = move |host: Context| async move {
+        let items = items(&host).await?;
+        let next = count(&items).await? + 1;
+        items.update_one(by_id(), doc! { "$set": { "n": next } }).await.map(drop)
+    };
+    let scenario = scenario("a constant").mongodb().setup(setup).clients(2, client).serializable();
+    assert_contains(&violates(SERIAL, scenario), "n: 11}, and would be {");
+}
+
+#[test]
 fn generated_ids_need_no_process() {
     let inserts = async |host: Context| {
         let id = mongodb::bson::oid::ObjectId::new();

@@ -16,6 +16,9 @@ use super::printed::times;
 use super::reference::{Found, Query, Reference, Timing};
 use super::results::Returned;
 
+/// How the two messages start.
+pub(crate) const TOO_OFTEN: &str = "the effect '";
+pub(crate) const NOT_TOGETHER: &str = "no serial order has all effects of this run";
 /// How many effects a message lists.
 const MAX_SHOWN: usize = 6;
 
@@ -87,7 +90,7 @@ fn explain(actual: &[Returned], orders: &[Vec<Returned>], nearest: &[Returned]) 
         let (own, most) = (count(actual, effect), orders.iter().map(|all| count(all, effect)).max().unwrap_or(0));
         if own > most && most > 0 {
             let (text, own, most) = (&effect.texts[0], times(own), times(most));
-            return format!("the effect '{text}' occurs {own}, and at most {most} in any serial order");
+            return format!("{TOO_OFTEN}{text}' occurs {own}, and at most {most} in any serial order");
         }
     }
     let list = |effects: &[Returned]| {
@@ -97,5 +100,5 @@ fn explain(actual: &[Returned], orders: &[Vec<Returned>], nearest: &[Returned]) 
         }
         if effects.is_empty() { " none".into() } else { lines }
     };
-    format!("no serial order has all effects of this run:{}\none of them has:{}", list(actual), list(nearest))
+    format!("{NOT_TOGETHER}:{}\none of them has:{}", list(actual), list(nearest))
 }

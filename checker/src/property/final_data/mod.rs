@@ -2,7 +2,7 @@
 
 mod check;
 mod compare;
-mod effects;
+pub(crate) mod effects;
 mod explain;
 mod groups;
 mod orders;

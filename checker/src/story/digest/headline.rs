@@ -5,6 +5,7 @@ use overtake_sim::world::World;
 
 use super::super::moment::Moment;
 use crate::output::values::{clipped, contrast, readable};
+use crate::property::final_data::effects::{NOT_TOGETHER, TOO_OFTEN};
 
 /// Precedes each line of a check's output in the reason.
 const QUOTE: &str = "\n  | ";
@@ -31,9 +32,10 @@ pub fn headline(world: &World, moments: &[Moment<'_>], because: &str) -> String 
     }
 }
 
-/// The headline, unless it is only about results, whose words may be the names of records by chance.
+/// The headline, unless it is only about results or effects, whose words may be the names of records by chance.
 pub fn about_data(headline: &str) -> &str {
-    if headline.contains("only the results differ") { "" } else { headline }
+    let is_about_effects = [TOO_OFTEN, NOT_TOGETHER].iter().any(|start| headline.starts_with(start));
+    if is_about_effects || headline.contains("only the results differ") { "" } else { headline }
 }
 
 /// A line of the form `NAME is A, and would be B`, with only the parts of the values that differ.
