@@ -17,6 +17,8 @@ pub struct Footprints {
     ignored: Option<Ignored>,
     /// Sorted.
     prints: Vec<Footprint>,
+    /// The clients that have passed over data because it was locked. Sorted.
+    skippers: Vec<OwnerId>,
 }
 
 /// The writes of one client to one group of records.
@@ -95,12 +97,13 @@ impl Writes {
 impl Hash for Footprints {
     fn hash<H: Hasher>(&self, state: &mut H) {
         self.prints.iter().for_each(|print| print.hash(state));
+        self.skippers.iter().for_each(|client| client.hash(state));
     }
 }
 
 impl Footprints {
     pub fn tracking(ignored: Ignored) -> Self {
-        Self { ignored: Some(ignored), prints: Vec::new() }
+        Self { ignored: Some(ignored), ..Self::default() }
     }
 
     /// `None` unless writes are tracked.
@@ -141,6 +144,18 @@ impl Footprints {
         self.normalise();
     }
 
+    /// Records that the client at `slot` has passed over data because it was locked.
+    pub fn record_skip(&mut self, slot: usize) {
+        if !self.has_skipped(slot) {
+            self.skippers.push(who(slot, 0));
+            self.normalise();
+        }
+    }
+
+    pub fn has_skipped(&self, slot: usize) -> bool {
+        self.skippers.iter().any(|client| slot_of(*client) == slot)
+    }
+
     fn print_mut(&mut self, client: OwnerId, group: &str, is_lasting: bool) -> &mut Footprint {
         let is_it = |it: &Footprint| (it.client, &*it.group, it.is_lasting) == (client, group, is_lasting);
         let at = self.prints.iter().position(is_it).unwrap_or_else(|| {
@@ -165,11 +180,13 @@ impl Footprints {
 
     pub fn normalise(&mut self) {
         self.prints.order();
+        self.skippers.order();
     }
 }
 
 impl VisitIds for Footprints {
     fn names(&mut self, visit: &mut dyn FnMut(Id<'_>)) {
         self.prints.iter_mut().for_each(|print| visit(Id::Owner(&mut print.client)));
+        self.skippers.iter_mut().for_each(|client| visit(Id::Owner(client)));
     }
 }

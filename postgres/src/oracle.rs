@@ -5,18 +5,22 @@ use std::fmt;
 use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
+use overtake_stores::server::Overseer;
+
 use crate::Result;
 use crate::cluster::backend::Input;
 use crate::database::{Catalog, Database, Recorded};
 use crate::digest::{Bytes, digest};
 use crate::state::{Image, Outcome, State};
 
-/// The server starts with the first step that is missing, and stops when the last state is dropped.
-#[derive(Default)]
+/// The server starts with the first step that is missing, and stops when the last clone is dropped.
+#[derive(Clone, Default)]
 pub struct Oracle {
-    inner: Mutex<Inner>,
+    inner: Arc<Mutex<Inner>>,
     /// Whether a request has had to wait for the survivor of a deadlock.
-    pub has_assumed_fairness: AtomicBool,
+    pub has_assumed_fairness: Arc<AtomicBool>,
+    /// The check for which this clone works.
+    pub overseer: Option<Arc<dyn Overseer>>,
 }
 
 #[derive(Default)]
@@ -33,17 +37,24 @@ impl fmt::Debug for Oracle {
     }
 }
 
-impl Inner {
+impl Oracle {
     /// Runs `work` on a server that has the image's setup. A server that has failed is not used again.
-    fn with_database<T>(&mut self, image: &Image, work: impl FnOnce(&mut Database) -> Result<T>) -> Result<T> {
-        let mut database = Database::for_image(self.database.take(), image)?;
+    fn with_database<T>(
+        &self,
+        inner: &mut Inner,
+        image: &Image,
+        work: impl FnOnce(&mut Database) -> Result<T>,
+    ) -> Result<T> {
+        let mut database = Database::for_image(inner.database.take(), image, self.overseer.clone())?;
+        // The data can then be shown without another server, if this one fails.
+        if !image.is_in_setup {
+            inner.catalogs.entry(digest(&image.setup)).or_insert_with(|| database.catalog());
+        }
         let result = work(&mut database)?;
-        self.database = Some(database);
+        inner.database = Some(database);
         Ok(result)
     }
-}
 
-impl Oracle {
     fn lock(&self) -> MutexGuard<'_, Inner> {
         self.inner.lock().unwrap_or_else(PoisonError::into_inner)
     }
@@ -54,7 +65,8 @@ impl Oracle {
         if let Some(outcome) = inner.steps.get(&key) {
             return Ok(outcome.clone());
         }
-        let outcome = Arc::new(inner.with_database(&state.image, |database| database.step(state, at, input))?);
+        let outcome =
+            Arc::new(self.with_database(&mut inner, &state.image, |database| database.step(state, at, input))?);
         inner.steps.insert(key, outcome.clone());
         Ok(outcome)
     }
@@ -65,7 +77,7 @@ impl Oracle {
         if let Some(greeting) = inner.greetings.get(&key) {
             return Ok(greeting.clone());
         }
-        let greeting = Bytes::from(inner.with_database(image, |database| database.greeting(startup))?);
+        let greeting = Bytes::from(self.with_database(&mut inner, image, |database| database.greeting(startup))?);
         inner.greetings.insert(key, greeting.clone());
         Ok(greeting)
     }
@@ -76,13 +88,13 @@ impl Oracle {
         if let Some(catalog) = inner.catalogs.get(&key) {
             return Ok(catalog.clone());
         }
-        let catalog = inner.with_database(image, |database| Ok(database.catalog()))?;
-        inner.catalogs.insert(key, catalog.clone());
-        Ok(catalog)
+        // A check that has ended still shows its data.
+        let unlimited = Self { overseer: None, ..self.clone() };
+        unlimited.with_database(&mut inner, image, |database| Ok(database.catalog()))
     }
 
     /// Runs the steps that lead from `start` to `end` without a restore.
     pub fn audit(&self, start: &Image, steps: &[&Recorded], end: &Image) -> Result<()> {
-        self.lock().with_database(start, |database| database.audit(start, steps, end))
+        self.with_database(&mut self.lock(), start, |database| database.audit(start, steps, end))
     }
 }

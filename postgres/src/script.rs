@@ -62,7 +62,7 @@ impl Script {
         // The `COMMIT` of a failed transaction would succeed without the query that has failed.
         let is_rollback = reply.tags == ["ROLLBACK"] && reply.status == Some(b'I');
         if is_setting || is_bracket && !has_queries && !is_rollback {
-            self.open.push((Input { seed: 0, ..request.clone() }, false));
+            self.open.push((Input { seed: 0, yields_at: None, ..request.clone() }, false));
         }
         self.is_in_transaction = reply.status != Some(b'I');
         if !self.is_in_transaction {

@@ -4,6 +4,8 @@
 //! query, a timer, or a request in progress. For that long it has a *seat* in the log. The dump is renewed whenever no
 //! session has one.
 
+use std::collections::BTreeMap;
+
 use crate::cluster::backend::Input;
 use crate::digest::{Bytes, Chain, Shared};
 use crate::orders::Wait;
@@ -14,6 +16,8 @@ use crate::script::Script;
 pub struct Dump {
     /// By their index in the catalog.
     pub tables: Vec<(usize, Bytes)>,
+    /// For a table whose indexes have its last rows in another order: their physical positions, in that order.
+    pub index_orders: BTreeMap<usize, Vec<usize>>,
     /// The arguments of `setval`, by the index in the catalog.
     pub sequences: Vec<(usize, String)>,
 }
@@ -152,4 +156,6 @@ pub struct Outcome {
     pub written: Vec<usize>,
     /// Whether it commutes with every step of other sessions.
     pub is_local: bool,
+    /// Whether it has passed over a locked row.
+    pub has_skipped: bool,
 }

@@ -4,13 +4,11 @@ use std::io;
 use std::os::unix::net::UnixStream;
 
 use crate::Result;
-use crate::cluster::Cluster;
-use crate::cluster::backend::rewritten;
 use crate::cluster::connection::Connection;
+use crate::cluster::{Cluster, startup};
 use crate::database::{Catalog, GRANTS, lines};
 pub use crate::describe::reply as describe_reply;
 pub use crate::server::inspect::{Next, SessionView};
-use crate::wire::{self, Fields};
 
 /// The name of a table, and its rows in the text format of `COPY`.
 pub type Rows = (String, Vec<Vec<u8>>);
@@ -49,13 +47,9 @@ impl Stock {
         self.cluster.connect()
     }
 
-    /// A client's startup message for the one database. As in a check, an unknown user becomes the superuser.
+    /// A client's startup message for the one database, with the role and the defaults that it has in a check.
     pub fn redirect(&mut self, startup: &[u8]) -> Result<Vec<u8>> {
-        let mut fields = Fields(&startup[8..]);
-        let user = std::iter::from_fn(|| fields.string().zip(fields.string())).find(|(name, _)| name == b"user");
-        let roles = self.admin.rows("select rolname from pg_roles where rolcanlogin")?.concat();
-        let is_known = user.is_some_and(|(_, user)| roles.contains(&wire::text(user)));
-        Ok(rewritten(&startup[4..], (!is_known).then_some(b"postgres"), false))
+        startup::redirect(&mut self.admin, &startup[4..], false)
     }
 
     /// `None` unless the backend is asleep, and so holds none of the server's internal locks.

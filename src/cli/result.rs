@@ -214,8 +214,9 @@ fn verdict_exit(checked: &Checked, interrupted: bool) -> Exit {
     match &checked.verdict {
         Verdict::Proved => Exit::AsExpected,
         Verdict::Falsified(_) => Exit::Falsified,
-        Verdict::NotCheckable(_) if checked.world.error().is_some() => Exit::NotCheckable,
+        // The signal may have reached a client or a server too, and so be the cause of an error.
         Verdict::Inconclusive(_) | Verdict::NotCheckable(_) if interrupted => Exit::Interrupted,
+        Verdict::NotCheckable(_) if checked.world.error().is_some() => Exit::NotCheckable,
         Verdict::Inconclusive(_) => Exit::Inconclusive,
         // A violation was seen; only its story was not found.
         Verdict::NotCheckable(_) => Exit::Falsified,

@@ -14,6 +14,7 @@ mod frozen_api;
 mod frozen_commands;
 mod frozen_hunts;
 mod frozen_ids;
+mod frozen_postgres;
 mod frozen_run;
 mod frozen_times;
 mod frozen_traces;

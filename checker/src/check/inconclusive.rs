@@ -53,6 +53,7 @@ impl Reason {
             | Self::Vacuous(_)
             | Self::UnboundedClientState(_)
             | Self::OverBudget { .. }
+            | Self::Client(ProgramError::Stopped)
             | Self::NotExhaustive(_) => Verdict::Inconclusive(self.message(source)),
             Self::ShorteningCutOff(_) | Self::Irreproducible | Self::Client(_) => {
                 Verdict::NotCheckable(self.message(source))

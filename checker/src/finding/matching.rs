@@ -45,7 +45,8 @@ pub(crate) fn equivalent(world: &World, trace: &Trace) -> Result<Matched, Stale>
     while at < recorded.len() || matched.inserted > 0 {
         let mut steps = enabled(&mut engine, &state).steps;
         let implicit = || {
-            let index = steps.iter().position(|offer| world.was_implicit(&state, offer.step))?;
+            let beginning = recorded.get(at).and_then(|line| steps.iter().position(|offer| begins(offer, line)));
+            let index = beginning.or_else(|| steps.iter().position(|offer| world.was_implicit(&state, offer.step)))?;
             (matched.inserted < MAX_IMPLICIT_STEPS).then_some((index, 0))
         };
         let next = recorded.get(at).and_then(|_| find_equivalent(&steps, &recorded[at..]));
@@ -76,6 +77,12 @@ fn find_equivalent(steps: &[Taken], recorded: &[String]) -> Option<(usize, usize
         }
         (Shape::of(&step.text) == shape).then_some((index, 1))
     })
+}
+
+/// Whether the step may be the first part of the recorded one. Up to release 0.1.3, no step ended at a lock.
+fn begins(step: &Taken, recorded: &str) -> bool {
+    step.detail.is_at_lock()
+        && step.text.rsplit_once(": ").is_some_and(|(call, _)| recorded.starts_with(&format!("{call}: ")))
 }
 
 /// How far a run may differ from its trace.
@@ -204,21 +211,28 @@ impl Search<'_> {
         let mut queue: BTreeMap<_, _> = candidates.into_iter().map(&mut keyed).collect();
         let mut seen = FxHashSet::default();
         let mut best = Vec::new();
+        let inserts = self.tolerance == Tolerance::Granularity || self.engine.world().config().stores.has_real();
         while best.len() < width {
             let Some((_, candidate)) = queue.pop_first() else { break };
             if !seen.insert((candidate.state.clone(), candidate.cycle_start.clone())) {
                 continue;
             }
-            if self.tolerance == Tolerance::Granularity {
-                // A fault that the trace does not have would make the run another counterexample.
-                for offer in self.offers(&candidate.state).iter().filter(|offer| !offer.taken.step.is_fault()) {
-                    let longer = Candidate { inserted: candidate.inserted + 1, ..candidate.then(offer, INSERT_COST) };
-                    queue.extend([keyed(longer)]);
-                }
+            let offers = if inserts { self.offers(&candidate.state) } else { Vec::new() };
+            for offer in offers.iter().filter(|offer| self.may_insert(&offer.taken)) {
+                let longer = Candidate { inserted: candidate.inserted + 1, ..candidate.then(offer, INSERT_COST) };
+                queue.extend([keyed(longer)]);
             }
             best.push(candidate);
         }
         best
+    }
+
+    fn may_insert(&self, step: &Taken) -> bool {
+        match self.tolerance {
+            Tolerance::Wording => step.detail.is_at_lock(),
+            // A fault that the trace does not have would make the run another counterexample.
+            Tolerance::Granularity => !step.step.is_fault(),
+        }
     }
 
     fn offers(&mut self, state: &[u32]) -> Vec<Rc<Offer>> {

@@ -4,12 +4,16 @@ use std::io::{ErrorKind, Read, Write};
 use std::os::unix::net::UnixStream;
 use std::time::{Duration, Instant};
 
+use overtake_platform::Refusal;
+use overtake_platform::refusal::Cause;
+
 use super::connection::{self, process_of};
-use super::{Cluster, PATIENCE, broken, failed};
+use super::patience::{Limits, Patience, TICK};
+use super::{Cluster, broken, died, failed};
 use crate::Result;
 use crate::digest::Bytes;
-use crate::orders::{self, Action, Order, Report, Wait};
-use crate::wire::{self, Fields};
+use crate::orders::{self, Action, Escape, Order, Report, Wait};
+use crate::wire;
 
 /// A backend connects to the gate right after its greeting.
 const MAX_ADOPTION: Duration = Duration::from_secs(20);
@@ -28,15 +32,15 @@ pub struct Input {
     /// The microseconds beyond that.
     pub micros: u16,
     pub seed: u32,
-    /// Whether the step ends with its first statement.
-    pub yields: bool,
+    /// The point of the request at which the step ends, if other sessions can come between there.
+    pub yields_at: Option<u32>,
     /// Whether the commit after a statement that has written is a step of its own.
     pub defers_commit: bool,
 }
 
 impl Input {
     pub fn new(action: Action, now: i64) -> Self {
-        Self { action, request: Bytes::default(), now, micros: 0, seed: 0, yields: false, defers_commit: false }
+        Self { action, request: Bytes::default(), now, micros: 0, seed: 0, yields_at: None, defers_commit: false }
     }
 
     pub fn send(request: Vec<u8>, now: i64) -> Self {
@@ -58,24 +62,22 @@ pub struct Backend {
     partial: Vec<u8>,
     /// Whether it has run since it was reset.
     is_used: bool,
+    limits: Limits,
 }
 
 impl Backend {
-    /// Connects as the client's user if the setup has created that role, and otherwise as the superuser. The inner
-    /// error is the reply with which the server refuses the other parameters.
-    pub fn open(cluster: &Cluster, startup: &Bytes) -> Result<std::result::Result<Self, Vec<u8>>> {
-        let (mut socket, mut greeting) = connection::open(cluster, &rewritten(startup, None, true))?;
-        if wire::Summary::of(&greeting).error.is_some_and(|[code, _]| code == "28000") {
-            (socket, greeting) = connection::open(cluster, &rewritten(startup, Some(b"postgres"), true))?;
-        }
+    /// `redirected` is the message that is sent for the client's. The inner error is the reply that refuses it.
+    pub fn open(cluster: &Cluster, startup: &Bytes, redirected: &[u8]) -> Result<std::result::Result<Self, Vec<u8>>> {
+        let (socket, greeting) = connection::open(cluster, redirected)?;
         let Some(process) = process_of(&greeting) else { return Ok(Err(greeting)) };
         let control = adopt(cluster)?;
         socket.set_nonblocking(true).and(control.set_nonblocking(false)).map_err(broken)?;
-        control.set_read_timeout(Some(PATIENCE)).map_err(broken)?;
+        control.set_read_timeout(Some(TICK)).map_err(broken)?;
         let (startup, unsent, partial) = (startup.clone(), Vec::new(), Vec::new());
+        let limits = cluster.limits.clone();
         let mut backend =
-            Self { startup, greeting, process, report: None, socket, control, unsent, partial, is_used: false };
-        backend.read_report()?;
+            Self { startup, greeting, process, report: None, socket, control, unsent, partial, is_used: false, limits };
+        backend.read_report(&cluster.limits.watch(None))?;
         Ok(Ok(backend))
     }
 
@@ -85,17 +87,18 @@ impl Backend {
 
     /// Runs it until it waits, and returns the messages that it has sent.
     pub fn run(&mut self, input: &Input) -> Result<Vec<u8>> {
-        let Input { action, now, micros, seed, yields, defers_commit, .. } = *input;
+        let Input { action, now, micros, seed, yields_at, defers_commit, .. } = *input;
         let mut order = Order {
             action,
             now: 1000 * now + i64::from(micros),
             seed: Some(seed),
-            yields,
+            yields_at,
             defers_commit,
             is_partial: false,
         };
         self.unsent.extend_from_slice(&input.request);
         self.is_used = true;
+        let (patience, was_running) = (self.limits.watch(Some(self.process)), self.report.is_some());
         while self.report.is_some() {
             while !self.unsent.is_empty()
                 && let Ok(len) = self.socket.write(&self.unsent)
@@ -104,15 +107,19 @@ impl Backend {
             }
             order.is_partial = !self.unsent.is_empty();
             self.control.write_all(&order.encode()).map_err(broken)?;
-            self.read_report()?;
+            self.read_report(&patience)?;
             // This ends with `WouldBlock`, or when the backend has exited.
             let _ = self.socket.read_to_end(&mut self.partial);
             match self.wait() {
-                Some(Wait::Write) => {}
+                Some(Wait::Write) => patience.check(self.partial.len())?,
                 Some(Wait::Request) if order.is_partial => {}
                 _ => break,
             }
             (order.action, order.seed) = (Action::Resume, None);
+        }
+        // A backend that ends its session says why.
+        if was_running && self.report.is_none() && wire::split(&self.partial).all(|(kind, _)| kind != b'E') {
+            return Err(died());
         }
         let complete: usize = wire::split(&self.partial).map(|(_, body)| 5 + body.len()).sum();
         Ok(wire::scrub(self.partial.drain(..complete).as_slice(), self.process))
@@ -127,15 +134,21 @@ impl Backend {
         Ok(())
     }
 
-    fn read_report(&mut self) -> Result<()> {
-        let mut frame = orders::Frame::default();
-        self.report = match self.control.read_exact(&mut frame) {
-            Ok(()) => Some(Report::decode(&frame)),
-            // The socket is closed when the process has exited, and so has released its locks.
-            Err(error) if matches!(error.kind(), ErrorKind::UnexpectedEof | ErrorKind::ConnectionReset) => None,
-            Err(error) => return Err(broken(error)),
-        };
-        Ok(())
+    /// Waits until it parks or exits.
+    fn read_report(&mut self, patience: &Patience) -> Result<()> {
+        let (mut frame, mut len) = (orders::Frame::default(), 0);
+        while len < frame.len() {
+            match self.control.read(&mut frame[len..]) {
+                // The socket is closed when the process has exited, and so has released its locks.
+                Ok(0) => break,
+                Err(error) if error.kind() == ErrorKind::ConnectionReset => break,
+                Ok(more) => len += more,
+                Err(error) if connection::is_tick(&error) => patience.check(self.partial.len())?,
+                Err(error) => return Err(broken(error)),
+            }
+        }
+        self.report = (len == frame.len()).then(|| Report::decode(&frame));
+        self.report.and_then(|report| report.escape).map_or(Ok(()), |escape| Err(escaped(escape)))
     }
 
     /// Ends its session, and returns it if it is then like a new backend.
@@ -152,7 +165,8 @@ impl Backend {
             // An invalid `Execute` ends a `COPY`, and keeps the `Sync` from committing an open pipeline.
             let abort = [wire::message(b'f', b"\0"), wire::message(b'E', b"overtake\0\0\0\0\0"), wire::sync()];
             let request = [abort.concat(), wire::query("rollback"), wire::query("discard all")].concat();
-            let summary = wire::Summary::of(&self.run(&Input::send(request, ANY_TIME))?);
+            let summary =
+                wire::Summary::of(&self.run(&Input { action: Action::Reset, ..Input::send(request, ANY_TIME) })?);
             if summary.status == Some(b'I') && summary.has_tag(&["DISCARD"]) {
                 return Ok(Some(Self { is_used: false, ..self }));
             }
@@ -163,9 +177,10 @@ impl Backend {
     /// Ends its process, and waits for that.
     pub fn close(mut self) -> Result<()> {
         let _ = self.control.shutdown(std::net::Shutdown::Write);
+        let patience = self.limits.watch(Some(self.process));
         while self.report.is_some() {
             let _ = self.socket.read_to_end(&mut self.partial);
-            self.read_report()?;
+            self.read_report(&patience)?;
         }
         Ok(())
     }
@@ -182,21 +197,17 @@ fn adopt(cluster: &Cluster) -> Result<UnixStream> {
     Err(failed("the server has not loaded the library that controls it; it must link glibc dynamically"))
 }
 
-/// The startup message for the one database. It may ask the library to adopt the backend.
-pub fn rewritten(startup: &[u8], user: Option<&[u8]>, is_adopted: bool) -> Vec<u8> {
-    let (version, parameters) = startup.split_at(4);
-    let mut own = vec![(&b"database"[..], &b"postgres"[..])];
-    own.extend(is_adopted.then_some((orders::ADOPT.to_bytes(), &b"on"[..])));
-    own.extend(user.map(|user| (&b"user"[..], user)));
-    let mut fields = Fields(parameters);
-    let given = std::iter::from_fn(|| Some((fields.string()?, fields.string()?)));
-    let given: Vec<_> = given.filter(|(name, _)| own.iter().all(|(other, _)| other != name)).collect();
-    let pairs = given.into_iter().chain(own).flat_map(|(name, value)| [name, b"\0", value, b"\0"]);
-    let body: Vec<&[u8]> = [version].into_iter().chain(pairs).chain([&b"\0"[..]]).collect();
-    wire::message(0, &body.concat())[1..].into()
-}
-
-/// The startup message of the superuser, without its length.
-pub fn plain_startup() -> Bytes {
-    b"\0\x03\0\0user\0postgres\0\0".to_vec().into()
+fn escaped(escape: Escape) -> Refusal {
+    let (what, help) = match escape {
+        Escape::Connection => (
+            "connect to a server, as a foreign table, `dblink` or a subscription does",
+            "give the check a local table in place of the remote one, and keep `dblink` out of the checked code",
+        ),
+        Escape::Program => (
+            "start a program, as `COPY … PROGRAM` does",
+            "run it in the setup, and send its rows with `COPY … FROM STDIN`",
+        ),
+    };
+    let evidence = format!("a statement has tried to {what}; nothing has left the check");
+    Refusal::new(Cause::Unsupported, "PostgreSQL reaches outside the check", evidence, help)
 }

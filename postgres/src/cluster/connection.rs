@@ -1,11 +1,12 @@
 //! The checker's own connections. The library leaves their backends alone.
 
-use std::io::{ErrorKind, Read, Write};
+use std::io::{self, ErrorKind, Read, Write};
 use std::os::unix::net::UnixStream;
 
 use postgres_protocol::message::frontend;
 
-use super::{Cluster, broken, failed};
+use super::patience::{Limits, Patience};
+use super::{Cluster, broken, died, failed};
 use crate::Result;
 use crate::wire::{self, Fields, Summary};
 
@@ -34,27 +35,32 @@ pub type Row = Vec<String>;
 pub struct Connection {
     stream: UnixStream,
     pub process: u32,
+    limits: Limits,
+    is_idle: bool,
 }
 
 impl Connection {
     pub fn admin(cluster: &Cluster) -> Result<Self> {
         let (stream, greeting) = open(cluster, &wire::written(|buffer| frontend::startup_message(PARAMETERS, buffer)))?;
         let process = process_of(&greeting).ok_or_else(|| failed("the server has refused a connection"))?;
-        Ok(Self { stream, process })
+        Ok(Self { stream, process, limits: cluster.limits.clone(), is_idle: true })
+    }
+
+    /// Whether it has got the whole reply to its last request, and so can take another.
+    pub fn is_idle(&self) -> bool {
+        self.is_idle
     }
 
     /// Sends a request that has one `ReadyForQuery`, and returns its reply.
     pub fn ask(&mut self, request: &[u8]) -> Result<Vec<u8>> {
+        self.is_idle = false;
         self.stream.write_all(request).map_err(broken)?;
-        let reply = read_reply(&mut self.stream)?;
-        match Summary::of(&reply) {
-            Summary { error: None, status: Some(_), .. } => Ok(reply),
-            Summary { error, .. } => {
-                let [_, why] = error.unwrap_or_else(|| [String::new(), "the connection has ended".into()]);
-                let sql = wire::text(request.get(5..).and_then(|body| Fields(body).string()).unwrap_or_default());
-                Err(failed(format!("the checker's own query `{sql:.200}` has failed: {why}")))
-            }
-        }
+        let reply = read_reply(&mut self.stream, &self.limits.watch(Some(self.process)))?;
+        let Summary { error, status, .. } = Summary::of(&reply);
+        self.is_idle = status.is_some();
+        let Some([_, why]) = error else { return if self.is_idle { Ok(reply) } else { Err(died()) } };
+        let sql = wire::text(request.get(5..).and_then(|body| Fields(body).string()).unwrap_or_default());
+        Err(failed(format!("the checker's own query `{sql:.200}` has failed: {why}")))
     }
 
     pub fn rows(&mut self, sql: &str) -> Result<Vec<Row>> {
@@ -75,7 +81,7 @@ pub fn rows_of(reply: &[u8]) -> Vec<Row> {
 pub fn open(cluster: &Cluster, startup: &[u8]) -> Result<(UnixStream, Vec<u8>)> {
     let mut stream = cluster.connect().map_err(broken)?;
     stream.write_all(startup).map_err(broken)?;
-    let greeting = read_reply(&mut stream)?;
+    let greeting = read_reply(&mut stream, &cluster.limits.watch(None))?;
     Ok((stream, greeting))
 }
 
@@ -85,14 +91,19 @@ pub fn process_of(greeting: &[u8]) -> Option<u32> {
     Fields(key).integer().filter(|_| Summary::of(greeting).status.is_some())
 }
 
+/// Whether a read has only timed out, or was interrupted by a signal.
+pub fn is_tick(error: &io::Error) -> bool {
+    matches!(error.kind(), ErrorKind::WouldBlock | ErrorKind::TimedOut | ErrorKind::Interrupted)
+}
+
 /// Reads up to `ReadyForQuery`, or to the end of the connection.
-fn read_reply(stream: &mut UnixStream) -> Result<Vec<u8>> {
+fn read_reply(stream: &mut UnixStream, patience: &Patience) -> Result<Vec<u8>> {
     let (mut reply, mut parsed, mut buffer) = (Vec::new(), 0, [0; 16 << 10]);
     loop {
         match stream.read(&mut buffer) {
             Ok(0) => return Ok(reply),
             Ok(len) => reply.extend_from_slice(&buffer[..len]),
-            Err(error) if error.kind() == ErrorKind::Interrupted => {}
+            Err(error) if is_tick(&error) => {}
             Err(error) if error.kind() == ErrorKind::ConnectionReset => return Ok(reply),
             Err(error) => return Err(broken(error)),
         }
@@ -102,5 +113,6 @@ fn read_reply(stream: &mut UnixStream) -> Result<Vec<u8>> {
             }
             parsed += len;
         }
+        patience.check(reply.len())?;
     }
 }

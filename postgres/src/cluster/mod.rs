@@ -3,7 +3,9 @@
 pub mod backend;
 pub mod connection;
 pub mod installation;
+pub mod patience;
 mod self_test;
+pub mod startup;
 
 use std::fs::{self, File};
 use std::io::{self, Write};
@@ -19,11 +21,10 @@ use overtake_platform::refusal::Cause;
 
 use self::connection::Connection;
 use self::installation::Installation;
+use self::patience::{Limits, MAX_WORK, TICK};
 use crate::{Result, orders};
 
 const LIBRARY: &[u8] = include_bytes!(concat!(env!("OUT_DIR"), "/gate.so"));
-/// How long the server may take to start, or for one step.
-const PATIENCE: Duration = Duration::from_secs(120);
 const POLL_PERIOD: Duration = Duration::from_millis(10);
 /// The path of a Unix socket has at most 107 bytes.
 const MAX_PARENT_LEN: usize = 60;
@@ -35,8 +36,12 @@ shift 3
 trap 'cd /; rm -rf -- "$folder"' EXIT
 trap '' HUP INT TERM
 cd "$folder" || exit
-"$programs/initdb" --no-sync --auth=trust --username=postgres --encoding=UTF8 --no-locale --wal-segsize=1 data \
-    >/dev/null </dev/null || exit
+initialise() {
+    "$programs/initdb" --no-sync --auth=trust --username=postgres --encoding=UTF8 --no-locale --lc-ctype="$1" \
+        --wal-segsize=1 data >/dev/null </dev/null
+}
+# Only ASCII has letters in the locale C.
+initialise C.UTF-8 2>/dev/null || initialise en_US.UTF-8 2>/dev/null || initialise C || exit
 exec 3<&0
 LD_PRELOAD=${library:+$folder/$library} "$programs/postgres" -D data -k "$folder" "$@" </dev/null 3<&- &
 server=$!
@@ -62,6 +67,7 @@ const SETTINGS: &[&str] = &[
     "log_min_error_statement=panic",
     "update_process_title=off",
     // Nothing happens by itself.
+    "restart_after_crash=off",
     "autovacuum=off",
     "track_counts=off",
     "jit=off",
@@ -76,6 +82,7 @@ const SETTINGS: &[&str] = &[
 
 pub struct Cluster {
     pub installation: Installation,
+    pub limits: Limits,
     folder: PathBuf,
     /// Adopted backends connect to this.
     gate: UnixListener,
@@ -90,12 +97,16 @@ pub fn failed(evidence: impl Into<String>) -> Refusal {
     Refusal::new(Cause::Unsupported, "PostgreSQL failed", evidence, help)
 }
 
+fn died() -> Refusal {
+    let evidence = "a process of the server was killed, or has crashed";
+    let help = "see whether the machine has run out of memory, or an extension crashes on one of the statements";
+    Refusal::new(Cause::Unsupported, "PostgreSQL failed", evidence, help)
+}
+
 fn broken(error: io::Error) -> Refusal {
     match error.kind() {
-        io::ErrorKind::WouldBlock | io::ErrorKind::TimedOut => Refusal::limit(
-            format!("PostgreSQL has worked on one statement for {} s", PATIENCE.as_secs()),
-            "use less data, and bound the loops in its functions",
-        ),
+        // The server stops all its processes when one dies.
+        io::ErrorKind::BrokenPipe | io::ErrorKind::ConnectionRefused | io::ErrorKind::NotFound => died(),
         _ => failed(format!("the connection to the server has broken: {error}")),
     }
 }
@@ -119,7 +130,7 @@ impl Cluster {
     fn launch(is_gated: bool) -> Result<Self> {
         let mut cluster = Self::spawn(Installation::find()?, is_gated)
             .map_err(|error| failed(format!("the server could not be started: {error}")))?;
-        let deadline = Instant::now() + PATIENCE;
+        let deadline = Instant::now() + MAX_WORK;
         while Connection::admin(&cluster).is_err() {
             if !matches!(cluster.supervisor.try_wait(), Ok(None)) || Instant::now() > deadline {
                 let folder = cluster.installation.folder.display().to_string();
@@ -156,12 +167,12 @@ impl Cluster {
             shell.uid(user).gid(group);
         }
         let supervisor = shell.stdin(Stdio::piped()).stdout(Stdio::null()).stderr(log.try_clone()?).spawn()?;
-        Ok(Self { installation, folder: folder.keep(), gate, supervisor, log })
+        Ok(Self { installation, limits: Limits::default(), folder: folder.keep(), gate, supervisor, log })
     }
 
     pub fn connect(&self) -> io::Result<UnixStream> {
         let stream = UnixStream::connect(self.folder.join(".s.PGSQL.5432"))?;
-        stream.set_read_timeout(Some(PATIENCE))?;
+        stream.set_read_timeout(Some(TICK))?;
         Ok(stream)
     }
 

@@ -3,9 +3,9 @@
 use overtake_platform::Refusal;
 use overtake_platform::refusal::Cause;
 
-use super::Cluster;
-use super::backend::{ANY_TIME, Backend, Input, plain_startup};
-use super::connection::rows_of;
+use super::backend::{ANY_TIME, Backend, Input};
+use super::connection::{Connection, rows_of};
+use super::{Cluster, failed, startup};
 use crate::Result;
 use crate::orders::{Action, Wait};
 use crate::wire::{self, Summary};
@@ -32,7 +32,9 @@ pub fn run(cluster: &Cluster) -> Result<()> {
             "use the build of Debian, Ubuntu or conda-forge, and report this one",
         )),
     };
-    let open = || Backend::open(cluster, &plain_startup())?.map_err(|_| super::failed("a connection was refused"));
+    let redirected = startup::redirect(&mut Connection::admin(cluster)?, &startup::plain(), true)?;
+    let open =
+        || Backend::open(cluster, &startup::plain(), &redirected)?.map_err(|_| failed("a connection was refused"));
     let (mut first, mut second) = (open()?, open()?);
 
     let time = rows_of(&first.run(&sql("select (1000 * extract(epoch from now()))::int8"))?);
@@ -44,7 +46,8 @@ pub fn run(cluster: &Cluster) -> Result<()> {
         ensure(repeats && reply != second.run(&Input { seed: 1, ..draw })?, "random numbers")?;
     }
 
-    first.run(&Input { yields: true, ..sql("select pg_advisory_lock(1); select pg_sleep(2)") })?;
+    first.run(&sql("select pg_advisory_lock(1)"))?;
+    first.run(&Input { yields_at: Some(0), ..sql("select; select pg_sleep(2)") })?;
     ensure(first.wait() == Some(Wait::NextStatement), "the end of a statement")?;
     first.run(&Input::new(Action::Resume, ANY_TIME))?;
     ensure(first.wait() == Some(Wait::Sleep) && deadline(&first) == Some(2000), "`pg_sleep`")?;
@@ -58,6 +61,20 @@ pub fn run(cluster: &Cluster) -> Result<()> {
 
     first.run(&Input { defers_commit: true, ..sql("select pg_current_xact_id()") })?;
     ensure(first.wait() == Some(Wait::Commit), "the start of a commit")?;
+    first.run(&Input::new(Action::Resume, ANY_TIME))?;
+
+    first.run(&Input { yields_at: Some(0), ..sql("select pg_advisory_xact_lock(3)") })?;
+    ensure(first.wait() == Some(Wait::AdvisoryLock), "an advisory lock")?;
+    first.run(&Input::new(Action::Resume, ANY_TIME))?;
+
+    let lock_row = "select from pg_am for update skip locked";
+    first.run(&sql(&format!("begin; {lock_row}")))?;
+    second.run(&sql(lock_row))?;
+    let has_skipped = [&first, &second].map(|backend| backend.report.is_some_and(|it| it.has_skipped));
+    ensure(has_skipped == [false, true], "`SKIP LOCKED`")?;
+    first.run(&Input { yields_at: Some(0), ..sql("rollback") })?;
+    let locks = rows_of(&second.run(&sql("select from pg_lock_status() where locktype = 'transactionid'"))?);
+    ensure(first.wait() == Some(Wait::Release) && locks.is_empty(), "the end of a transaction")?;
     first.run(&Input::new(Action::Resume, ANY_TIME))?;
 
     first.run(&sql("begin; set local idle_in_transaction_session_timeout = 70"))?;

@@ -4,8 +4,9 @@ use std::collections::{HashMap, HashSet};
 
 use overtake_base::record::Sequence;
 
+use super::index_order;
 use crate::Result;
-use crate::cluster::connection::Connection;
+use crate::cluster::connection::{Connection, Row};
 use crate::digest::Bytes;
 use crate::state::Dump;
 use crate::wire;
@@ -13,7 +14,16 @@ use crate::wire;
 /// Ids below this belong to the system.
 const RELATIONS: &str = "
     select oid, oid::regclass, relkind from pg_class
-    where oid >= 16384 and relkind in ('r', 'p', 'v', 'S') and relpersistence <> 't' order by oid::regclass::text";
+    where oid >= 16384 and relkind in ('r', 'm', 'p', 'v', 'S') and relpersistence <> 't' and relispopulated
+    order by oid::regclass::text";
+
+/// Each partition or child table, with each of its ancestors.
+const ANCESTORS: &str = "
+    with recursive line as (
+        select inhrelid, inhparent from pg_inherits
+        union select line.inhrelid, above.inhparent from line join pg_inherits above on above.inhrelid = line.inhparent
+    )
+    select inhrelid, inhparent::regclass from line";
 
 /// The columns that `COPY` has.
 const COLUMNS: &str = "
@@ -40,7 +50,7 @@ pub struct Catalog {
     pub sequences: Vec<(String, String)>,
     /// The increment, the minimum and the maximum of each.
     bounds: Vec<Vec<i128>>,
-    /// By id, the names of the relations that `LOCK` accepts.
+    /// By id, the names of the relations whose locks a script can take again.
     pub lockable: HashMap<String, String>,
     pub sequence_ids: HashSet<String>,
 }
@@ -50,7 +60,13 @@ pub struct Table {
     pub id: String,
     /// As SQL needs it.
     pub name: String,
+    /// The names of the tables through which a query also reaches its rows.
+    pub ancestors: Vec<String>,
+    /// It is a materialized view.
+    pub is_view: bool,
     pub columns: Vec<Column>,
+    /// `None` if no index has an order of its own.
+    pub order_columns: Option<index_order::Columns>,
     pub rows: Bytes,
 }
 
@@ -86,10 +102,22 @@ impl Catalog {
     pub fn read(admin: &mut Connection, version: String) -> Result<Self> {
         let relations = admin.rows(RELATIONS)?;
         let of_kind = |kinds: &'static str| relations.iter().filter(move |row| kinds.contains(&row[2]));
-        let names: Vec<_> = of_kind("r").map(|row| &*row[1]).collect();
-        let mut tables: Vec<_> = (of_kind("r").zip(copy(admin, &names)?))
-            .map(|(row, rows)| Table { id: row[0].clone(), name: row[1].clone(), columns: Vec::new(), rows })
-            .collect();
+        let (ancestors, order_columns) = (admin.rows(ANCESTORS)?, admin.rows(index_order::COLUMNS)?);
+        let mut tables = Vec::from_iter(of_kind("rm").map(|row| {
+            let is_own = |other: &&Row| other[0] == row[0];
+            let columns = |it: &Row| index_order::Columns { indexed: it[1].clone(), updatable: it[2].clone() };
+            Table {
+                id: row[0].clone(),
+                name: row[1].clone(),
+                ancestors: ancestors.iter().filter(is_own).map(|it| it[1].clone()).collect(),
+                is_view: row[2] == "m",
+                columns: Vec::new(),
+                order_columns: order_columns.iter().find(is_own).map(columns),
+                rows: Bytes::default(),
+            }
+        }));
+        let all_rows = copy(admin, &Vec::from_iter(&tables))?;
+        tables.iter_mut().zip(all_rows).for_each(|(table, rows)| table.rows = rows);
         for row in admin.rows(COLUMNS)? {
             let Some(table) = tables.iter_mut().find(|table| table.id == row[0]) else { continue };
             let [is_bare, is_key, is_timestamp, is_reference, is_span] = [2, 3, 4, 5, 6].map(|at| row[at] == "t");
@@ -102,7 +130,7 @@ impl Catalog {
             let sql = format!("select seqincrement, seqmin, seqmax from pg_sequence where seqrelid = {}", row[0]);
             bounds.push(admin.rows(&sql)?.concat().iter().flat_map(|number| number.parse()).collect());
         }
-        let lockable = of_kind("rpv").map(|row| (row[0].clone(), row[1].clone())).collect();
+        let lockable = of_kind("rmpv").map(|row| (row[0].clone(), row[1].clone())).collect();
         let sequence_ids = of_kind("S").map(|row| row[0].clone()).collect();
         Ok(Self { version, tables, sequences, bounds, lockable, sequence_ids })
     }
@@ -116,7 +144,7 @@ impl Catalog {
             advanced.extend(sequence);
         }
         let sequences = values.into_iter().enumerate().filter(|(at, value)| *value != self.sequences[*at].1).collect();
-        (Dump { tables: dump.tables.clone(), sequences }, advanced)
+        (Dump { sequences, ..dump.clone() }, advanced)
     }
 
     /// The new arguments of `setval` for one sequence, whose ids keep their sign.
@@ -149,8 +177,9 @@ pub fn sequence_query(name: &str) -> String {
 }
 
 /// The rows of these tables.
-pub fn copy(admin: &mut Connection, names: &[&str]) -> Result<Vec<Bytes>> {
-    let sql: String = names.iter().map(|name| format!("copy {name} to stdout;")).collect();
+pub fn copy(admin: &mut Connection, tables: &[&Table]) -> Result<Vec<Bytes>> {
+    let source = |it: &Table| if it.is_view { format!("(table {})", it.name) } else { it.name.clone() };
+    let sql: String = tables.iter().map(|table| format!("copy {} to stdout;", source(table))).collect();
     let (mut tables, mut rows) = (Vec::new(), Vec::new());
     for (kind, body) in wire::split(&admin.ask(&wire::query(&sql))?) {
         match kind {

@@ -72,7 +72,12 @@ impl Census {
     /// The statements that take the backend's weak locks on tables.
     pub fn weak_locks(&self, process: u32, catalog: &Catalog) -> Vec<String> {
         let statement = |claim: &Claim| {
-            Some(format!("lock only {} in {} mode", catalog.lockable.get(&claim.relation)?, claim.weak_mode()?))
+            let (name, mode) = (catalog.lockable.get(&claim.relation)?, claim.weak_mode()?);
+            // `LOCK` does not accept a materialized view, which can only be read.
+            Some(match catalog.tables.iter().any(|table| table.is_view && table.id == claim.relation) {
+                true => format!("select from {name} limit 0"),
+                false => format!("lock only {name} in {mode} mode"),
+            })
         };
         let mut locks: Vec<_> = self.of(process).filter(|claim| claim.is_granted).filter_map(statement).collect();
         locks.sort_unstable();

@@ -3,13 +3,17 @@
 mod audit;
 mod catalog;
 mod clock;
+mod index_order;
 mod locks;
 mod merge;
 mod pool;
+mod safeguards;
 mod step;
 mod tables;
 
 use std::sync::Arc;
+
+use overtake_stores::server::Overseer;
 
 pub use self::audit::Recorded;
 use self::audit::differs;
@@ -53,12 +57,13 @@ struct Sent {
 
 impl Database {
     /// A server that has run the image's setup, or as much of it as the image has: the given one if that is possible.
-    pub fn for_image(running: Option<Self>, image: &Image) -> Result<Self> {
+    pub fn for_image(running: Option<Self>, image: &Image, overseer: Option<Arc<dyn Overseer>>) -> Result<Self> {
         let suits = |it: &Self| it.setup == *image.setup_so_far() && !(image.is_in_setup && it.tables.is_some());
         let mut database = match running.filter(suits) {
             Some(database) => database,
-            None => Self::start(image.setup_so_far())?,
+            None => Self::start(image.setup_so_far(), overseer.clone())?,
         };
+        database.pool.cluster.limits.set(overseer);
         if !image.is_in_setup && database.tables.is_none() {
             database.close_sessions(0)?;
             database.pool.start_reusing()?;
@@ -67,8 +72,11 @@ impl Database {
         Ok(database)
     }
 
-    fn start(setup: &Chain<Entry>) -> Result<Self> {
+    fn start(setup: &Chain<Entry>, overseer: Option<Arc<dyn Overseer>>) -> Result<Self> {
+        // The error that has ended the last server has also ended its check.
+        overseer.iter().try_for_each(|overseer| overseer.ensure_running())?;
         let cluster = Cluster::start()?;
+        cluster.limits.set(overseer);
         let mut admin = Connection::admin(&cluster)?;
         admin.execute(GRANTS)?;
         let (tables, live, backends, representatives) = Default::default();
@@ -85,7 +93,7 @@ impl Database {
     }
 
     pub fn greeting(&mut self, startup: &Bytes) -> Result<Vec<u8>> {
-        self.pool.greeting(startup)
+        self.pool.greeting(&mut self.admin, startup)
     }
 
     fn forget_closed(&mut self) {
@@ -143,7 +151,7 @@ impl Database {
     }
 
     fn rebuild(&mut self, startup: &Bytes, script: &Script) -> Result<()> {
-        let mut backend = self.pool.take(startup)?;
+        let mut backend = self.pool.take(&mut self.admin, startup)?;
         for input in script.requests() {
             run(&mut backend, &input)?;
             if backend.wait() != Some(Wait::Request) {

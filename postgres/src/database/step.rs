@@ -73,13 +73,15 @@ impl Database {
         let (census, (blockers, is_guarded)) = (Census::take(&mut self.admin)?, self.blockers()?);
         census.refuse_locked_sequence(&self.catalog())?;
         let guarded = self.guarded_tables(at, &census, is_guarded, &sent.output);
-        let has_gap = self.report(at).is_some_and(|report| report.has_gap);
-        if let Some(input) = input.as_mut().filter(|input| has_gap && !input.yields || !guarded.is_empty()) {
-            input.yields |= has_gap;
+        let gap = self.report(at).and_then(|report| report.gap);
+        if let Some(input) = input.as_mut().filter(|it| gap.is_some() && it.yields_at.is_none() || !guarded.is_empty())
+        {
+            // What the guard has held back may show an earlier gap.
+            input.yields_at = gap.filter(|_| guarded.is_empty());
             self.close_sessions(0)?;
             let tables = self.tables.as_mut().expect("the setup is over");
             tables.touch();
-            return tables.heat(&guarded).map(|()| None);
+            return tables.heat(&mut self.admin, &guarded).map(|()| None);
         }
 
         let tables = self.tables.as_mut().expect("the setup is over");
@@ -137,6 +139,7 @@ impl Database {
         let (old, output) = (&before.sessions[at], Bytes::from(output));
         let mut sessions: Vec<_> = before.sessions.iter().map(|session| Session::clone(session)).collect();
         let has_drawn = self.report(at).is_some_and(|report| report.has_drawn);
+        let has_skipped = self.report(at).is_some_and(|report| report.has_skipped);
         let (reply, summary) = self.follow_request(&mut sessions[at], at, input.as_ref(), &output, &effects);
         for (other, session) in sessions.iter_mut().enumerate() {
             self.follow_locks(session, other, input.as_ref(), &effects);
@@ -198,7 +201,16 @@ impl Database {
         if state.image.is_in_setup {
             self.forget_closed();
         }
-        Outcome { state, entry, reply, pushes, blockers: effects.blockers, written: effects.written, is_local }
+        Outcome {
+            state,
+            entry,
+            reply,
+            pushes,
+            blockers: effects.blockers,
+            written: effects.written,
+            is_local,
+            has_skipped,
+        }
     }
 
     /// Updates the session that has taken the step. Returns the reply if that is complete, and what it has so far.
@@ -313,6 +325,10 @@ fn refuse_schema_change(output: &[u8]) -> Result<()> {
     let global = tags.map(|(_, tag)| wire::text(tag.strip_suffix(b"\0").unwrap_or(tag))).find(is_global);
     let refused = Summary::of(output).error.and_then(|[_, why]| why.strip_prefix(SCHEMA_CHANGE).map(str::to_owned));
     refused.or(global).map_or(Ok(()), |tag| {
+        if tag == "REFRESH MATERIALIZED VIEW" {
+            let evidence = "the client fills or empties a materialized view `WITH NO DATA`";
+            return Err(Refusal::unsupported(evidence, "refresh the view in the setup, and keep it filled"));
+        }
         let help =
             "create the schema in the setup; a client may repeat `CREATE … IF NOT EXISTS`, and use temporary tables";
         Err(Refusal::unsupported(format!("the client changes PostgreSQL's schema with `{tag}`"), help))

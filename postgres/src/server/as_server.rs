@@ -1,13 +1,16 @@
 //! The engine's view of PostgreSQL.
 
 use std::hash::{Hash, Hasher};
+use std::sync::Arc;
 use std::sync::atomic::Ordering::Relaxed;
 
 use overtake_base::fault::Fault;
 use overtake_base::names::{Data, Id, OwnerId, VisitIds};
 use overtake_base::record::{Record, Sequence};
 use overtake_platform::Refusal;
-use overtake_stores::server::{Deadline, Endpoint, Kind, Profile, RecordNames, Served, Server, Wording, Writes};
+use overtake_stores::server::{
+    Deadline, Endpoint, Kind, Overseer, Profile, RecordNames, Served, Server, Wording, Writes,
+};
 
 use super::calls::Begun;
 use super::{Connection, Postgres};
@@ -75,10 +78,20 @@ fn bytes(messages: &Messages) -> Vec<u8> {
 }
 
 impl Postgres {
+    /// Ends the check if a step has failed that is no part of a call.
+    fn or_fail<T>(&self, result: Result<T>) -> Option<T> {
+        let fail = |refusal: Refusal| match &self.aside.oracle.overseer {
+            Some(overseer) => overseer.fail(&refusal),
+            None => refusal.raise(),
+        };
+        result.map_err(fail).ok()
+    }
+
     fn close_all(&mut self, client: OwnerId, keeps_idle: bool) {
         for at in 0..self.connections.len() {
             if self.connections[at].id.0 == client && !(keeps_idle && self.connections[at].is_idle()) {
-                raising(self.close(at));
+                let closed = self.close(at);
+                self.or_fail(closed);
             }
         }
         self.tidy();
@@ -154,7 +167,8 @@ impl Server for Postgres {
 
     fn is_local(&self, caller: OwnerId, request: &Request) -> bool {
         let is_candidate = matches!(request.ask, Ask::Open(_) | Ask::Send { .. });
-        is_candidate && self.clone().take_call((caller, request.connection), &request.ask, false).is_ok_and(|it| it.1)
+        let step = || self.clone().take_call((caller, request.connection), &request.ask, false);
+        is_candidate && self.or_fail(step()).is_some_and(|(_, is_local)| is_local)
     }
 
     fn blockers(&self) -> Vec<[OwnerId; 2]> {
@@ -163,6 +177,10 @@ impl Server for Postgres {
 
     fn yields(_: &Begun) -> bool {
         true
+    }
+
+    fn is_at_lock(progress: &Begun) -> bool {
+        progress.is_at_lock
     }
 
     fn expect_late_calls(&mut self, _: OwnerId, request: &Request, late: &[&Request]) {
@@ -215,13 +233,14 @@ impl Server for Postgres {
     }
 
     fn take(&mut self, event: &Event) {
-        match *event {
+        let taken = match *event {
             Event::GoesOn(at) => {
                 let action = self.connections[at].next_action().expect("the event is enabled");
-                raising(self.take_input(at, Input::new(action, self.now)));
+                self.take_input(at, Input::new(action, self.now)).map(drop)
             }
-            Event::Breaks(at) => drop(raising(self.step(at, None))),
-        }
+            Event::Breaks(at) => self.step(at, None).map(drop),
+        };
+        self.or_fail(taken);
         self.tidy();
     }
 
@@ -253,7 +272,10 @@ impl Server for Postgres {
         match self.connections[*at].session.waiting {
             // The next step of its call may commit, which must count as that client's write.
             Some(_) => self.connections[*at].interrupt = self.connections[*at].timer().map(|(_, action)| action),
-            None => drop(raising(self.step(*at, Some(Input::new(Action::FireTimers, self.now))))),
+            None => {
+                let fired = self.step(*at, Some(Input::new(Action::FireTimers, self.now)));
+                self.or_fail(fired);
+            }
         }
     }
 
@@ -293,10 +315,19 @@ impl Server for Postgres {
 
     fn track_writes(&mut self) {
         self.aside.written.clear();
+        self.aside.has_skipped = false;
+    }
+
+    fn has_skipped_locked_data(&self) -> bool {
+        self.aside.has_skipped
     }
 
     fn writes(&mut self, _: &Self, _: &Request, _: Option<&Reply>, _: RecordNames<'_>) -> Writes {
         Writes { accepted: raising(self.written_tables()), ..Writes::default() }
+    }
+
+    fn oversee(&mut self, overseer: &Arc<dyn Overseer>) {
+        self.aside.oracle.overseer = Some(overseer.clone());
     }
 
     fn advance_sequences(&mut self) -> Vec<Sequence> {
@@ -327,8 +358,8 @@ impl Server for Postgres {
         let version = raising(self.aside.oracle.catalog(&self.image)).version.clone();
         let mut assumptions = vec![
             format!(
-                "PostgreSQL {version} runs each statement atomically until it waits or commits, and uses an index \
-                 where it can"
+                "PostgreSQL {version} runs each statement atomically until it waits, takes an advisory lock, commits \
+                 or rolls back, and uses an index where it can"
             ),
             "no client depends on the order of rows without `ORDER BY`, or on which id a sequence gives".into(),
             "references to ids that clients generate differ only in how many rows share them".into(),

@@ -10,11 +10,14 @@ use super::{ConnectionId, Postgres};
 use crate::Result;
 use crate::cluster::backend::Input;
 use crate::messages::{Ask, Messages, Reply};
-use crate::orders::Action;
+use crate::orders::{Action, Wait};
 
 /// A request that has begun.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub struct Begun;
+pub struct Begun {
+    /// It has stopped where it takes or releases a lock.
+    pub is_at_lock: bool,
+}
 
 impl VisitIds for Begun {
     fn names(&mut self, _: &mut dyn FnMut(Id<'_>)) {}
@@ -86,8 +89,11 @@ impl Postgres {
 
     pub(super) fn take_input(&mut self, at: usize, input: Input) -> Result<(Served<Reply, Begun>, bool)> {
         let outcome = self.step(at, Some(input))?;
-        let served =
-            outcome.reply.as_ref().map_or(Served::Going(Begun), |bytes| Served::Done(Ok(self.reply(at, bytes))));
+        let wait = self.connections[at].session.waiting.as_ref().map(|waiting| waiting.wait);
+        let served = match &outcome.reply {
+            Some(bytes) => Served::Done(Ok(self.reply(at, bytes))),
+            None => Served::Going(Begun { is_at_lock: matches!(wait, Some(Wait::Release | Wait::AdvisoryLock)) }),
+        };
         if self.aside.is_late || self.connections[at].is_closed {
             self.close(at)?;
         }

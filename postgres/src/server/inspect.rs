@@ -49,7 +49,7 @@ impl Postgres {
             next: it.session.waiting.as_ref().map(|_| match it.next_action() {
                 None if it.blockers.is_empty() => Next::Waits(Wait::Sleep),
                 None => Next::Waits(Wait::Lock),
-                Some(Action::Send | Action::Resume) => Next::Resumes,
+                Some(Action::Send | Action::Reset | Action::Resume) => Next::Resumes,
                 Some(Action::CheckDeadlock) => Next::ChecksDeadlock,
                 Some(Action::FireTimers | Action::Cancel) => Next::IsInterrupted,
             }),

@@ -67,12 +67,14 @@ struct Connection {
 /// What is no part of the state.
 #[derive(Clone, Debug, Default)]
 struct Aside {
-    oracle: Arc<Oracle>,
+    oracle: Oracle,
     /// The way of the next step, and whether its caller has given up on its connection.
     way: u8,
     is_late: bool,
     /// The tables to which the last step has committed a write.
     written: Vec<usize>,
+    /// Whether that step has passed over a locked row.
+    has_skipped: bool,
     /// The rows that it stands for, if those are not all.
     excerpt: Option<Arc<Vec<Row>>>,
 }
@@ -149,6 +151,7 @@ impl Postgres {
 
         self.image = outcome.state.image.clone();
         self.aside.written.clone_from(&outcome.written);
+        self.aside.has_skipped |= outcome.has_skipped;
         (self.connections[at].interrupt, self.connections[at].goes_first) = (None, false);
         let is_victim = input.is_some_and(|it| it.action == Action::CheckDeadlock) && outcome.reply.is_some();
         let is_further_victim = is_victim && std::mem::replace(&mut self.has_deadlocked, true);

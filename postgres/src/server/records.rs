@@ -19,9 +19,19 @@ fn name(table: &Table) -> String {
     table.name.replace('"', "")
 }
 
+/// Whether a pattern covers the table's name with this ending. A partition also has the names of its ancestors.
+fn is_covered(table: &Table, ending: &str, ignored: &Ignored) -> bool {
+    let mut names = table.ancestors.iter().chain([&table.name]);
+    names.any(|name| ignored.covers(&(name.replace('"', "") + ending)))
+}
+
+fn subscript(key: &[String]) -> String {
+    if key.is_empty() { String::new() } else { format!("[{}]", key.join(", ")) }
+}
+
 /// Such as `stock[lamp]`, or only the table if that has no primary key.
 fn row_name(table: &Table, key: Vec<String>) -> String {
-    if key.is_empty() { name(table) } else { format!("{}[{}]", name(table), key.join(", ")) }
+    name(table) + &subscript(&key)
 }
 
 impl Postgres {
@@ -75,7 +85,7 @@ impl Postgres {
                     Some(count @ 2..) => format!("{ANY_ID} of {count} rows"),
                     _ => self.masked(column, cell, ignored),
                 };
-                let is_ignored = ignored.covers(&format!("{group}.{}", column.name));
+                let is_ignored = is_covered(table, &format!(".{}", column.name), ignored);
                 if column.is_key {
                     compared_key.push(if is_ignored { ANY_ID.into() } else { text.clone() });
                     key.push(text);
@@ -84,7 +94,7 @@ impl Postgres {
                     fields.push(Shape::field(&column.name, value));
                 }
             }
-            if !ignored.covers(&group) && !ignored.covers(&row_name(table, key)) {
+            if !is_covered(table, "", ignored) && !is_covered(table, &subscript(&key), ignored) {
                 let name = row_name(table, compared_key);
                 records.push(Record { name, group, value: Shape::set(fields), life: Life::Lasting, is_cached: false });
             }

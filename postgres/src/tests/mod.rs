@@ -1,15 +1,19 @@
 //! Tests that need an installed PostgreSQL. Clients are lists of statements, and every order of them is explored.
 
 mod anomalies;
+mod environment;
 mod random_programs;
+mod restores;
 mod sessions;
+mod within_requests;
 
 use std::collections::{BTreeSet, HashSet};
 
 use overtake_base::names::{Data, who};
+use overtake_platform::panics::{self, Unwind};
 use overtake_stores::server::{Served, Server};
 
-use crate::cluster::backend::plain_startup;
+use crate::cluster::startup;
 use crate::server::Begun;
 use crate::{Ask, Messages, Postgres, Request, describe, wire};
 
@@ -17,15 +21,15 @@ use crate::{Ask, Messages, Postgres, Request, describe, wire};
 type End = (Vec<Vec<String>>, Vec<(String, String)>);
 
 fn request(sql: &str) -> Request {
-    let (startup, messages) = (Data::from(plain_startup().to_vec()), Messages::new(wire::query(sql), |_| {}));
+    let (startup, messages) = (Data::from(startup::plain().to_vec()), Messages::new(wire::query(sql), |_| {}));
     Request { connection: 0, ask: Ask::Send { startup, messages, is_idle: false } }
 }
 
 /// The reply; `None` while the statement waits.
 fn serve(server: &mut Postgres, client: usize, sql: &str, has_begun: bool) -> Option<Option<String>> {
-    match server.serve(who(client, 0), &request(sql), has_begun.then_some(&Begun)) {
+    match server.serve(who(client, 0), &request(sql), has_begun.then_some(&Begun { is_at_lock: false })) {
         Served::Done(reply) => Some(Some(describe::reply(&reply.unwrap().messages.to_bytes(|_| {})))),
-        Served::Going(Begun) => Some(None),
+        Served::Going(_) => Some(None),
         Served::Waits => None,
     }
 }
@@ -37,6 +41,11 @@ fn after_setup(sql: &str) -> Postgres {
     assert!(!reply.contains("error"), "{reply}");
     server.forget_clients();
     server
+}
+
+fn refusal(run: impl FnOnce()) -> String {
+    let Err(Unwind::Refused(refusal)) = panics::catch(run) else { panic!("nothing was refused") };
+    refusal.to_string()
 }
 
 #[derive(Clone, PartialEq, Eq, Hash)]

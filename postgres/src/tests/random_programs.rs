@@ -17,7 +17,12 @@ use crate::{Postgres, describe};
 
 const SCHEMA: &str = "
     create table cell (id int primary key, n int); insert into cell values (1, 0), (2, 0);
-    create table event (id serial primary key, cell int references cell)";
+    create table event (id serial primary key, cell int references cell);
+    create or replace function upsert(key int) returns void language plpgsql as $$ begin
+        insert into cell values (key, 7);
+    exception when unique_violation then update cell set n = n + 7 where id = key; end $$;
+    create or replace procedure relay(key int) language plpgsql as $$ begin
+        update cell set n = n + 1 where id = key; commit; update cell set n = 3 * n where id = 3 - key; end $$";
 const ROWS: &str = "select id, n from cell union all select -id, cell from event order by 1";
 /// How many runs of each program are repeated.
 const RUNS: u64 = 12;
@@ -25,7 +30,7 @@ const DEADLOCK_TIMEOUT: Duration = Duration::from_millis(20);
 
 fn statement(rng: &mut Rng) -> String {
     let (id, new) = (1 + rng.below(2), 1 + rng.below(3));
-    match rng.below(20) {
+    match rng.below(23) {
         0..3 => format!("select n from cell where id = {id}"),
         3 => "select sum(n) from cell".into(),
         4 => format!("select n from cell where id = {id} for update"),
@@ -42,6 +47,9 @@ fn statement(rng: &mut Rng) -> String {
         16 => format!("select pg_advisory_xact_lock({id})"),
         17 => format!("select pg_try_advisory_lock({id})"),
         18 => ["savepoint s", "rollback to s"][rng.below(2) as usize].into(),
+        19 => format!("select upsert({new})"),
+        20 => format!("call relay({id})"),
+        21 => format!("select sum(n) from cell where pg_try_advisory_xact_lock({id})"),
         _ => format!("lock cell in {} mode", ["share", "access exclusive"][rng.below(2) as usize]),
     }
 }

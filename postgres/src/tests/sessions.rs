@@ -3,10 +3,9 @@
 use std::collections::BTreeSet;
 
 use overtake_base::names::who;
-use overtake_platform::panics::{self, Unwind};
 use overtake_stores::server::{Served, Server};
 
-use super::{Run, after_setup, ends, last_states, programs, serve};
+use super::{Run, after_setup, ends, last_states, programs, refusal, serve};
 use crate::{Ask, Postgres, Request};
 
 const SCHEMA: &str = "
@@ -33,11 +32,6 @@ fn replies(clients: &[&str], index: usize) -> BTreeSet<String> {
 
 fn set(texts: &[&str]) -> BTreeSet<String> {
     texts.iter().map(|text| text.to_string()).collect()
-}
-
-fn refusal(run: impl FnOnce()) -> String {
-    let Err(Unwind::Refused(refusal)) = panics::catch(run) else { panic!("nothing was refused") };
-    refusal.to_string()
 }
 
 #[test]

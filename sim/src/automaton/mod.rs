@@ -6,6 +6,7 @@ pub mod bind;
 mod canonical;
 pub mod classes;
 mod clock;
+mod overseer;
 pub mod table;
 
 use std::sync::Arc;

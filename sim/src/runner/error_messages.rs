@@ -95,6 +95,9 @@ pub enum ProgramError {
 impl ProgramError {
     /// The released variants carry a refusal as text.
     pub(crate) fn refused(program: &str, refusal: &Refusal) -> Self {
+        if *refusal == super::Allowance::refusal() {
+            return Self::Stopped;
+        }
         let (program, what) = (program.into(), refusal.to_string());
         match refusal.cause {
             Cause::MissingServer => Self::Absent { program, what },

@@ -63,9 +63,6 @@ impl RunRequest<'_> {
 
     /// The error that ends the check because of this client, or that restarts it with the client in processes.
     pub fn refuse(&self, refusal: &Refusal) -> ProgramError {
-        if *refusal == Allowance::refusal() {
-            return ProgramError::Stopped;
-        }
         let may_move = refusal.cause == Cause::NeedsProcess && self.spec.wall_offset.is_some();
         let moved = may_move.then(|| self.program.move_to_processes()).flatten();
         moved.unwrap_or_else(|| ProgramError::refused(self.program.name(), refusal))

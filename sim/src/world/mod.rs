@@ -230,7 +230,9 @@ impl World {
         }
         let resource = setup.resource.then(Box::default);
         let (budget, faults) = setup.budget.pack();
-        let (stores, call_log) = (setup.stores.clone(), setup.records_calls.then(Box::default));
+        let (mut stores, call_log) = (setup.stores.clone(), setup.records_calls.then(Box::default));
+        let overseer = automaton.overseer();
+        stores.iter_mut().for_each(|server| server.oversee(&overseer));
         let (footprints, view) = Default::default();
         let servers = ServerState { ensemble, resource, stores, faults, footprints, call_log, view };
         let mut initial = vec![budget, services.intern(servers)];

@@ -35,6 +35,9 @@ pub const NODE_FIRST: &str = "node first";
 /// Ends a step's text if polling the client's tasks is deferred until its next input.
 pub const UNPOLLED: &str = "; not polled before more has come";
 
+/// Is added to the [order](Detail::order) of a step that leaves its call at a lock.
+const AT_LOCK: u8 = 0x80;
+
 /// The action of a step.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[allow(missing_docs, reason = "the fields say what they are")]
@@ -146,7 +149,15 @@ impl World {
             self.call_at(self.clients.get(words[2 + slot]), slot, step.arg as u8).0.kind().profile.names_ways
         };
         let order = if step.kind == StepKind::Reconnect || is_named { 0 } else { step.way() };
-        Detail { client, action, order, unpolled }
+        let is_at_lock = matches!(action, Action::Call { outcome: None, .. }) && self.stops_at_lock(words, step);
+        Detail { client, action, order: order | if is_at_lock { AT_LOCK } else { 0 }, unpolled }
+    }
+
+    fn stops_at_lock(&self, words: &[u32], step: Step) -> bool {
+        let (slot, at) = (usize::from(step.slot), step.arg as u8);
+        let (services, client) = (self.services.get(words[1]), self.clients.get(words[2 + slot]));
+        let called = self.call_in_way(services, client, slot, at, step.way());
+        called.and_then(|called| self.call_at(&called.client, slot, at).1).is_some_and(|progress| progress.is_at_lock())
     }
 
     /// Returns a step's line in a trace.
@@ -423,11 +434,19 @@ impl fmt::Display for Detail {
 }
 
 impl Detail {
+    /// Whether the step leaves its call [at a lock](overtake_stores::server::Server::is_at_lock).
+    #[doc(hidden)]
+    pub fn is_at_lock(&self) -> bool {
+        matches!((&self.action, self.order), (Action::Call { .. }, AT_LOCK..))
+    }
+
     /// Describes the step's unusual variant, if any, as the end of a sentence.
     pub fn way(&self) -> &'static str {
         match (&self.action, self.order) {
             (_, 0) => "",
             (Action::Write { .. }, _) => "; the answer is delayed",
+            (Action::Call { .. }, AT_LOCK) => "; up to where it takes or releases a lock",
+            (Action::Call { .. }, AT_LOCK..) => "; ids in descending order, up to where it takes or releases a lock",
             (Action::Call { .. }, _) => "; ids or members in descending order",
             (_, 1) => "; the last node first",
             (_, 2) => "; the second node first",

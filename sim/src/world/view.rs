@@ -210,6 +210,14 @@ impl<'a> View<'a> {
 }
 
 impl<'a> ClientView<'a> {
+    /// Whether the client has passed over data that was locked, as `SKIP LOCKED` does, and has left no write. The world
+    /// must [track writes](World::track_writes).
+    #[doc(hidden)]
+    pub fn has_only_skipped(&self) -> bool {
+        let footprints = &self.world.services.get(self.words[1]).footprints;
+        footprints.has_skipped(self.slot) && footprints.of(self.slot).next().is_none()
+    }
+
     /// The client's index in the scenario, starting at 0.
     pub fn slot(&self) -> usize {
         self.slot

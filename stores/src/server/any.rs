@@ -3,6 +3,7 @@
 use std::any::Any;
 use std::fmt::Debug;
 use std::hash::{Hash, Hasher};
+use std::sync::Arc;
 
 use overtake_base::access_log::Named;
 use overtake_base::names::{Data, OwnerId, VisitIds};
@@ -12,8 +13,8 @@ use overtake_platform::Refusal;
 use overtake_recipes::StoreError;
 
 use super::{
-    AnyEvent, AnyExpiring, AnyProgress, AnyReply, AnyRequest, Deadline, Features, Kind, RecordNames, Served, Server,
-    Writes,
+    AnyEvent, AnyExpiring, AnyProgress, AnyReply, AnyRequest, Deadline, Features, Kind, Overseer, RecordNames, Served,
+    Server, Writes,
 };
 use crate::StoredValue;
 use crate::seized::Seized;
@@ -49,6 +50,7 @@ any_server! {
         fn enable(self: &mut Self, features: Features);
         fn start_setup(self: &mut Self);
         fn blockers(self: &Self) -> Vec<[OwnerId; 2]>;
+        fn oversee(self: &mut Self, overseer: &Arc<dyn Overseer>);
         fn advance_sequences(self: &mut Self) -> Vec<overtake_base::record::Sequence>;
         fn reseed(self: &mut Self) -> bool;
         fn record_history(self: &mut Self);
@@ -74,6 +76,7 @@ any_server! {
         fn contents(self: &Self) -> Vec<(String, String)>;
         fn hash_data(self: &Self, hasher: &mut dyn Hasher);
         fn track_writes(self: &mut Self);
+        fn has_skipped_locked_data(self: &Self) -> bool;
         fn has(self: &Self, item: &Named) -> bool;
         fn values(self: &Self, item: &Named) -> Option<Vec<&StoredValue>>;
         fn retain(self: &mut Self, keep: &mut dyn FnMut(&mut StoredValue) -> bool);

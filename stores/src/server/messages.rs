@@ -91,6 +91,7 @@ functions! {
         fn only_closes() -> bool;
         fn was_implicit() -> bool;
         fn yields() -> bool;
+        fn is_at_lock() -> bool;
         fn fault() -> Option<Fault>;
     }
     visits {
@@ -246,6 +247,11 @@ impl AnyProgress {
     /// See [`Server::yields`].
     pub fn yields(&self) -> bool {
         self.functions.yields(&*self.value)
+    }
+
+    /// See [`Server::is_at_lock`].
+    pub fn is_at_lock(&self) -> bool {
+        self.functions.is_at_lock(&*self.value)
     }
 }
 

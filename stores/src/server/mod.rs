@@ -14,11 +14,13 @@ mod any;
 mod data;
 mod kind;
 mod messages;
+mod overseer;
 mod set;
 mod wording;
 
 use std::fmt::Debug;
 use std::hash::{Hash, Hasher};
+use std::sync::Arc;
 
 use overtake_base::access_log::Named;
 use overtake_base::fault::Fault;
@@ -34,6 +36,7 @@ pub use self::data::{Deadline, Features, RecordNames};
 pub(crate) use self::data::{in_millis, numbers_in_text, numbers_in_value};
 pub use self::kind::{Endpoint, Kind, Profile};
 pub use self::messages::{AnyEvent, AnyExpiring, AnyProgress, AnyReply, AnyRequest};
+pub use self::overseer::Overseer;
 pub use self::set::ServerSet;
 pub(crate) use self::set::absent;
 pub use self::wording::Wording;
@@ -199,6 +202,12 @@ pub trait Server: Value + VisitIds {
         false
     }
 
+    /// Whether the call has stopped just before it takes a lock, or just after it has taken or released one. Up to
+    /// release 0.1.3, a step went on there.
+    fn is_at_lock(progress: &Self::Progress) -> bool {
+        false
+    }
+
     /// Precedes a step of `request`, with the caller's abandoned requests that are still in flight.
     fn expect_late_calls(&mut self, caller: OwnerId, request: &Self::Request, late: &[&Self::Request]) {}
 
@@ -341,6 +350,11 @@ pub trait Server: Value + VisitIds {
         names: RecordNames<'_>,
     ) -> Writes;
 
+    /// Whether that step has passed over data because another client has locked it.
+    fn has_skipped_locked_data(&self) -> bool {
+        false
+    }
+
     /// Whether an item that a property reads exists.
     fn has(&self, item: &Named) -> bool {
         false
@@ -358,6 +372,9 @@ pub trait Server: Value + VisitIds {
     fn shuffle(&mut self, rng: &mut Rng) {}
 
     // Real servers.
+
+    /// Puts the steps of this value and its copies under the limits of a check.
+    fn oversee(&mut self, overseer: &Arc<dyn Overseer>) {}
 
     /// Advances the sequences of ids in the initial data, and returns those that it has advanced.
     fn advance_sequences(&mut self) -> Vec<overtake_base::record::Sequence> {

@@ -254,6 +254,9 @@ impl ServerSet {
             false => Default::default(),
         };
         footprints.record(slot, &before, &after, &writes);
+        if self.at(kind).has_skipped_locked_data() {
+            footprints.record_skip(slot);
+        }
     }
 }
 

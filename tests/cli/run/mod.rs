@@ -19,6 +19,7 @@ mod notices;
 mod passes;
 mod postgres;
 mod postgres_ids;
+mod postgres_limits;
 mod real;
 mod real_order;
 mod real_postgres;

@@ -1,7 +1,7 @@
 //! `run --postgres`: starting and stopping the server, and the other commands on its traces.
 
 use std::os::unix::fs::PermissionsExt;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
@@ -10,7 +10,7 @@ use super::real_postgres::{INCREMENT, READ, SCHEMA, WRITE, folder};
 use super::{SERIAL, expect};
 use crate::command_line_common::{Folder, overtake, ran};
 
-fn command(folder: &Folder, flags: &str, queries: &[&str]) -> Command {
+pub(super) fn command(folder: &Folder, flags: &str, queries: &[&str]) -> Command {
     let mut command = overtake(folder);
     command.args(["run", "--postgres", "--name", "sale", "--setup", &format!("./client '{SCHEMA}'")]);
     command.args(shlex::split(flags).unwrap()).args(["--", "./client"]).args(queries);
@@ -18,7 +18,7 @@ fn command(folder: &Folder, flags: &str, queries: &[&str]) -> Command {
 }
 
 #[track_caller]
-fn check(flags: &str, queries: &[&str], code: i32, texts: &[&str]) {
+pub(super) fn check(flags: &str, queries: &[&str], code: i32, texts: &[&str]) {
     expect(&ran(&mut command(&folder(), flags, queries)), code, texts);
 }
 
@@ -29,7 +29,7 @@ fn a_missing_server_names_its_package() {
 }
 
 /// A folder with these scripts, which the user `nobody` can run.
-fn installation(scripts: &[(&str, &str)]) -> tempfile::TempDir {
+pub(super) fn installation(scripts: &[(&str, &str)]) -> tempfile::TempDir {
     let folder = tempfile::tempdir_in("/tmp").unwrap();
     for (name, script) in scripts {
         std::fs::write(folder.path().join(name), format!("#!/bin/sh\n{script}\n")).unwrap();
@@ -38,6 +38,13 @@ fn installation(scripts: &[(&str, &str)]) -> tempfile::TempDir {
         std::fs::set_permissions(folder.path().join(name), PermissionsExt::from_mode(0o755)).unwrap();
     }
     folder
+}
+
+/// One of the real server's programs.
+pub(super) fn installed(name: &str) -> PathBuf {
+    let find = "command -v initdb || ls /usr/lib/postgresql/*/bin/initdb | tail -n 1";
+    let initdb = String::from_utf8(Command::new("sh").args(["-c", find]).output().unwrap().stdout).unwrap();
+    Path::new(initdb.trim()).canonicalize().unwrap().with_file_name(name)
 }
 
 #[track_caller]
@@ -61,12 +68,10 @@ fn a_server_that_does_not_start_is_quoted() {
 #[test]
 #[ignore = "needs postgresql"]
 fn the_self_test_notices_a_timer_that_it_has_not_set() {
-    let find = "command -v initdb || ls /usr/lib/postgresql/*/bin/initdb | tail -n 1";
-    let initdb = String::from_utf8(Command::new("sh").args(["-c", find]).output().unwrap().stdout).unwrap();
-    let initdb = Path::new(initdb.trim()).canonicalize().unwrap();
+    let initdb = installed("initdb");
     let script = format!("'{}' \"$@\" && echo 'statement_timeout = 7' >>data/postgresql.conf", initdb.display());
     let mutant = installation(&[("initdb", &script)]);
-    std::os::unix::fs::symlink(initdb.with_file_name("postgres"), mutant.path().join("postgres")).unwrap();
+    std::os::unix::fs::symlink(installed("postgres"), mutant.path().join("postgres")).unwrap();
     refuses(mutant.path(), &["PostgreSQL cannot be controlled", "`pg_sleep`"]);
 }
 
@@ -120,6 +125,32 @@ fn what_a_restore_loses_is_not_checkable_in_a_pass_or_in_a_counterexample() {
     }
 }
 
+#[test]
+#[ignore = "needs postgresql"]
+fn a_client_that_passes_over_a_locked_row_may_do_nothing() {
+    let free = "(select id from c where id = 1 for update skip locked)";
+    let poll = format!("update c set n = n + 1 where id = {free}");
+    check("--deny-warnings", &[&poll], 0, &["holds"]);
+    // A client that writes after that has not done nothing.
+    let count = "update c set n = n + 1 where id = 2";
+    check("", &[&poll, count], 1, &[SERIAL, "c[1] is {n: 1}, and would be {n: 2}"]);
+    // Nothing is locked here, so the same data is suspect.
+    let guarded = "update c set n = n + 1 where id = 1 and n = $";
+    check("--deny-warnings", &[READ, guarded], 1, &["left-out"]);
+}
+
+#[test]
+#[ignore = "needs postgresql"]
+fn a_step_that_ends_at_a_lock_replays() {
+    let folder = folder();
+    let queries = ["begin", &format!("{READ} for update"), &format!("commit; {WRITE}")];
+    expect(&ran(&mut command(&folder, "--save overtake.toml", &queries)), 1, &[SERIAL]);
+    let trace = finding(&folder, ".trace");
+    assert!(folder.read(&trace).contains("one step; up to where it takes or releases a lock"));
+    expect(&folder.run(&["replay", &trace]), 0, &["still violates"]);
+    expect(&folder.run(&["replay", "--real", &trace]), 3, &["cannot be forced"]);
+}
+
 fn runs_in(folder: &Path) -> bool {
     let processes = std::fs::read_dir("/proc").unwrap().flatten();
     let lines = processes.filter_map(|process| std::fs::read(process.path().join("cmdline")).ok());
@@ -127,7 +158,7 @@ fn runs_in(folder: &Path) -> bool {
 }
 
 #[track_caller]
-fn wait_until(mut holds: impl FnMut() -> bool) {
+pub(super) fn wait_until(mut holds: impl FnMut() -> bool) {
     let start = Instant::now();
     while !holds() {
         assert!(start.elapsed() < Duration::from_secs(120));

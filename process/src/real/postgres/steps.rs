@@ -15,7 +15,8 @@ use crate::real::{Result, Stop};
 /// The server's default.
 const DEADLOCK_TIMEOUT: Duration = Duration::from_secs(1);
 
-const BETWEEN_STATEMENTS: &str = "a stock server cannot be stopped between two statements of one request";
+const BETWEEN_STATEMENTS: &str =
+    "a stock server cannot be stopped between two statements of one request, or within one";
 const SLEEP: &str = "`pg_sleep` follows the real clock";
 
 type Id = (OwnerId, u16);

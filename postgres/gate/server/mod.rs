@@ -2,31 +2,30 @@
 //! from version 15 on. The checker's self-test exercises them before a client runs.
 #![allow(unsafe_code, reason = "it calls the server's functions")]
 
+pub mod hooks;
+pub mod patches;
+pub mod placeholders;
+
 use std::ffi::{CStr, c_char, c_int, c_void};
-use std::sync::OnceLock;
 
 use crate::orders::Wait;
 
 const SIGINT: c_int = 2;
 const SIGALRM: c_int = 14;
+const SIGTERM: c_int = 15;
 /// The server counts microseconds from 2000.
 const YEAR_2000: i64 = 946_684_800_000_000;
 /// The class of the wait events for heavyweight locks.
 const LOCK_CLASS: u32 = 3;
 
-/// `XACT_EVENT_PRE_COMMIT`.
-const PRE_COMMIT: c_int = 5;
-
 type Datum = u64;
 type SqlFunction = unsafe extern "C" fn(*mut c_void) -> Datum;
-type StartHook = unsafe extern "C" fn(*mut c_void, c_int);
-type EndHook = unsafe extern "C" fn(*mut c_void);
 
 #[allow(non_upper_case_globals, reason = "the server names them")]
 unsafe extern "C" {
     static mut my_wait_event_info: *const u32;
-    static mut ExecutorStart_hook: Option<StartHook>;
-    static mut ExecutorEnd_hook: Option<EndHook>;
+    static mut XactIsoLevel: c_int;
+    static mut FirstSnapshotSet: bool;
 
     fn pgstat_get_wait_event(info: u32) -> *const c_char;
     fn GetConfigOption(name: *const c_char, missing_ok: bool, restrict_privileged: bool) -> *const c_char;
@@ -34,21 +33,13 @@ unsafe extern "C" {
     fn DirectFunctionCall1Coll(function: SqlFunction, collation: u32, argument: Datum) -> Datum;
     fn setseed(call: *mut c_void) -> Datum;
     fn drandom(call: *mut c_void) -> Datum;
-    fn standard_ExecutorStart(query: *mut c_void, flags: c_int);
-    fn standard_ExecutorEnd(query: *mut c_void);
     fn get_timeout_active(id: c_int) -> bool;
     fn get_timeout_finish_time(id: c_int) -> i64;
-    fn RegisterXactCallback(callback: extern "C" fn(c_int, *mut c_void), argument: *mut c_void);
-    safe fn GetTopTransactionIdIfAny() -> u32;
-    /// Whether a trigger of a foreign key is running.
-    safe fn InNoForceRLSOperation() -> bool;
+    safe fn IsTransactionOrTransactionBlock() -> bool;
     safe fn CheckDeadLockAlert();
     safe fn raise(signal: c_int) -> c_int;
     safe fn proc_exit(code: c_int) -> !;
 }
-
-/// The hooks that an extension had installed before.
-static NEXT_HOOKS: OnceLock<(StartHook, EndHook)> = OnceLock::new();
 
 /// `None` for a wait that another process of the server ends by itself, such as one for a checkpoint.
 pub fn current_wait() -> Option<Wait> {
@@ -102,6 +93,17 @@ pub fn has_temporary_schema() -> bool {
     namespace != 0
 }
 
+pub fn is_in_transaction() -> bool {
+    IsTransactionOrTransactionBlock()
+}
+
+/// Whether the transaction has one snapshot for all its statements, and has taken that.
+pub fn has_transaction_snapshot() -> bool {
+    const REPEATABLE_READ: c_int = 2;
+    // SAFETY: the backend has one thread, and its signal handlers write neither.
+    unsafe { XactIsoLevel >= REPEATABLE_READ && FirstSnapshotSet }
+}
+
 pub fn set_seed(seed: u32) {
     let fraction = (f64::from(seed) + 1.0) / (f64::from(u32::MAX) + 2.0);
     // SAFETY: `setseed` takes one `float8`, which is passed by value, and accepts any between 0 and 1.
@@ -130,35 +132,7 @@ pub fn exit() -> ! {
     proc_exit(0)
 }
 
-pub fn hook_executor() {
-    // SAFETY: the backend has one thread, and no statement is running.
-    unsafe {
-        let (start, end) = (ExecutorStart_hook, ExecutorEnd_hook);
-        NEXT_HOOKS.get_or_init(|| (start.unwrap_or(standard_ExecutorStart), end.unwrap_or(standard_ExecutorEnd)));
-        ExecutorStart_hook = Some(executor_start);
-        ExecutorEnd_hook = Some(executor_end);
-        RegisterXactCallback(transaction_event, std::ptr::null_mut());
-    }
-}
-
-extern "C" fn transaction_event(event: c_int, _: *mut c_void) {
-    if event == PRE_COMMIT && GetTopTransactionIdIfAny() != 0 {
-        crate::write_commits();
-    }
-}
-
-unsafe extern "C" fn executor_start(query: *mut c_void, flags: c_int) {
-    if !InNoForceRLSOperation() {
-        crate::statement_starts();
-    }
-    // SAFETY: these are the server's own arguments. An error jumps over this frame, which has nothing to drop.
-    unsafe { NEXT_HOOKS.wait().0(query, flags) }
-}
-
-unsafe extern "C" fn executor_end(query: *mut c_void) {
-    // SAFETY: as above.
-    unsafe { NEXT_HOOKS.wait().1(query) };
-    if !InNoForceRLSOperation() {
-        crate::statement_ends();
-    }
+/// Makes the process exit where the server next looks for interrupts.
+pub fn exit_soon() {
+    raise(SIGTERM);
 }
