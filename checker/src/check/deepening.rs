@@ -391,7 +391,7 @@ impl<'a> Deepening<'a> {
         selection.max_observed = u64::MAX;
         world.select(selection);
         let options = Options { limits, reductions: self.reductions };
-        match self.evaluate(&options, &Round { concrete: world, searched: world, seen: &seen, space: &space }) {
+        match self.evaluate(level, &options, &Round { concrete: world, searched: world, seen: &seen, space: &space }) {
             Err(Objection::Violated(findings)) => Outcome::Decided(seen, Conclusion::Falsified(findings)),
             Err(Objection::Undecided(reason)) => Outcome::Decided(seen, Conclusion::Undecided(reason)),
             _ if learnt() != before => Outcome::Repeat(Box::new(level.clone())),
@@ -404,7 +404,7 @@ impl<'a> Deepening<'a> {
         }
     }
 
-    fn evaluate(&mut self, options: &Options, round: &Round<'_>) -> Result<(), Objection> {
+    fn evaluate(&mut self, level: &Level<'_>, options: &Options, round: &Round<'_>) -> Result<(), Objection> {
         let is_checkable = || evaluate::clients_are_checkable(options, round);
         is_checkable()?;
         let findings = match round.seen.violated {
@@ -419,6 +419,8 @@ impl<'a> Deepening<'a> {
         };
         // The clients' behaviour was recorded beside parked clients, and with renamed ids.
         match &findings {
+            // A pass claims nothing for these histories.
+            Ok(findings) if findings.is_empty() && level.has_drawn_instants() => {}
             Ok(findings) if findings.is_empty() => self.world.automaton().run_again(),
             Ok(findings) => findings.iter().for_each(|finding| self.verify(finding)),
             Err(NoCounterexample::Irreproducible) if !self.world.automaton().names_return() => {

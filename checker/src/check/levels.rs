@@ -203,6 +203,10 @@ impl<'a> Level<'a> {
         next
     }
 
+    pub fn has_drawn_instants(&self) -> bool {
+        self.stage == Stage::Drawn
+    }
+
     /// A stated window has few start times, and its user cares about them.
     fn side_budget(&self) -> u64 {
         if self.settings.start_window.is_some() {
