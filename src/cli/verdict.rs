@@ -15,8 +15,9 @@ pub(super) fn lead(result: &ScenarioResult, about: &str) -> Outcome<()> {
         Exit::Falsified => BUG,
         _ => BAD,
     };
-    let warnings = (!result.warnings.is_empty() && result.verdict_exit == Exit::AsExpected)
-        .then(|| format!("with {}", warnings::counts(result.warnings.iter()).join(" and ")));
+    // The first line counts only the higher level.
+    let warnings = warnings::counts(result.warnings.iter()).into_iter().next();
+    let warnings = warnings.filter(|_| result.verdict_exit == Exit::AsExpected).map(|count| format!("with {count}"));
     let reservations: Vec<_> =
         warnings.into_iter().chain(result.coverage.iter().flat_map(Coverage::reservation)).collect();
     let reservations = if reservations.is_empty() { String::new() } else { format!("  ({})", reservations.join("; ")) };

@@ -22,6 +22,7 @@ mod guard;
 mod linearizable;
 mod malformed_traces;
 mod proving;
+mod proving_notices;
 mod run;
 mod stopping;
 mod stored_files;
