@@ -7,9 +7,11 @@ use overtake_sim::world::identified::mask_ids;
 use overtake_sim::world::{ANY_ID, Ignored, Life, Record, ServerData};
 use rustc_hash::FxHashMap;
 
-use super::pattern::{Blur, Pattern, Tolerance, blur_all, unpaired};
+use super::matching::unpaired;
+use super::pattern::{Pattern, Tolerance};
 use super::renaming::server_ids::{self, Evidence};
 use super::results::{self, Returned};
+use super::twins::{Blur, blur_all};
 use crate::property::leniency::Leniency;
 
 /// Timestamps may always differ by this many milliseconds, because a server makes successive ones distinct.

@@ -5,6 +5,7 @@ mod compare;
 pub(crate) mod effects;
 mod explain;
 mod groups;
+mod matching;
 mod orders;
 mod overwrites;
 mod pattern;
@@ -14,6 +15,7 @@ mod renaming;
 mod results;
 mod serial;
 mod timestamps;
+mod twins;
 
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, MutexGuard, PoisonError};

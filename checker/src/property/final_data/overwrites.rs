@@ -1,7 +1,7 @@
 //! Finds the data to which several clients of a run have written, although each serial order has one writer.
 //!
-//! Two workers that both take one job and mark it as done leave the data of a serial order. If they return nothing, only
-//! the second write shows that the job was done twice.
+//! Two workers that both take one job and mark it as done leave the data of a serial order. If they return nothing,
+//! only the second write shows that the job was done twice.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -27,6 +27,7 @@ fn with_several_writers<'a>(written: impl Iterator<Item = &'a str>) -> impl Iter
 impl Overwrites {
     pub fn new(world: &World, ignored: Ignored, end: Option<End>) -> Self {
         let solo = Solo::beside(world).until(end).tracking_writes(ignored.clone());
+        // No data is compared, and this aspect prepares none.
         Self { orders: Orders::new(solo, initial_data(world.config()), ignored, Aspect::Effects), shared: None }
     }
 
@@ -41,7 +42,7 @@ impl Overwrites {
         if self.shared.is_none() {
             self.shared = Some(self.shared_in_serial_orders(view)?);
         }
-        let shared = self.shared.iter().flatten().next();
+        let shared = self.shared.as_ref().and_then(Option::as_ref);
         suspects.retain(|group| shared.is_some_and(|shared| !shared.contains(group)));
         Ok(suspects)
     }

@@ -1,33 +1,16 @@
 //! Values as patterns, in which timestamps match within a tolerance and generated values up to a renaming.
 
-use std::collections::BTreeMap;
-
 use overtake_sim::world::Shape;
 use overtake_sim::world::identified::GeneratedId;
 
 use super::compare::ROUNDING;
-use super::renaming::server_ids::{self, Evidence, Piece};
+use super::matching::unpaired;
+use super::renaming::server_ids::{self, Piece};
 use super::renaming::{Renaming, Source, Variable};
 use super::timestamps;
 
 /// The characters that do not end a word, so that it may be a UUID, a decimal fraction or Base64.
-const JOINERS: [char; 5] = ['-', '_', '+', '/', '.'];
-/// Two random tokens share fewer bytes than this at their ends, even if they begin with a time as a UUID does.
-const MIN_ENCODED_LEN: usize = 16;
-
-/// A shorter random word may be an amount, whose sum must be right.
-const MIN_TOKEN_LEN: usize = 8;
-
-/// What a difference from a twin means.
-#[derive(Clone, Copy)]
-pub(super) enum Blur<'a> {
-    /// The word depends on random numbers, and may be renamed.
-    Chance,
-    /// The word depends on the time. Its copies are equal only if the clients are equally fast, so it matches any word.
-    Time,
-    /// A number that has moved with a sequence is an id.
-    Ids(&'a Evidence<'a>),
-}
+pub(super) const JOINERS: [char; 5] = ['-', '_', '+', '/', '.'];
 
 /// How far a value of a run may differ from its pattern.
 #[derive(Clone, Copy)]
@@ -136,50 +119,6 @@ impl Pattern {
                 Some(variable.iter().map(|variable| (variable, middle.into())).collect())
             }
             _ => None,
-        }
-    }
-
-    /// Replaces the words in which the twin differs with wildcards. Returns how many there were.
-    pub fn blur(&mut self, twin: &Self, blur: Blur<'_>) -> usize {
-        if let (Blur::Ids(evidence), Some(own), Some(other)) = (blur, self.word(), twin.word()) {
-            let ids = (own != other).then(|| server_ids::find(own, other, evidence)).flatten();
-            return ids.map(|ids| *self = ids).into_iter().count();
-        }
-        let is_chance = matches!(blur, Blur::Chance);
-        let may_blur = match blur {
-            Blur::Chance => self.len() >= MIN_TOKEN_LEN,
-            Blur::Time => self.len() > 0,
-            Blur::Ids(_) => false,
-        };
-        let may_blur = may_blur && self != twin;
-        match (&mut *self, twin) {
-            (Self::Text(own), Self::Text(other))
-            | (Self::List(own), Self::List(other))
-            | (Self::Field(own), Self::Field(other))
-                if own.len() == other.len() =>
-            {
-                own.iter_mut().zip(other).map(|(own, other)| own.blur(other, blur)).sum()
-            }
-            (Self::Set(own), Self::Set(other)) => blur_all(own, other, blur).into_iter().sum(),
-            (Self::Word(own), Self::Word(other)) if may_blur => {
-                *self = common_ends(own, other, is_chance);
-                1
-            }
-            // A random word may begin with the time, as a UUID of version 7 does.
-            (Self::AnyWord { prefix, .. }, Self::Word(other))
-                if matches!(blur, Blur::Time) && !other.starts_with(prefix.as_str()) =>
-            {
-                *prefix = common_prefix(prefix, other).into();
-                1
-            }
-            // Random bytes fall into different numbers of words.
-            (Self::Text(_), Self::Text(_)) if may_blur => {
-                let has_time = self.contains(&|part| matches!(part, Self::Time(..)));
-                let value = self.string().filter(|_| is_chance && !has_time);
-                *self = Self::Any(value.map(|value| Variable { source: Source::Chance, value }));
-                1
-            }
-            _ => 0,
         }
     }
 
@@ -328,43 +267,14 @@ impl Pattern {
             _ => {}
         }
     }
-
-    fn len(&self) -> usize {
-        match self {
-            Self::Word(word) => word.len(),
-            Self::Text(words) => words.iter().map(Self::len).sum(),
-            _ => 0,
-        }
-    }
 }
 
 fn is_new_id(word: &str) -> bool {
     GeneratedId::find(word).is_some_and(|(id, _)| !id.is_initial())
 }
 
-fn between<'a>(word: &'a str, prefix: &str, suffix: &str) -> Option<&'a str> {
+pub(super) fn between<'a>(word: &'a str, prefix: &str, suffix: &str) -> Option<&'a str> {
     word.strip_prefix(prefix)?.strip_suffix(suffix)
-}
-
-/// The longest start of the word that ends with a joiner, and that the twin has too.
-fn common_prefix<'a>(word: &'a str, twin: &str) -> &'a str {
-    let mut prefixes = word.match_indices(JOINERS).map(|(at, _)| &word[..=at]);
-    prefixes.rfind(|prefix| twin.starts_with(prefix)).unwrap_or_default()
-}
-
-/// Keeps the parts that both words begin and end with, such as the count in `3-9f86d081`.
-fn common_ends(word: &str, twin: &str, is_variable: bool) -> Pattern {
-    let prefix = common_prefix(word, twin);
-    let (rest, rest_of_twin) = (&word[prefix.len()..], &twin[prefix.len()..]);
-    let mut suffixes = rest.match_indices(JOINERS).map(|(at, _)| &rest[at..]);
-    let suffix = suffixes.find(|suffix| rest_of_twin.ends_with(suffix)).unwrap_or_default();
-    let is_equal = |(own, other): &(u8, u8)| own == other;
-    let common = word.bytes().zip(twin.bytes()).take_while(is_equal).count()
-        + word.bytes().rev().zip(twin.bytes().rev()).take_while(is_equal).count();
-    let is_encoded = common >= prefix.len() + suffix.len() + MIN_ENCODED_LEN;
-    let value = between(word, prefix, suffix).filter(|_| is_variable);
-    let variable = value.map(|value| Variable { source: Source::Chance, value: value.into() });
-    Pattern::AnyWord { prefix: prefix.into(), suffix: suffix.into(), is_encoded, variable }
 }
 
 fn push_words_and_times(mut text: &str, words: &mut Vec<Pattern>) {
@@ -387,91 +297,9 @@ fn push_words(mut text: &str, words: &mut Vec<Pattern>) {
     }
 }
 
-/// Blurs each element that the twins lack by the most similar twin. Returns the number of words for each element.
-pub(super) fn blur_all(elements: &mut [Pattern], twins: &[Pattern], blur: Blur<'_>) -> Vec<usize> {
-    let mut counts = vec![0; elements.len()];
-    // A large id looks like a time, and the times in a twin with other ids are the same.
-    let tolerance = Tolerance::free(if matches!(blur, Blur::Ids(_)) { 0 } else { u64::MAX });
-    let (own, mut others) = unpaired(elements, twins, |own, other| own.matches(other, tolerance));
-    for at in own {
-        let attempts = others.iter().enumerate().map(|(index, other)| {
-            let mut blurred = elements[at].clone();
-            let count = blurred.blur(&twins[*other], blur);
-            (!blurred.matches(&twins[*other], tolerance), count, index, blurred)
-        });
-        if let Some((_, count, index, blurred)) = attempts.filter(|attempt| attempt.1 > 0).min() {
-            (elements[at], counts[at]) = (blurred, count);
-            others.remove(index);
-        }
-    }
-    counts
-}
-
-/// The indices on each side that a maximum matching leaves over. Equal elements are paired first.
-pub(super) fn unpaired<T: Ord>(left: &[T], right: &[T], fits: impl Fn(&T, &T) -> bool) -> (Vec<usize>, Vec<usize>) {
-    let mut by_value = BTreeMap::<_, Vec<_>>::new();
-    right.iter().enumerate().for_each(|(at, value)| by_value.entry(value).or_default().push(at));
-    let mut open: Vec<_> = (0..left.len()).collect();
-    open.retain(|at| by_value.get_mut(&left[*at]).and_then(Vec::pop).is_none());
-    let mut partners: Vec<_> = by_value.into_values().flatten().map(|at| (at, None)).collect();
-    partners.sort_unstable();
-    let fits = |own: usize, other: usize| fits(&left[own], &right[other]);
-    open.retain(|at| !augment(*at, &mut vec![false; partners.len()], &mut partners, &fits));
-    (open, partners.into_iter().filter(|(_, partner)| partner.is_none()).map(|(at, _)| at).collect())
-}
-
-/// One step of Kuhn's algorithm: finds a partner for `own`, and new ones for those that it displaces.
-fn augment(
-    own: usize,
-    seen: &mut [bool],
-    partners: &mut [(usize, Option<usize>)],
-    fits: &impl Fn(usize, usize) -> bool,
-) -> bool {
-    for at in 0..partners.len() {
-        let (other, rival) = partners[at];
-        if seen[at] || !fits(own, other) {
-            continue;
-        }
-        seen[at] = true;
-        if rival.is_none_or(|rival| augment(rival, seen, partners, fits)) {
-            partners[at].1 = Some(own);
-            return true;
-        }
-    }
-    false
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn a_random_token_does_not_hide_the_counter_beside_it() {
-        let json = |count, token| Pattern::text(&format!(r#"{{"token":"{token}","count":{count}}}"#));
-        let mut pattern = json(2, "k3-Jx_9a2bQ");
-        assert_eq!(pattern.blur(&json(7, "Zq81mm-4TTa"), Blur::Chance), 1);
-        assert!(pattern.matches(&json(2, "aaaaaaaaaaa"), Tolerance::free(0)));
-        assert!(!pattern.matches(&json(1, "k3-Jx_9a2bQ"), Tolerance::free(0)));
-    }
-
-    #[test]
-    fn a_random_part_does_not_hide_the_rest_of_its_word() {
-        let mut pattern = Pattern::text("2-9f86d081.a");
-        pattern.blur(&Pattern::text("2-60303ae2.a"), Blur::Chance);
-        let fits = ["2-fd61a03a.a", "1-fd61a03a.a", "2-fd61a03a.b"]
-            .map(|it| pattern.matches(&Pattern::text(it), Tolerance::free(0)));
-        assert_eq!(fits, [true, false, false]);
-    }
-
-    #[test]
-    fn a_padded_date_does_not_hide_the_counter_beside_it() {
-        let mut pattern = Pattern::text("2 on Dec 31");
-        pattern.blur(&Pattern::text("2 on Jan  1"), Blur::Time);
-        assert_eq!(
-            ["2 on Jan  2", "1 on Jan  2"].map(|it| pattern.matches(&Pattern::text(it), Tolerance::free(0))),
-            [true, false]
-        );
-    }
 
     #[test]
     fn a_wildcard_yields_the_element_that_another_needs() {

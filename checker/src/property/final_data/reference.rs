@@ -13,9 +13,10 @@ use rustc_hash::FxHashSet;
 use super::compare::{Comparison, Contents, Losses, ROUNDING};
 use super::groups::{Group, any_order, schedules, turns};
 use super::orders::{Aspect, Breadth, Orders, Serial, Turn, delayed};
-use super::pattern::{Blur, Pattern, Tolerance};
+use super::pattern::{Pattern, Tolerance};
 use super::renaming::server_ids::{self, Evidence};
 use super::renaming::{Graph, Renaming, order};
+use super::twins::Blur;
 use crate::property::leniency::Leniency;
 
 /// A stream of random numbers that no search uses.

@@ -2,7 +2,8 @@
 
 use overtake_sim::world::identified::{Identified, mask_ids};
 
-use super::pattern::{Pattern, Tolerance, unpaired};
+use super::matching::unpaired;
+use super::pattern::{Pattern, Tolerance};
 
 /// The results of one client that has succeeded, or one effect.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]

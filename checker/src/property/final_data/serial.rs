@@ -180,6 +180,7 @@ impl SerialOrders {
         let groups = &case.lenient[..];
         let mut query = Query { breadths: &breadths, ..case.query(setup, actual) };
         let mut found = self.reference.find(query)?;
+        // An absent key is the last resort, so that a violation names it among its differences.
         if matches!(found, Found::Nearest(_)) && !query.losses.cleanup {
             query.losses.absence = true;
             found = Some(self.reference.find(query)?).filter(|it| matches!(it, Found::Fit(_))).unwrap_or(found);

@@ -38,7 +38,10 @@ fn two_misses_may_fill_a_cache_and_every_client_may_set_a_flag() {
 fn an_absent_cache_entry_is_a_notice_and_a_stale_one_a_violation() {
     let pair = |writer: [&'static str; 2], reader: [&'static str; 2]| {
         let sends = |commands: [&'static str; 2]| {
-            move |host: Context| async move { send(&host, commands[0]).await.and(send(&host, commands[1]).await).map(drop) }
+            move |host: Context| async move {
+                send(&host, commands[0]).await?;
+                send(&host, commands[1]).await.map(drop)
+            }
         };
         scenario("example").redis().client("writer", sends(writer)).client("reader", sends(reader)).serializable()
     };

@@ -1,8 +1,8 @@
 //! One renaming for all generated values: those of a serial order map one to one to new values of the run.
 //!
-//! Its origin makes a value a [`Variable`]: the world has named it, or it changes in a twin of the serial order that has
-//! other random numbers or advanced sequences. That finds its copies anywhere: in a foreign key, inside a document, in
-//! another server, or in a result.
+//! Its origin makes a value a [`Variable`]: the world has named it, or it changes in a twin of the serial order that
+//! has other random numbers or advanced sequences. That finds its copies anywhere: in a foreign key, inside a document,
+//! in another server, or in a result.
 
 mod bijection;
 pub(super) mod order;

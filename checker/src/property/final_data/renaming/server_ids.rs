@@ -1,7 +1,7 @@
 //! Finds the ids that a real server has generated in a serial order.
 //!
-//! A number is an id if it moves with a [`Sequence`] in a twin of the serial order whose sequences were advanced. A UUID
-//! is one if a twin with a reseeded server does not have it.
+//! A number is an id if it moves with a [`Sequence`] in a twin of the serial order whose sequences were advanced. A
+//! UUID is one if a twin with a reseeded server does not have it.
 
 use std::collections::BTreeSet;
 
