@@ -30,7 +30,6 @@ const COLUMNS: &str = "
     select attrelid, attname, typcategory in ('N', 'B'),
         exists (select from pg_constraint where conrelid = attrelid and contype = 'p' and attnum = any (conkey)),
         coalesce(nullif(typbasetype, 0), atttypid) in ('timestamp'::regtype, 'timestamptz'::regtype),
-        exists (select from pg_constraint where conrelid = attrelid and contype = 'f' and attnum = any (conkey)),
         coalesce(nullif(typbasetype, 0), atttypid) in ('time'::regtype, 'timetz'::regtype, 'interval'::regtype)
     from pg_attribute join pg_type on pg_type.oid = atttypid
     where attrelid >= 16384 and attnum > 0 and not attisdropped and attgenerated = '' order by attrelid, attnum";
@@ -79,8 +78,6 @@ pub struct Column {
     pub is_timestamp: bool,
     /// It holds a time of day or an interval.
     pub is_span: bool,
-    /// It belongs to a foreign key.
-    pub is_reference: bool,
 }
 
 /// The rows of a dump.
@@ -120,8 +117,8 @@ impl Catalog {
         tables.iter_mut().zip(all_rows).for_each(|(table, rows)| table.rows = rows);
         for row in admin.rows(COLUMNS)? {
             let Some(table) = tables.iter_mut().find(|table| table.id == row[0]) else { continue };
-            let [is_bare, is_key, is_timestamp, is_reference, is_span] = [2, 3, 4, 5, 6].map(|at| row[at] == "t");
-            table.columns.push(Column { name: row[1].clone(), is_bare, is_key, is_timestamp, is_span, is_reference });
+            let [is_bare, is_key, is_timestamp, is_span] = [2, 3, 4, 5].map(|at| row[at] == "t");
+            table.columns.push(Column { name: row[1].clone(), is_bare, is_key, is_timestamp, is_span });
         }
 
         let (mut sequences, mut bounds) = (Vec::new(), Vec::new());

@@ -362,7 +362,6 @@ impl Server for Postgres {
                  or rolls back, and uses an index where it can"
             ),
             "no client depends on the order of rows without `ORDER BY`, or on which id a sequence gives".into(),
-            "references to ids that clients generate differ only in how many rows share them".into(),
         ];
         if self.aside.oracle.has_assumed_fairness.load(Relaxed) {
             assumptions.push("from a run's second deadlock on, the survivor resumes before the victim retries".into());

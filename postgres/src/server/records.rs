@@ -56,7 +56,7 @@ impl Postgres {
         data
     }
 
-    /// A value with [`ANY_ID`] for each id that a client has generated.
+    /// A value as it is compared.
     fn masked(&self, column: &Column, cell: &[u8], ignored: &Ignored) -> String {
         match () {
             () if cell == NULL => "NULL".into(),
@@ -66,25 +66,14 @@ impl Postgres {
         }
     }
 
-    fn refers_to_new_row(&self, (column, cell): (&Column, &[u8])) -> bool {
-        column.is_reference && self.masked(column, cell, &Ignored::default()).contains(ANY_ID)
-    }
-
     pub(super) fn to_records(&self, ignored: &Ignored) -> Result<Vec<Record>> {
         let Some(catalog) = self.catalog()? else { return Ok(Vec::new()) };
-        let (rows, mut records, mut shares) = (self.rows(&catalog), Vec::new(), HashMap::<_, usize>::new());
-        for (table, row) in &rows {
-            let references = catalog.tables[*table].cells(row).filter(|cell| self.refers_to_new_row(*cell));
-            references.for_each(|(column, cell)| *shares.entry((*table, &column.name, cell)).or_default() += 1);
-        }
-        for (at, row) in rows {
+        let mut records = Vec::new();
+        for (at, row) in self.rows(&catalog) {
             let (table, mut key, mut fields) = (&catalog.tables[at], Vec::new(), Vec::new());
             let (group, mut compared_key) = (name(table), Vec::new());
             for (column, cell) in table.cells(row) {
-                let text = match shares.get(&(at, &column.name, cell)) {
-                    Some(count @ 2..) => format!("{ANY_ID} of {count} rows"),
-                    _ => self.masked(column, cell, ignored),
-                };
+                let text = self.masked(column, cell, ignored);
                 let is_ignored = is_covered(table, &format!(".{}", column.name), ignored);
                 if column.is_key {
                     compared_key.push(if is_ignored { ANY_ID.into() } else { text.clone() });
@@ -148,9 +137,8 @@ impl Postgres {
             }
             // A write that has changed nothing still needs a record of its table.
             let kept = lines(&versions[0]).min().filter(|_| is_written && surplus.values().all(|count| *count == 0));
-            for ((excerpt, rows), server) in excerpts.iter_mut().zip(&versions).zip([self, other]) {
-                let has_shares = |row| catalog.tables[table].cells(row).any(|cell| server.refers_to_new_row(cell));
-                let shown = lines(rows).filter(|row| surplus[row] != 0 || Some(*row) == kept || has_shares(row));
+            for (excerpt, rows) in excerpts.iter_mut().zip(&versions) {
+                let shown = lines(rows).filter(|row| surplus[row] != 0 || Some(*row) == kept);
                 excerpt.extend(shown.map(|row| (table, row.to_vec())));
             }
         }

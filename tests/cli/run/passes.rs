@@ -37,7 +37,7 @@ fn a_record_that_changes_with_the_clock_as_a_whole_is_a_warning() {
 
 #[test]
 fn a_line_that_is_printed_too_often_is_a_warning() {
-    expect(&run("", "payout ''"), 0, &["(with 1 warning and 1 notice)", TWICE, "overtake: result TEXT"]);
+    expect(&run("", "payout ''"), 0, &["(with 1 warning)", TWICE, "overtake: result TEXT"]);
     expect(&run("--deny-warnings", "payout ''"), 1, &[TWICE, "the output is that of a serial order"]);
     expect(&run("--deny-warnings --without output", "payout ''"), 0, &["what clients print; TTLs"]);
     expect(&run("--deny-warnings", "atomic-payout ''"), 0, &[]);
