@@ -15,7 +15,7 @@ pub const INITIAL_SLOT: usize = 12;
 /// Stands for an id that a client or a simulated server has generated.
 pub const ANY_ID: &str = "<id>";
 
-/// The end of each UUID that a real server generates.
+/// The end of each UUID that a real server has generated up to release 0.1.3. Nothing has it any more.
 pub const UUID_TAIL: &str = "0f0e7a3e5eed";
 
 /// A sequence of a real server. Advancing it reveals which numbers are its ids. All numbers are magnitudes, so the

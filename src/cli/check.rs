@@ -113,8 +113,8 @@ pub(super) fn check(
         let checked = match watched(scenario, search, &options) {
             Ok(checked) => checked,
             Err(why) => {
-                let exit = if options.limits.stop.load(Ordering::Relaxed) { Exit::Interrupted } else { Exit::BadInput };
-                failure = Some(Failure::new(exit, format!("{}: {why}", scenario.name())));
+                let error = Failure::bad_input(format!("{}: {why}", scenario.name()));
+                failure = Some(error.or_interrupted(&options.limits.stop));
                 let result = ScenarioResult::impossible(scenario, why);
                 cases.push(result.case(&line.program, scenario.subject_name(), result.verdict_exit));
                 told.push(result.json());

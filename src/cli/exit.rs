@@ -1,6 +1,7 @@
 //! Exit codes, and errors that carry one.
 
 use std::process::ExitCode;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use clap::ValueEnum;
 
@@ -80,6 +81,11 @@ impl Failure {
 
     pub fn bad_input(sentence: impl Into<String>) -> Self {
         Self::new(Exit::BadInput, sentence)
+    }
+
+    /// Ctrl-C may have reached a client or a server too, and so be the cause of the failure.
+    pub fn or_interrupted(self, stop: &AtomicBool) -> Self {
+        if stop.load(Ordering::Relaxed) { Self { exit: Exit::Interrupted, ..self } } else { self }
     }
 }
 

@@ -1,4 +1,4 @@
-//! The traces on PostgreSQL from release 0.1.3 still replay, although requests have gained steps and UUIDs have changed.
+//! The traces on PostgreSQL from release 0.1.3 still replay, although steps were split and UUIDs have changed.
 //!
 //! Its binary wrote `tests/compat/4cf6d577/postgres` with the `commands.txt` there. Nothing there is ever regenerated.
 #![cfg(all(feature = "process", target_os = "linux", target_arch = "x86_64", target_env = "gnu"))]

@@ -8,7 +8,8 @@ use super::catalog::{Table, lines};
 use crate::Result;
 use crate::cluster::connection::Connection;
 
-/// For each table with an index that can have ties: a column that leads an index, and one that can be updated.
+/// For each table with an index that can have ties: a column of a built-in type that leads an index, and
+/// one that can be updated.
 pub const COLUMNS: &str = "
     select distinct on (indrelid) indrelid, quote_ident(first.attname), quote_ident(free.attname)
     from pg_index
@@ -18,6 +19,7 @@ pub const COLUMNS: &str = "
     join pg_attribute free on free.attrelid = indrelid and free.attnum > 0 and not free.attisdropped
         and free.attidentity <> 'a' and free.attgenerated = ''
     where indrelid >= 16384 and indpred is null and indcollation[0] = first.attcollation
+        and first.atttypid < 16384
         and first.atttypid in (select oid from pg_type where typcategory in ('B', 'D', 'N', 'S') or typname = 'uuid')
         and indrelid in (select indrelid from pg_index where not indisunique or indnkeyatts > 1)
     order by indrelid, indisprimary desc, indexrelid, free.attnum";

@@ -51,7 +51,8 @@ fn an_update_keeps_a_rows_place_in_an_index_and_moves_it_in_the_table() {
         create table shelf (id int generated always as identity primary key, product int, n int);
         create index on shelf (product); insert into shelf (product, n) values (7, 0), (7, 0), (7, 0)";
     let client = "update shelf set n = 1 where id = 2 / update shelf set n = 1 where id = 1 / select \
-                  (select id from shelf where product = 7 limit 1), (select string_agg(id || '/' || n, ' ') from shelf)";
+                  (select id from shelf where product = 7 limit 1), \
+                  (select string_agg(id || '/' || n, ' ') from shelf)";
     assert_eq!(last_replies(setup, &[client]), ["(1, '3/0 2/1 1/1')"]);
 }
 

@@ -158,7 +158,8 @@ fn a_batch_goes_on_after_a_rollback_to_a_savepoint() {
 #[ignore = "needs PostgreSQL"]
 fn a_handler_starts_later_than_its_error() {
     let body = "insert into cell values (1, 5); /* perform pause(); */ \
-                exception when unique_violation then /* perform pause(); */ insert into cell select 2, count(*) from cell;";
+                exception when unique_violation then /* perform pause(); */ \
+                insert into cell select 2, count(*) from cell;";
     compare(&procedure(body), ["call work()", "delete from cell where id = 1"], "(2, 0)");
 }
 
@@ -185,7 +186,8 @@ fn an_advisory_lock_is_younger_than_the_snapshot_of_its_transaction() {
 #[test]
 #[ignore = "needs PostgreSQL"]
 fn a_statement_starts_later_than_a_lock_that_was_refused() {
-    let body = "if not pg_try_advisory_xact_lock(1) then /* perform pause(); */ insert into cell select 2, n from cell; end if;";
+    let body = "if not pg_try_advisory_xact_lock(1) then /* perform pause(); */ \
+                insert into cell select 2, n from cell; end if;";
     let holder = format!("select pg_advisory_xact_lock(1); {ADD_TEN} where id = 1 /* ; select pause() */");
     compare(&procedure(body), ["call work()", &holder], "(1, 10), (2, 10)");
 }

@@ -55,8 +55,9 @@ pub(super) fn hunt(line: &CommandLine, names: &[String], bounds: &Bounds, huntin
             let watcher = Watcher::new(1);
             watcher.started(0, scenario.name(), &hunt.watched);
             guarded(|| Ok(hunt_observed(&hunt, &hunting.sampling(), &announce)))
-                .map_err(|why| Failure::bad_input(format!("{}: {why}", scenario.name())))?
-                .map_err(|trouble| failure(&trouble))?
+                .map_err(|why| Failure::bad_input(format!("{}: {why}", scenario.name())))
+                .and_then(|hunted| hunted.map_err(|trouble| failure(&trouble)))
+                .map_err(|failure| failure.or_interrupted(&stop))?
         };
         if report::has_violations(&hunted.tally, &hunted.findings) {
             exit = exit.worse(Exit::Falsified);

@@ -4,7 +4,8 @@ use std::os::unix::fs::PermissionsExt;
 use std::process::{Command, Stdio};
 
 use super::postgres::{check, command, installation, installed, wait_until};
-use super::real_postgres::folder;
+use super::real_postgres::{READ, folder};
+use crate::command_line_common::{overtake, ran};
 
 const ENDLESS: &str = "do 'begin loop end loop; end'";
 
@@ -60,4 +61,18 @@ fn the_first_ctrl_c_ends_a_statement() {
 fn a_killed_backend_ends_the_check_without_another_cluster() {
     let (code, output, clusters) = signalled("KILL", true);
     assert!(code == Some(6) && output.contains("was killed, or has crashed") && clusters == 1, "{clusters} {output}");
+}
+
+#[test]
+fn a_ctrl_c_that_also_ends_a_program_of_the_server_is_no_error() {
+    // The checker ends itself at a second signal, so only the first call sends one.
+    let interrupted = "mkdir \"$0.once\" && kill -s INT $PPID && sleep 2; exit 130";
+    for has_setup in [false, true] {
+        let (folder, server) = (folder(), installation(&[("initdb", ""), ("postgres", interrupted)]));
+        let mut run = overtake(&folder);
+        run.args(["run", "--postgres", "--postgres-bin"]).arg(server.path());
+        run.args(has_setup.then_some("--setup=./client")).args(["--", "./client", READ]);
+        let ran = ran(&mut run);
+        assert_eq!(ran.code, 130, "{ran:?}");
+    }
 }
