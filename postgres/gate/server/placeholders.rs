@@ -15,11 +15,14 @@ struct Setting {
     description: *const c_char,
 }
 
+/// The signature of `GetNumConfigOptions`.
+type Count = extern "C" fn() -> c_int;
+
 unsafe extern "C" {
     /// Version 15 has no parameter, and `GetNumConfigOptions` instead.
     fn get_guc_variables(count: &mut c_int) -> *const *const Setting;
     fn MarkGUCPrefixReserved(prefix: *const c_char);
-    fn dlsym(handle: *mut c_void, name: *const c_char) -> Option<extern "C" fn() -> c_int>;
+    fn dlsym(handle: *mut c_void, name: *const c_char) -> *mut c_void;
 }
 
 /// The addresses of the names of those that the backend has started with.
@@ -31,7 +34,8 @@ fn names() -> Vec<*mut c_char> {
     unsafe {
         let settings = get_guc_variables(&mut count);
         if count == 0 {
-            count = dlsym(std::ptr::null_mut(), c"GetNumConfigOptions".as_ptr()).map_or(0, |count| count());
+            let address = dlsym(std::ptr::null_mut(), c"GetNumConfigOptions".as_ptr());
+            count = std::mem::transmute::<*mut c_void, Option<Count>>(address).map_or(0, |count| count());
         }
         let is_placeholder =
             |it: &&Setting| !it.description.is_null() && CStr::from_ptr(it.description) == c"GUC placeholder variable";
