@@ -16,7 +16,7 @@ use crate::check::alone::Alone;
 use crate::check::levels::Level;
 use crate::check::random_runs::{Sampled, confirmed, monitored, within_limits};
 use crate::finding::shape::Shape;
-use crate::property::final_data::{PATIENCE, SERIALIZABLE};
+use crate::property::final_data::SERIALIZABLE;
 use crate::property::{Property, no_program_fails, no_program_panics};
 use crate::scenario::Scenario;
 use crate::search::Limits;
@@ -88,8 +88,8 @@ impl<'a> MovingClock<'a> {
             let mut setup = world.config().clone();
             setup.programs.iter_mut().for_each(|program| *program = program.detached());
             setup.ticks = Ticks::Never;
-            let slots = (0..self.scenario.size()).filter(|slot| self.alone.lengths[*slot].is_some());
-            Some(Solo::new(setup).with_patience(PATIENCE).until(Some(limits.end())).shows_time(slots))
+            let depths = self.alone.lengths.iter().map(|length| length.unwrap_or(self.scenario.policy().depth));
+            Some(Solo::new(setup).until(Some(limits.end())).shows_time(depths))
         };
         world.setup().programs.iter().any(Program::reads_wall_clock)
             || limits.around(|| within_limits(probe)).unwrap_or(false)

@@ -3,15 +3,20 @@
 use super::{Ending, Solo, SoloRun, run_to_end};
 use crate::world::ServerData;
 
+/// A client that polls in vain this often has shown what its polls contain.
+const MAX_IDLE: u32 = 128;
+
 impl Solo {
-    /// Runs the clients at these slots one after another, and each again a millisecond later. Returns whether that
-    /// changes a reply or the data, or `true` if that cannot be told.
+    /// Runs the clients one after another, for so many observations each, and each again a millisecond later. Returns
+    /// whether that changes a reply or the data, or `true` if that cannot be told.
     #[doc(hidden)]
-    pub fn shows_time(mut self, slots: impl Iterator<Item = usize>) -> bool {
+    pub fn shows_time(mut self, depths: impl Iterator<Item = u16>) -> bool {
         let mut data = ServerData::initial(self.setup.zookeeper.clone(), self.setup.stores.clone());
-        for slot in slots {
-            let Some((first, branches)) = self.probe(slot, data.clone()) else { return true };
-            let Some((later, all_branches)) = self.probe(slot, data.clone().at(data.now + 1)) else { return true };
+        for (slot, depth) in depths.enumerate() {
+            let Some((first, branches)) = self.probe(slot, depth, data.clone()) else { return true };
+            let Some((later, all_branches)) = self.probe(slot, depth, data.clone().at(data.now + 1)) else {
+                return true;
+            };
             if all_branches > branches || first.data.stores.data_print() != later.data.stores.data_print() {
                 return true;
             }
@@ -23,9 +28,10 @@ impl Solo {
     }
 
     /// A run that is not verified, and how often the tree of histories has branched so far.
-    fn probe(&mut self, slot: usize, data: ServerData) -> Option<(SoloRun, u64)> {
-        let now = data.now;
-        let world = self.world(self.setup.clients[slot].clone(), data, self.selection());
+    fn probe(&mut self, slot: usize, depth: u16, data: ServerData) -> Option<(SoloRun, u64)> {
+        let (now, mut selection) = (data.now, self.selection());
+        (selection.depth, selection.max_idle) = (depth, MAX_IDLE);
+        let world = self.world(self.setup.clients[slot].clone(), data, selection);
         let run = run_to_end(&world, now, None);
         world.automaton.unpark();
         world.error().is_none().then(|| (run, world.automaton.runs()))
