@@ -3,6 +3,7 @@
 pub mod backend;
 pub mod connection;
 pub mod installation;
+mod parent_folder;
 pub mod patience;
 mod self_test;
 pub mod startup;
@@ -12,7 +13,7 @@ use std::io::{self, Write};
 use std::os::unix::fs::{MetadataExt, PermissionsExt, chown};
 use std::os::unix::net::{UnixListener, UnixStream};
 use std::os::unix::process::CommandExt;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
 
@@ -21,13 +22,12 @@ use overtake_platform::refusal::Cause;
 
 use self::connection::Connection;
 use self::installation::Installation;
+use self::parent_folder::parent_folder;
 use self::patience::{Limits, MAX_WORK, TICK};
 use crate::{Result, orders};
 
 const LIBRARY: &[u8] = include_bytes!(concat!(env!("OUT_DIR"), "/gate.so"));
 const POLL_PERIOD: Duration = Duration::from_millis(10);
-/// The path of a Unix socket has at most 107 bytes.
-const MAX_PARENT_LEN: usize = 60;
 
 /// Runs the server until its standard input has a line or ends, which it does however the checker dies.
 const SUPERVISOR: &str = r#"
@@ -147,7 +147,7 @@ impl Cluster {
         let user = (log.metadata()?.uid() == 0).then(nobody);
         let mut builder = tempfile::Builder::new();
         builder.prefix("overtake-postgres-").permissions(fs::Permissions::from_mode(0o700));
-        let folder = builder.tempdir_in(parent_folder(user.is_some()))?;
+        let folder = builder.tempdir_in(parent_folder(user.is_some())?)?;
         fs::write(folder.path().join("gate.so"), LIBRARY)?;
         let gate = UnixListener::bind(folder.path().join(orders::SOCKET))?;
         gate.set_nonblocking(true)?;
@@ -201,15 +201,4 @@ fn nobody() -> (u32, u32) {
         Some((ids.next()?.ok()?, ids.next()?.ok()?))
     });
     ids.unwrap_or((65_534, 65_534))
-}
-
-/// The temporary folder, unless its path does not suit a socket, `LD_PRELOAD` or the other user.
-fn parent_folder(is_for_other_user: bool) -> PathBuf {
-    let is_open = |folder: &Path| folder.metadata().is_ok_and(|it| it.mode() & 0o001 != 0);
-    let is_shared = |folder: &Path| folder.metadata().is_ok_and(|it| it.mode() & 0o002 != 0);
-    let suits = |folder: &PathBuf| {
-        folder.to_str().is_some_and(|path| path.len() <= MAX_PARENT_LEN && !path.contains([' ', ':', ',']))
-            && (!is_for_other_user || is_shared(folder) && folder.ancestors().all(is_open))
-    };
-    std::env::temp_dir().canonicalize().ok().filter(suits).unwrap_or_else(|| "/tmp".into())
 }
