@@ -68,7 +68,7 @@ fn instructions() -> Vec<Instruction> {
     instructions
 }
 
-/// Confines this process and its descendants.
+/// Confines this process and its descendants, or ends it.
 pub fn start() {
     const STREAM_WITH_CLOEXEC: c_long = 0x8_0001;
     const NO_NEW_PRIVS: [c_long; 5] = [38, 1, 0, 0, 0];
@@ -82,10 +82,15 @@ pub fn start() {
     let instructions = instructions();
     let (filter, [option, on, a, b, c]) = (Filter(instructions.len() as u16, instructions.as_ptr()), NO_NEW_PRIVS);
     // SAFETY: the only pointer leads to a valid filter, which the kernel copies.
-    unsafe {
+    let is_filtered = unsafe {
         SPARE_SOCKET.store(syscall(SOCKET, c_long::from(AF_UNIX), STREAM_WITH_CLOEXEC, 0 as c_long) as i32, Relaxed);
-        syscall(PRCTL, option, on, a, b, c);
-        syscall(SECCOMP, SET_MODE_FILTER, SPEC_ALLOW, &raw const filter);
+        syscall(PRCTL, option, on, a, b, c) == 0
+            && syscall(SECCOMP, SET_MODE_FILTER, SPEC_ALLOW, &raw const filter) == 0
+    };
+    if !is_filtered {
+        let error = std::io::Error::last_os_error();
+        eprintln!("FATAL: Overtake needs a seccomp filter to keep this server from reaching others: {error}");
+        std::process::abort();
     }
 }
 
