@@ -27,6 +27,7 @@ mod vacuity;
 mod verdict;
 mod warnings;
 
+use std::collections::BTreeSet;
 use std::time::Instant;
 
 use overtake_platform::{Refusal, panics};
@@ -52,7 +53,7 @@ pub use self::warnings::Warning;
 pub use crate::batch::check_all;
 use crate::property::final_data::Judges;
 use crate::property::leniency::Leniency;
-use crate::property::{Property, everybody_is_done, no_program_fails, no_program_panics};
+use crate::property::{Property, everybody_is_done, no_program_fails, no_program_panics, no_writes};
 use crate::scenario::Scenario;
 use crate::search::Limits;
 use crate::search::space::MOST_PROPERTIES;
@@ -161,7 +162,9 @@ fn search_each_random_stream(scenario: &Scenario, options: &Options, alone: &Alo
     let start = Instant::now();
     let (mut done, mut weakest, mut warnings) = (Vec::new(), None, Vec::<Warning>::new());
     let (mut stream, mut has_sampled) = (0, false);
-    let (mut remeasured, mut has_written) = (None, false);
+    let (mut remeasured, mut is_empty, mut written) = (None, true, BTreeSet::new());
+    // A stream in which nobody writes is no warning while another may have a write.
+    let (strict, scenario) = (scenario, &scenario.clone().read_only());
     loop {
         scenario.select_stream(stream);
         // A client whose constant was renamed has taken another path than it really does.
@@ -181,11 +184,11 @@ fn search_each_random_stream(scenario: &Scenario, options: &Options, alone: &Alo
             return Ok(checked);
         }
         done.push(stream);
-        has_written |= checked.warnings.iter().all(|warning| warning.property != Leniency::NoWrites.name());
+        is_empty &= checked.world.has_clock() && no_writes::is_empty(&checked.world);
         for warning in checked.warnings.iter().chain(&checked.notices) {
             warnings.extend(warnings.iter().all(|known| known.property != warning.property).then(|| warning.clone()));
         }
-        warnings.retain(|warning| !has_written || warning.property != Leniency::NoWrites.name());
+        written.extend(checked.tested.written.iter().cloned());
         // The pass reports the bounds of the stream that has covered least.
         let strength = |checked: &Checked| checked.coverage.as_ref().map(Coverage::strength);
         let is_expensive = scenario.has_processes() && is_too_expensive_to_repeat(scenario, &checked.world);
@@ -195,11 +198,22 @@ fn search_each_random_stream(scenario: &Scenario, options: &Options, alone: &Alo
         match next.filter(|_| scenario.draws_numbers()) {
             Some(_) if is_expensive => {
                 checked.coverage.iter_mut().for_each(|coverage| coverage.set_streams(done.len()));
-                return Ok(checked);
             }
-            Some(next) => (stream, weakest) = (next, Some(checked)),
-            None => return Ok(checked),
+            Some(next) => {
+                (stream, weakest) = (next, Some(checked));
+                continue;
+            }
+            None => {}
         }
+        checked.tested.written = written.into_iter().collect();
+        if is_empty && !strict.is_read_only() {
+            let warned = search(strict, &options.since(start), alone, Scope::Usual, &mut has_sampled)?;
+            if !matches!(warned.verdict, Verdict::Proved) {
+                return Ok(warned);
+            }
+            checked.warnings.extend(warned.warnings.into_iter().filter(|it| it.property == Leniency::NoWrites.name()));
+        }
+        return Ok(checked);
     }
 }
 

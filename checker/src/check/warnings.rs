@@ -20,7 +20,7 @@ use crate::search::{Limits, Stopped};
 pub struct Warning {
     /// A stable name: `output`, `left-out`, `random`, `timestamp`, `expiry`, `id-order`, `own-concurrency`,
     /// `uncaught`, `hidden-mark`, `sending-order` or `no-writes`. A [notice](crate::Checked::notices) has `output`,
-    /// `overwrite`, `reversed-ids`, `absent-key` or `leftover-key`.
+    /// `overwrite`, `reversed-ids`, `absent-key`, `leftover-key` or `old-value`.
     pub kind: &'static str,
     /// The strict property that does not hold.
     pub property: &'static str,

@@ -44,10 +44,12 @@ pub(crate) enum Leniency {
     AbsentKey,
     /// A client that has failed may leave an expiring key behind, as it may its lock.
     LeftoverKey,
+    /// A word that changes with the clock may equal one that was there before, as a date may and a hash cannot.
+    OldWord,
 }
 
 impl Leniency {
-    pub const ALL: [Self; 16] = [
+    pub const ALL: [Self; 17] = [
         Self::Output,
         Self::LeftOut,
         Self::Random,
@@ -64,12 +66,13 @@ impl Leniency {
         Self::ReversedIds,
         Self::AbsentKey,
         Self::LeftoverKey,
+        Self::OldWord,
     ];
 
     /// Whether right programs often need it, so that it only gets a notice.
     pub fn is_notice(self) -> bool {
         use Leniency::*;
-        matches!(self, OutputBesideResults | Overwrite | ReversedIds | AbsentKey | LeftoverKey)
+        matches!(self, OutputBesideResults | Overwrite | ReversedIds | AbsentKey | LeftoverKey | OldWord)
     }
 
     /// Whether it is part of the comparison with serial orders.
@@ -94,6 +97,7 @@ impl Leniency {
             Self::ReversedIds => "reversed-ids",
             Self::AbsentKey => "absent-key",
             Self::LeftoverKey => "leftover-key",
+            Self::OldWord => "old-value",
         }
     }
 
@@ -116,6 +120,7 @@ impl Leniency {
             Self::ReversedIds => "new ids are in a serial order",
             Self::AbsentKey => "no expiring key is absent",
             Self::LeftoverKey => "no expiring key is left over",
+            Self::OldWord => "no value that changes with the clock is an old one",
         }
     }
 
@@ -193,6 +198,9 @@ impl Leniency {
             ),
             Self::AbsentKey => format!("if the key must be there, test that with {check}; else use {ignore}"),
             Self::LeftoverKey => format!("write the key after the commit, or use {ignore} if it may stay"),
+            Self::OldWord => {
+                format!("if it is a hash or a token, make its read and its write one step; else use {ignore}")
+            }
             Self::Uncaught => "handle the exception in its thread, or let it fail the client".into(),
             Self::SendingOrder => {
                 let [one, none] = [1, 0].map(|most| source.set(Setting::Time("overtakes"), most));

@@ -1,5 +1,6 @@
 //! Programs that can tell whether time passes between their requests.
 
+use std::hash::{DefaultHasher, Hash, Hasher};
 use std::io::Result;
 use std::time::{Instant, SystemTime, UNIX_EPOCH};
 
@@ -169,6 +170,34 @@ fn ticks_neither_change_the_date_nor_make_a_duration_a_difference() {
     };
     let calls = scenario("calls").redis().setup(setup).clients(2, client).serializable();
     assert!(says(&holds(calls.property(no_program_panics())), "further runs"));
+}
+
+#[test]
+fn the_level_of_a_token_bucket_is_no_difference() {
+    let refill = "redis.call('INCRBY','level',ARGV[1]-(redis.call('GETSET','filled',ARGV[1])or(ARGV[1])))";
+    let client = move |host: Context| async move {
+        let mut redis = Redis::connect(&host).await?;
+        redis.call("INCR visits").await?;
+        let now = Clock::Own.now(&mut redis).await?;
+        if number(&mut redis, &format!("EVAL return({refill}) 0 {now}")).await? > 0 {
+            redis.call("GET page").await?;
+        }
+        redis.call("GET footer").await.map(drop)
+    };
+    assert!(says(&holds(scenario("bucket").redis().clients(2, client).serializable()), "further runs"));
+}
+
+#[test]
+fn ticks_do_not_refute_a_forked_chain_of_hashes_of_the_time() {
+    let client = |host: Context| async move {
+        let (mut redis, mut hasher) = (Redis::connect(&host).await?, DefaultHasher::new());
+        let last = redis.call("LINDEX log -1").await?;
+        let previous = last.rsplit(':').next().unwrap();
+        (previous, Clock::Own.now(&mut redis).await?).hash(&mut hasher);
+        redis.call(&format!("RPUSH log login:{previous}:h{:016x}", hasher.finish())).await.map(drop)
+    };
+    let setup = async |host: Context| Redis::connect(&host).await?.call("RPUSH log h0123456789abcdef").await.map(drop);
+    breaks(scenario("chain").redis().setup(setup).clients(2, client).serializable());
 }
 
 #[test]

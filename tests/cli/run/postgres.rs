@@ -131,7 +131,11 @@ fn a_client_that_passes_over_a_locked_row_may_do_nothing() {
     let free = "(select id from c where id = 1 for update skip locked)";
     let poll = format!("update c set n = n + 1 where id = {free}");
     check("--deny-warnings", &[&poll], 0, &["holds"]);
-    // A client that writes after that has not done nothing.
+    let counted = format!("with p as ({poll} returning 1) select count(*) from p");
+    check("--deny-warnings", &[&counted, "result did $"], 0, &["holds"]);
+    // A client that claims the work has not done nothing.
+    check("", &[&poll, "result ordered"], 1, &["both clients returned 'ordered'"]);
+    // Nor has one that writes after that.
     let count = "update c set n = n + 1 where id = 2";
     check("", &[&poll, count], 1, &[SERIAL, "c[1] is {n: 1}, and would be {n: 2}"]);
     // Nothing is locked here, so the same data is suspect.

@@ -16,7 +16,8 @@ use crate::check::alone::Alone;
 use crate::check::levels::Level;
 use crate::check::random_runs::{Sampled, confirmed, monitored, within_limits};
 use crate::finding::shape::Shape;
-use crate::property::final_data::SERIALIZABLE;
+use crate::property::final_data::{EFFECTS, SERIALIZABLE};
+use crate::property::leniency::Leniency;
 use crate::property::{Property, no_program_fails, no_program_panics};
 use crate::scenario::Scenario;
 use crate::search::Limits;
@@ -58,8 +59,17 @@ impl<'a> MovingClock<'a> {
             let property = scenario.all_properties().iter().find(|it| it.name == finding.property);
             let steps: Vec<_> = finding.taken.iter().map(|taken| taken.step).collect();
             property.is_none_or(|property| {
-                let run = monitored(world, std::slice::from_ref(property), |execution| retrace(execution, &steps));
+                let repeat = |world: &World, properties: &[Property]| {
+                    monitored(world, properties, |execution| retrace(execution, &steps))
+                };
+                let run = repeat(world, std::slice::from_ref(property));
+                // Once the clock moves, a hash of the time can only be guessed at. That does not refute a run which
+                // has done the same.
+                let guesses = [Leniency::Random, Leniency::OldWord].map(Leniency::property);
                 run.violated.is_some()
+                    || property.name == SERIALIZABLE
+                        && repeat(world, &guesses).violated.is_some()
+                        && is_same_course(&course(frozen, &repeat(frozen, &[])), &course(world, &run))
             })
         };
         let refuted = self.in_world(&scenario, &selection, |world| !suspects.iter().all(|it| survives(world, it)));
@@ -133,7 +143,7 @@ impl<'a> MovingClock<'a> {
     /// Returns the number of runs if there is none. `searched` has the clock of the search.
     fn first_violation(&self, scenario: &Scenario, world: &World, searched: &World) -> Result<usize, Box<Finding>> {
         let (all, mut runs) = (scenario.all_properties(), 0);
-        let others: Vec<Property> = all.iter().filter(|it| it.name != SERIALIZABLE).cloned().collect();
+        let others: Vec<_> = all.iter().filter(|it| ![SERIALIZABLE, EFFECTS].contains(&it.name)).cloned().collect();
         for preemption in self.preemptions(world) {
             if world.automaton().observed() > scenario.policy().moving_budget {
                 break;

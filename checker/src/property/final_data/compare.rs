@@ -9,6 +9,7 @@ use rustc_hash::FxHashMap;
 
 use super::matching::unpaired;
 use super::pattern::{Pattern, Tolerance};
+use super::renaming::Source;
 use super::renaming::server_ids::{self, Evidence};
 use super::results::{self, Returned};
 use super::twins::{Blur, blur_all};
@@ -222,6 +223,18 @@ impl Contents {
     pub fn named(&self) -> impl Iterator<Item = (&str, &Pattern)> {
         let records = self.records.iter().map(|record| record.group.as_str()).zip(&self.patterns);
         records.chain(self.results.iter().map(|result| (RESULTS, &result.pattern)))
+    }
+
+    /// The groups that have a variable from this source.
+    pub fn groups_with(&self, source: Source) -> BTreeSet<String> {
+        let has_one = |pattern: &Pattern| pattern.variables().iter().any(|variable| variable.source == source);
+        self.named().filter(|(_, pattern)| has_one(pattern)).map(|(group, _)| group.into()).collect()
+    }
+
+    /// The patterns of the records that nothing can have removed.
+    pub fn lasting(&self) -> impl Iterator<Item = &Pattern> {
+        let records = self.records.iter().zip(&self.patterns);
+        records.filter(|(record, _)| record.life == Life::Lasting && !record.is_cached).map(|(_, pattern)| pattern)
     }
 
     pub fn entries(&self) -> impl Iterator<Item = Entry<'_>> {

@@ -100,5 +100,5 @@ fn explain(actual: &[Returned], orders: &[Vec<Returned>], nearest: &[Returned]) 
         }
         if effects.is_empty() { " none".into() } else { lines }
     };
-    format!("{NOT_TOGETHER}:{}\none of them has:{}", list(actual), list(nearest))
+    format!("{NOT_TOGETHER}:{}\nthe nearest has:{}", list(actual), list(nearest))
 }

@@ -158,6 +158,10 @@ pub(super) fn guess(leniency: Leniency, names: &BTreeSet<String>) -> String {
         ),
         Leniency::AbsentKey => format!("{names} is absent, although every serial order leaves it with time to live"),
         Leniency::LeftoverKey => format!("a client has failed, and {names} is left over until it expires"),
+        Leniency::OldWord => format!(
+            "{names} has an old value where a serial order has a new one that changes with the clock, as in a hash \
+             chain that has forked"
+        ),
         other => unreachable!("{other:?} concerns no records"),
     }
 }

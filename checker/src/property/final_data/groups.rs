@@ -23,10 +23,9 @@ pub(super) fn has_struck(view: &View<'_>, fault: Fault) -> usize {
     (view.world().setup().budget.get(fault) - view.budget().get(fault)).into()
 }
 
-/// Whether the client has ended without an error, and has not rightly done nothing: by its own word, or because
-/// the server has let it pass over what another had locked.
+/// Whether the client has ended without an error, and does not say that it has done nothing.
 pub(super) fn has_succeeded(client: &ClientView<'_>) -> bool {
-    client.outcome() == Some(&Outcome::Finished) && !client.is_marked(SKIPPED) && !client.has_only_skipped()
+    client.outcome() == Some(&Outcome::Finished) && !client.is_marked(SKIPPED)
 }
 
 pub(super) fn groups(view: &View<'_>, is_required: impl Fn(&ClientView<'_>) -> bool) -> Vec<Group> {

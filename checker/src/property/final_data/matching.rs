@@ -22,13 +22,18 @@ fn augment(
     partners: &mut [(usize, Option<usize>)],
     fits: &impl Fn(usize, usize) -> bool,
 ) -> bool {
+    // Among interchangeable elements, displacing the others first would take cubic time.
+    if let Some((_, partner)) = partners.iter_mut().find(|(other, rival)| rival.is_none() && fits(own, *other)) {
+        *partner = Some(own);
+        return true;
+    }
     for at in 0..partners.len() {
-        let (other, rival) = partners[at];
+        let (other, Some(rival)) = partners[at] else { continue };
         if seen[at] || !fits(own, other) {
             continue;
         }
         seen[at] = true;
-        if rival.is_none_or(|rival| augment(rival, seen, partners, fits)) {
+        if augment(rival, seen, partners, fits) {
             partners[at].1 = Some(own);
             return true;
         }

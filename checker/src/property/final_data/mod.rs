@@ -7,7 +7,6 @@ mod explain;
 mod groups;
 mod matching;
 mod orders;
-mod overwrites;
 mod pattern;
 mod printed;
 mod reference;
@@ -16,6 +15,7 @@ mod results;
 mod serial;
 mod timestamps;
 mod twins;
+mod writers;
 
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, MutexGuard, PoisonError};

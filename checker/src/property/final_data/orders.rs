@@ -20,6 +20,13 @@ pub(super) enum Turn {
     Run(usize),
     /// Time passes until this number of milliseconds after the start.
     WaitUntil(u64),
+    /// So many milliseconds pass.
+    Wait(u64),
+}
+
+/// The same turns, with so many milliseconds between them.
+pub(super) fn spaced(turns: &[Turn], gap: u64) -> Vec<Turn> {
+    turns.iter().flat_map(|turn| [Turn::Wait(gap), *turn]).skip(1).collect()
 }
 
 /// The same turns, so many milliseconds later.
@@ -137,9 +144,8 @@ impl Orders {
     ) -> Result<Vec<Serial>, ProgramError> {
         let data = &self.data[from].0;
         let slot = match turn {
-            Turn::WaitUntil(time) => {
-                return Ok(vec![Serial { data: self.intern(data.clone().at(time)), runs: Vec::new() }]);
-            }
+            Turn::WaitUntil(time) => return Ok(self.wait(from, time)),
+            Turn::Wait(length) => return Ok(self.wait(from, data.now() + length)),
             Turn::Run(slot) => slot,
         };
         let stand_ins = self.stand_ins.entry(slot).or_insert_with(|| self.solo.stand_ins(slot));
@@ -152,6 +158,10 @@ impl Orders {
             }
         }
         Ok(runs.into_iter().filter_map(|run| self.edge(from, slot, run.at_position(position))).collect())
+    }
+
+    fn wait(&mut self, from: usize, until: u64) -> Vec<Serial> {
+        vec![Serial { data: self.intern(self.data[from].0.clone().at(until)), runs: Vec::new() }]
     }
 
     fn edge(&mut self, from: usize, slot: usize, run: SoloRun) -> Option<Serial> {

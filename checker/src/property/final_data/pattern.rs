@@ -131,11 +131,11 @@ impl Pattern {
         });
     }
 
-    /// Lets the copies of the random values that pass the test differ from each other.
-    pub fn unbind(&mut self, test: &impl Fn(&str) -> bool) {
+    /// Lets each copy of the wildcards that pass the test match any word.
+    pub fn unbind(&mut self, test: &impl Fn(&Variable) -> bool) {
         self.leaves_mut(&mut |leaf| {
             if let Self::Any(variable) | Self::AnyWord { variable, .. } = leaf {
-                variable.take_if(|variable| test(&variable.value));
+                variable.take_if(|variable| test(variable));
             }
         });
     }

@@ -8,21 +8,25 @@ use std::collections::BTreeSet;
 
 use overtake_sim::program::{End, Program, ProgramError};
 use overtake_sim::world::{Config, Ignored, Sequence, ServerData, Solo, World};
-use rustc_hash::FxHashSet;
+use rustc_hash::{FxHashMap, FxHashSet};
 
 use super::compare::{Comparison, Contents, Losses, ROUNDING};
 use super::groups::{Group, any_order, schedules, turns};
-use super::orders::{Aspect, Breadth, Orders, Serial, Turn, delayed};
+use super::orders::{Aspect, Breadth, Orders, Serial, Turn, delayed, spaced};
 use super::pattern::{Pattern, Tolerance};
 use super::renaming::server_ids::{self, Evidence};
-use super::renaming::{Graph, Renaming, order};
-use super::twins::Blur;
+use super::renaming::{Graph, Renaming, Source, Variable, order};
+use super::twins::{self, Blur};
 use crate::property::leniency::Leniency;
 
 /// A stream of random numbers that no search uses.
 const OTHER_STREAM: u64 = 200;
+/// Further ones. If a random word recurs under these, it is a choice among few values.
+const FURTHER_STREAMS: [u64; 3] = [203, 204, 205];
 /// A delay that moves every timestamp in seconds, and lets little expire.
 pub(super) const SHORT_DELAY: u64 = 2_048;
+/// A time between two clients that changes what is computed from it, and lets hardly anything expire.
+const GAP: u64 = 7;
 const MINUTE: u64 = 60_000;
 
 /// How much freedom a serial order has.
@@ -119,8 +123,12 @@ pub(super) struct Reference {
     end: Option<End>,
     aspect: Aspect,
     pub plain: Orders,
-    /// The same with other random numbers.
-    random: Option<Orders>,
+    /// The same with other random numbers, by their stream.
+    random: FxHashMap<u64, Orders>,
+    /// Whether the renaming of random words has kept an order from fitting.
+    has_rejected_chance: bool,
+    /// Whether the further streams are used. They cost starts of processes, so only a violation asks for them.
+    tests_for_choices: bool,
     /// The same with advanced sequences.
     advanced: Option<(Orders, Vec<Sequence>)>,
     /// The same with other random numbers in the servers.
@@ -150,7 +158,19 @@ impl Reference {
         let plain = Orders::new(solo, initial_data(world.config()), ignored.clone(), aspect);
         // Without a shared clock, each client has its own time.
         let skew = if world.has_clock() { skew } else { u32::MAX.into() };
-        Self { ignored, skew, end, aspect, plain, random: None, advanced: None, reseeded: None, initial_texts: None }
+        Self {
+            ignored,
+            skew,
+            end,
+            aspect,
+            plain,
+            random: FxHashMap::default(),
+            has_rejected_chance: false,
+            tests_for_choices: false,
+            advanced: None,
+            reseeded: None,
+            initial_texts: None,
+        }
     }
 
     /// The least time that a client of these trimmed orders runs on after its last write or result. `None` if that
@@ -170,7 +190,7 @@ impl Reference {
                     return Ok(true);
                 }
             }
-            Ok(draws_numbers(setup) && tails(&self.random(setup).outcomes(&plain, None)?) != own)
+            Ok(draws_numbers(setup) && tails(&self.random(setup, OTHER_STREAM).outcomes(&plain, None)?) != own)
         })?;
         Ok(all.into_iter().min().filter(|_| !varies))
     }
@@ -213,6 +233,9 @@ impl Reference {
                 }
             }
         }
+        if self.has_rejected_chance && !std::mem::replace(&mut self.tests_for_choices, true) {
+            return self.find(query);
+        }
         Ok(best.filter(|_| has_complete_order).map_or(Found::Nothing, Found::Nearest))
     }
 
@@ -228,13 +251,25 @@ impl Reference {
         let mut expected = self.plain.contents(outcome);
         expected.widen(actual);
         if stage >= Stage::Random && draws_numbers(setup) {
-            let twin = twin_of(self.random(setup), turns, breadth, at)?;
+            let twin = twin_of(self.random(setup, OTHER_STREAM), turns, breadth, at)?;
             twin.iter().for_each(|twin| expected.blur(twin, Blur::Chance));
+            if self.tests_for_choices {
+                let mut twins = Vec::from_iter(twin);
+                for stream in FURTHER_STREAMS {
+                    twins.extend(twin_of(self.random(setup, stream), turns, breadth, at)?);
+                }
+                twins::unbind_choices(&mut expected, twins);
+            }
         }
         let mut opaque = expected.opaque();
         if stage == Stage::Late && !turns.iter().any(|turn| matches!(turn, Turn::WaitUntil(_))) {
             let twin = twin_of(&mut self.plain, &delayed(turns, timing.length), breadth, at)?;
             twin.iter().for_each(|twin| opaque.extend(expected.blur_times(twin)));
+            // If requests take time, then those of two clients are further apart in some runs than in others.
+            if setup.ticks.are_on() {
+                let twin = twin_of(&mut self.plain, &spaced(turns, GAP), breadth, at)?;
+                twin.iter().for_each(|twin| opaque.extend(expected.blur_times(twin)));
+            }
             opaque.extend(expected.opaque());
         }
         if stage >= Stage::Renamed && setup.stores.has_real() {
@@ -268,9 +303,12 @@ impl Reference {
                 comparison = actual.compare(&expected, losses, Tolerance::free(slack));
             }
         }
+        comparison.guesses.add(Leniency::Random, opaque.iter().cloned());
         if query.accepts(&comparison) {
             // A client that runs twice draws the same words again, whereas a restarted one does not.
-            let repeats = (0..turns.len()).any(|at| turns[..at].contains(&turns[at]));
+            let draws = |slot: usize| setup.programs[usize::from(setup.clients[slot].program)].draws_numbers();
+            let repeats = (0..turns.len())
+                .any(|at| matches!(turns[at], Turn::Run(slot) if draws(slot)) && turns[..at].contains(&turns[at]));
             comparison = self.rename(query, &mut expected, slack, repeats)?.unwrap_or(comparison);
         }
         comparison.left_out.extend(expected.inexact());
@@ -294,7 +332,8 @@ impl Reference {
         }
         let is_old = |text: &str| fixed.contains(text) || initial.is_some_and(|initial| initial.contains(text));
         // A random choice among old values generates nothing, and two clients may choose the same.
-        expected.patterns_mut().for_each(|pattern| pattern.unbind(&|value| may_draw_twice || is_old(value)));
+        let is_fresh = |variable: &Variable| !may_draw_twice && !is_old(&variable.value);
+        expected.patterns_mut().for_each(|pattern| pattern.unbind(&|variable| !is_fresh(variable)));
 
         let (actual, expected) = (query.actual.widened(expected), &*expected);
         let graph = Graph::new(&actual, expected, &is_old);
@@ -314,9 +353,15 @@ impl Reference {
                 comparison.guesses.add(Leniency::IdOrder, order::reordered(&actual, expected, &renaming));
                 let reversed = order::reversed((&actual, expected), &graph, &renaming, &fits);
                 comparison.guesses.add(Leniency::ReversedIds, reversed);
+                if graph.needs_old_time(&renaming, &fits) {
+                    comparison.guesses.add(Leniency::OldWord, expected.groups_with(Source::Time));
+                }
                 comparison
             }
-            None => graph.explain(&compare),
+            None => {
+                self.has_rejected_chance |= !expected.groups_with(Source::Chance).is_empty();
+                graph.explain(&compare)
+            }
         };
         if is_over() { Err(ProgramError::Stopped) } else { Ok(Some(comparison)) }
     }
@@ -345,14 +390,14 @@ impl Reference {
         self.reseeded.insert(reseeded)
     }
 
-    fn random(&mut self, setup: &Config) -> &mut Orders {
-        let random = self.random.take().unwrap_or_else(|| {
+    fn random(&mut self, setup: &Config, stream: u64) -> &mut Orders {
+        let random = self.random.remove(&stream).unwrap_or_else(|| {
             // Verification shows that the other programs depend on no random number, and their ids keep their names.
-            let reseed = |it: &Program| it.with_stream(OTHER_STREAM).filter(|_| it.draws_numbers());
+            let reseed = |it: &Program| it.with_stream(stream).filter(|_| it.draws_numbers());
             let mut reseeded = setup.clone();
             reseeded.programs = setup.programs.iter().map(|it| reseed(it).unwrap_or_else(|| it.clone())).collect();
             self.twins(reseeded)
         });
-        self.random.insert(random)
+        self.random.entry(stream).or_insert(random)
     }
 }

@@ -12,10 +12,10 @@ use rustc_hash::FxHashMap;
 use super::compare::{Contents, Guesses, Losses};
 use super::groups::{Group, any_order, contended, groups, has_struck, has_succeeded, is_complete, names, turns};
 use super::orders::{Aspect, Breadth, Serial, Turn, delayed};
-use super::overwrites::Overwrites;
 use super::printed::{self, Lines, Template};
 use super::reference::{Candidate, Found, Query, Reference, SHORT_DELAY, Timing};
 use super::results::{self, Returned};
+use super::writers::Writers;
 use super::{Judgement, explain};
 use crate::property::leniency::Leniency;
 
@@ -69,7 +69,7 @@ pub(crate) struct SerialOrders {
     reference: Reference,
     /// The orders without the time after each client's last write or result.
     trimmed: Reference,
-    overwrites: Overwrites,
+    writers: Writers,
     known: FxHashMap<Case, Result<Fit, String>>,
     known_strictly: FxHashMap<(Case, Leniency), Option<String>>,
     known_output: FxHashMap<(Vec<Group>, Vec<Lines>), Option<String>>,
@@ -97,7 +97,7 @@ impl SerialOrders {
         Self {
             reference: orders(Aspect::DataAndResults),
             trimmed: orders(Aspect::Trimmed),
-            overwrites: Overwrites::new(world, ignored.clone(), end),
+            writers: Writers::new(world, ignored.clone(), end),
             ignored,
             compares_output,
             has_check,
@@ -138,6 +138,13 @@ impl SerialOrders {
     }
 
     fn case(&mut self, view: &View<'_>) -> Result<(Case, Contents), ProgramError> {
+        let mut succeeded = Vec::new();
+        for client in view.clients().filter(has_succeeded) {
+            if !self.writers.is_empty_poll(view, &client)? {
+                succeeded.push(client.slot());
+            }
+        }
+        let has_succeeded = |client: &ClientView<'_>| succeeded.contains(&client.slot());
         let (data, losses, strict) = (ServerData::of(view), losses(view), groups(view, has_succeeded));
         let mut actual = Contents::new(&data, self.reference.plain.initial(), &self.ignored);
         let declared = |client: ClientView<'_>| client.output().map_or(Vec::new(), |output| output.results.clone());
@@ -223,7 +230,7 @@ impl SerialOrders {
             }
             Leniency::OwnConcurrency => return Ok(fit.interleaves.then(explain::interleaved)),
             Leniency::Overwrite => {
-                let groups = self.overwrites.find(view)?;
+                let groups = self.writers.overwritten(view)?;
                 return Ok((!groups.is_empty()).then(|| explain::guess(leniency, &groups)));
             }
             // No order has fitted without it.

@@ -2,6 +2,9 @@
 //!
 //! A twin is the same order with one input changed: the random numbers, the start time, or the server's sequences.
 
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::compare::Contents;
 use super::matching::unpaired;
 use super::pattern::{JOINERS, Pattern, Tolerance, between};
 use super::renaming::server_ids::{self, Evidence};
@@ -48,7 +51,7 @@ impl Pattern {
             }
             (Self::Set(own), Self::Set(other)) => blur_all(own, other, blur).into_iter().sum(),
             (Self::Word(own), Self::Word(other)) if may_blur => {
-                *self = common_ends(own, other, is_chance);
+                *self = common_ends(own, other, if is_chance { Source::Chance } else { Source::Time });
                 1
             }
             // A random word may begin with the time, as a UUID of version 7 does.
@@ -85,7 +88,7 @@ fn common_prefix<'a>(word: &'a str, twin: &str) -> &'a str {
 }
 
 /// Keeps the parts that both words begin and end with, such as the count in `3-9f86d081`.
-fn common_ends(word: &str, twin: &str, is_variable: bool) -> Pattern {
+fn common_ends(word: &str, twin: &str, source: Source) -> Pattern {
     let prefix = common_prefix(word, twin);
     let (rest, rest_of_twin) = (&word[prefix.len()..], &twin[prefix.len()..]);
     let mut suffixes = rest.match_indices(JOINERS).map(|(at, _)| &rest[at..]);
@@ -94,9 +97,30 @@ fn common_ends(word: &str, twin: &str, is_variable: bool) -> Pattern {
     let common = word.bytes().zip(twin.bytes()).take_while(is_equal).count()
         + word.bytes().rev().zip(twin.bytes().rev()).take_while(is_equal).count();
     let is_encoded = common >= prefix.len() + suffix.len() + MIN_ENCODED_LEN;
-    let value = between(word, prefix, suffix).filter(|_| is_variable);
-    let variable = value.map(|value| Variable { source: Source::Chance, value: value.into() });
+    let value = between(word, prefix, suffix).filter(|value| source == Source::Chance || value.len() >= MIN_TOKEN_LEN);
+    let variable = value.map(|value| Variable { source, value: value.into() });
     Pattern::AnyWord { prefix: prefix.into(), suffix: suffix.into(), is_encoded, variable }
+}
+
+/// Frees the random words of each group in which one of them recurs under another stream. Those are choices among a few
+/// constants and no tokens, so two clients may have the same one in a run and not in a serial order.
+pub(super) fn unbind_choices(serial: &mut Contents, twins: Vec<Contents>) {
+    // For each group and word, the streams under which it occurs. The serial order is the last of them.
+    let mut streams = BTreeMap::<_, BTreeSet<_>>::new();
+    for (stream, contents) in twins.iter().chain([&*serial]).enumerate() {
+        for (group, pattern) in contents.named() {
+            let mut words: Vec<_> = pattern.variables().into_iter().map(|variable| variable.value.as_str()).collect();
+            pattern.visit(&mut |part| words.extend(part.word().filter(|word| word.len() >= MIN_TOKEN_LEN)));
+            words.into_iter().for_each(|word| _ = streams.entry((group, word)).or_default().insert(stream));
+        }
+    }
+    // A token occurs under one stream, and a fixed word under all.
+    let recurs = |streams: &BTreeSet<usize>| (2..=twins.len()).contains(&streams.len());
+    let groups: BTreeSet<_> =
+        streams.iter().filter(|(_, streams)| recurs(streams)).map(|((group, _), _)| *group).collect();
+    let patterns = serial.named().filter(|(group, _)| groups.contains(group));
+    let choices: BTreeSet<_> = patterns.flat_map(|(_, pattern)| pattern.variables()).cloned().collect();
+    serial.patterns_mut().for_each(|pattern| pattern.unbind(&|variable| choices.contains(variable)));
 }
 
 /// Blurs each element that the twins lack by the most similar twin. Returns the number of words for each element.

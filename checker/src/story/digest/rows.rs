@@ -157,10 +157,10 @@ fn of_client(moment: &Moment<'_>, slot: usize) -> Vec<Row> {
         row(if text.contains(" the lock") { Kind::Lock } else { Kind::Outcome }, text)
     };
     let mut rows: Vec<_> = marks(&was, &is).into_iter().map(mark).collect();
-    let [known, results] = [was, is].map(|it| it.output().map_or(&[][..], |output| &output.results));
-    rows.extend(results.iter().skip(known.len()).map(|result| row(Kind::Outcome, format!("returns {result}"))));
     let [known, effects] = [was, is].map(|it| it.output().map_or(&[][..], |output| &output.effects));
     rows.extend(effects.iter().skip(known.len()).map(|effect| row(Kind::Outcome, format!("has the effect {effect}"))));
+    let [known, results] = [was, is].map(|it| it.output().map_or(&[][..], |output| &output.results));
+    rows.extend(results.iter().skip(known.len()).map(|result| row(Kind::Outcome, format!("returns {result}"))));
     if let (None, Some(Outcome::Failed(why) | Outcome::Panicked(why))) = (was.outcome(), is.outcome()) {
         rows.push(row(Kind::Outcome, format!("ends with {why}")));
     }

@@ -54,7 +54,7 @@ fn an_effect_that_only_contention_causes_is_found() {
         }
         send(&host, "DECR busy").await.map(drop)
     });
-    assert!(violation(&scenario.serializable()).because.contains("'page the operator'\none of them has: none"));
+    assert!(violation(&scenario.serializable()).because.contains("'page the operator'\nthe nearest has: none"));
 }
 
 #[test]

@@ -67,3 +67,15 @@ fn a_pass_has_the_results_of_its_serial_orders_and_the_written_keys() {
     assert_eq!(checked.tested().results, ["'paid', then 'refused'"]);
     assert_eq!(checked.tested().written, ["payout"]);
 }
+
+#[test]
+fn a_write_in_any_stream_of_random_numbers_counts() {
+    // Each of the two is silent in the stream of the lowest or of the highest numbers.
+    for is_low in [false, true] {
+        let samples = on_redis(1, move |host| async move {
+            let is_sampled = (fastrand::u32(0..1000) < 500) == is_low;
+            send(&host, if is_sampled { "INCR sampled" } else { "GET sampled" }).await.map(drop)
+        });
+        assert_eq!(pass(&samples.final_check(|_| async {}).deny_warnings()).tested().written, ["sampled"]);
+    }
+}

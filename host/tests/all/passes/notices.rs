@@ -88,3 +88,25 @@ fn a_key_that_a_failed_client_leaves_is_a_notice() {
     assert_eq!(notices_of(&signs_up(true)), ["leftover-key"]);
     assert!(notices_of(&signs_up(false)).is_empty());
 }
+
+#[test]
+fn a_forked_chain_of_hashes_of_the_time_is_a_notice() {
+    let appends = |is_locked: bool| {
+        on_redis(2, move |host| async move {
+            while is_locked && send(&host, "SETNX lock 1").await? == "0" {
+                tokio::time::sleep(SECOND).await;
+            }
+            let last = send(&host, "LINDEX log -1").await?;
+            let previous = last.rsplit(':').next().unwrap();
+            tokio::time::sleep(SECOND / 100).await;
+            let mut hasher = std::hash::DefaultHasher::new();
+            std::hash::Hash::hash(&(previous, std::time::SystemTime::now()), &mut hasher);
+            send(&host, &format!("RPUSH log login:{previous}:h{:016x}", std::hash::Hasher::finish(&hasher))).await?;
+            send(&host, "DEL lock").await.map(drop)
+        })
+        .setup(async |host| send(&host, "RPUSH log start:none:h0123456789abcdef").await.map(drop))
+        .serializable()
+    };
+    assert_eq!(notices_of(&appends(false)), ["old-value"]);
+    assert!(notices_of(&appends(true)).is_empty());
+}

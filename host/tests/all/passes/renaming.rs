@@ -103,3 +103,35 @@ fn a_client_that_retries_may_end_with_another_token() {
         assert!(notices_of(&scenario.serializable().long_waits(0)).is_empty());
     }
 }
+
+/// Draws again whenever another client has the lock, and then passes the last draw to `write`.
+fn draws_until_locked(draw: fn() -> String, write: fn(&str) -> Vec<String>) -> Scenario {
+    let client = move |host: Context| async move {
+        let (mut redis, mut drawn) = (Redis::connect(&host).await?, draw());
+        for _ in 0..2 {
+            if redis.call("SETNX lock 1").await? == "1" {
+                for command in write(&drawn) {
+                    redis.call(&command).await?;
+                }
+                return redis.call("DEL lock").await.map(drop);
+            }
+            drawn = draw();
+        }
+        host.mark("skipped");
+        Ok(())
+    };
+    on_redis(2, client).serializable()
+}
+
+#[test]
+fn two_clients_may_choose_the_same_constant() {
+    let agent = || ["alexandra", "bartholomew", "christopher"][getrandom::u32().unwrap() as usize % 3].to_owned();
+    let twice = |name: &str| vec![format!("RPUSH tickets for:{name}"), format!("RPUSH calls by:{name}")];
+    pass(&draws_until_locked(agent, twice));
+}
+
+#[test]
+fn many_interchangeable_tokens_are_not_permuted() {
+    let codes = || (0..24).map(|_| TOKENS[1]()).collect::<Vec<_>>().join(" ");
+    pass(&draws_until_locked(codes, |codes| vec![format!("SADD unused {codes}"), format!("SADD issued {codes}")]));
+}

@@ -5,6 +5,7 @@
 //! therefore never revisits one, and does not try the permutations of interchangeable rows.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use overtake_sim::names::PER_CLIENT;
 use overtake_sim::world::identified::GeneratedId;
@@ -26,12 +27,15 @@ pub(in super::super) struct Graph {
     repeated: BTreeSet<Variable>,
     /// Excludes the values that are not new.
     start: Renaming,
+    /// The values of words that depend on the time, as far as they are not new.
+    old_times: BTreeSet<String>,
 }
 
 impl Graph {
     /// `is_old` says whether a word was there without a client drawing it.
     pub fn new(actual: &Contents, serial: &Contents, is_old: &dyn Fn(&str) -> bool) -> Self {
-        let variables = |pattern: &Pattern| pattern.variables().into_iter().cloned().collect();
+        let can_be_bound = |variable: &&Variable| variable.source != Source::Time;
+        let variables = |pattern: &Pattern| pattern.variables().into_iter().filter(can_be_bound).cloned().collect();
         let edges: Vec<Vec<_>> = serial.named().map(|(_, pattern)| variables(pattern)).collect();
         let mut leaves = BTreeSet::new();
         for (_, pattern) in serial.named() {
@@ -42,26 +46,29 @@ impl Graph {
             pattern.visit(&mut |part| *parts.entry(part).or_default() += 1);
         }
 
-        let mut start = Renaming::default();
+        let (mut start, mut old_times) = (Renaming::default(), BTreeSet::new());
         let mut values: BTreeMap<_, _> = edges.iter().flatten().map(|it| (it.clone(), BTreeSet::new())).collect();
         let mut counts = BTreeMap::<Variable, usize>::new();
         for (part, count) in parts {
             let readings: Vec<_> = leaves.iter().filter_map(|leaf| leaf.read(part)).flatten().collect();
             let mut own = BTreeSet::new();
             for (variable, value) in readings {
-                if variable.source == Source::Chance && (is_old(&value) || part.word().is_some_and(is_old)) {
-                    start.take(variable.source, &value);
-                    continue;
+                let is_old = || is_old(&value) || part.word().is_some_and(is_old);
+                match variable.source {
+                    Source::Time => old_times.extend(is_old().then_some(value)),
+                    Source::Chance if is_old() => start.take(variable.source, &value),
+                    source => {
+                        values.entry(variable.clone()).or_default().insert(value.clone());
+                        own.insert(Variable { source, value });
+                    }
                 }
-                values.entry(variable.clone()).or_default().insert(value.clone());
-                own.insert(Variable { source: variable.source, value });
             }
             own.into_iter().for_each(|value| *counts.entry(value).or_default() += count);
         }
 
         let mut occurrences = BTreeMap::<_, usize>::new();
         edges.iter().flatten().for_each(|variable| *occurrences.entry(variable).or_default() += 1);
-        let is_lone = |variable: &&Variable| occurrences[variable] == 1;
+        let is_lone = |variable: &&Variable| occurrences.get(variable) == Some(&1);
         let lone = values.keys().filter(is_lone).filter(|it| !matches!(it.source, Source::Sequence(_))).cloned();
         let lone = lone.collect();
         // Any number may be a quantity, so the run does not show whether it repeats an id. But the keys of one column
@@ -70,17 +77,34 @@ impl Graph {
         let keys = serial.names().filter(|name| !is_composite(name)).flat_map(Pattern::variables).filter(is_lone);
         keys.filter(|key| matches!(key.source, Source::Sequence(_))).for_each(|key| _ = values.remove(key));
 
+        // Without this, only the last of many interchangeable tokens would show that one of them lacks a copy.
+        let mut needed = BTreeMap::<_, usize>::new();
+        serial.lasting().flat_map(Pattern::variables).for_each(|variable| *needed.entry(variable).or_default() += 1);
+        let too_rare = values.iter().map(|(variable, values)| {
+            let count = |value: &String| counts[&Variable { source: variable.source, value: value.clone() }];
+            let needed = needed.get(variable).copied().unwrap_or(0);
+            (variable.clone(), values.iter().filter(|value| count(value) < needed).cloned().collect())
+        });
+        start.too_rare = Some(Arc::new(too_rare.collect()));
+
         let candidates = values.into_iter().map(|(variable, values)| {
             let mut values = Vec::from_iter(values);
             values.sort_by_key(|value| !is_likely(&variable, value));
             (variable, values)
         });
         let repeated = counts.into_iter().filter(|(_, count)| *count > 1).map(|(value, _)| value).collect();
-        Self { candidates: candidates.collect(), edges, lone, repeated, start }
+        Self { candidates: candidates.collect(), edges, lone, repeated, start, old_times }
     }
 
     pub fn is_empty(&self) -> bool {
-        self.edges.iter().all(Vec::is_empty)
+        self.edges.iter().all(Vec::is_empty) && self.old_times.is_empty()
+    }
+
+    /// Whether a renaming fits only if a word that depends on the time is one that was there before.
+    pub fn needs_old_time(&self, renaming: &Renaming, fits: Fits<'_>) -> bool {
+        let mut strict = renaming.clone();
+        self.old_times.iter().for_each(|value| strict.take(Source::Time, value));
+        !self.old_times.is_empty() && !fits(&strict)
     }
 
     /// A renaming with which the serial order fits. A run mostly draws the same values, so those are tried first.
@@ -104,6 +128,7 @@ impl Graph {
             return compare(&renaming);
         }
         let mut renaming = self.unchanged(|source| matches!(source, Source::Sequence(_)));
+        renaming.too_rare = None;
         for variable in self.candidates.keys() {
             if !renaming.bound.contains_key(variable) {
                 let nearest = self.bindings(&renaming, variable).min_by_key(|it| compare(it).distance());

@@ -9,6 +9,7 @@ pub(super) mod order;
 pub(super) mod server_ids;
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 pub(super) use bijection::Graph;
 use overtake_sim::world::Sequence;
@@ -24,6 +25,8 @@ pub(super) enum Source {
     ClientId,
     /// It depends on a client's random numbers.
     Chance,
+    /// It depends on the time. Its copies are equal only if the clients are equally fast, so it is never bound.
+    Time,
 }
 
 /// A generated value of a serial order, in a canonical spelling.
@@ -40,20 +43,23 @@ pub(super) struct Renaming {
     bound: BTreeMap<Variable, Option<String>>,
     /// The values that a free variable cannot have, because another has them or they are not new.
     taken: BTreeMap<Source, BTreeSet<String>>,
+    /// Further values that a free variable cannot have, because the run has too few copies of them.
+    too_rare: Option<Arc<BTreeMap<Variable, BTreeSet<String>>>>,
 }
 
 impl Renaming {
     /// Each occurrence of a variable matches any value of its source.
     pub fn free() -> &'static Self {
-        static FREE: Renaming = Renaming { bound: BTreeMap::new(), taken: BTreeMap::new() };
+        static FREE: Renaming = Renaming { bound: BTreeMap::new(), taken: BTreeMap::new(), too_rare: None };
         &FREE
     }
 
     pub fn allows(&self, variable: &Variable, value: &str) -> bool {
-        match self.bound.get(variable) {
-            Some(bound) => bound.as_deref() == Some(value),
-            None => self.taken.get(&variable.source).is_none_or(|taken| !taken.contains(value)),
+        if let Some(bound) = self.bound.get(variable) {
+            return bound.as_deref() == Some(value);
         }
+        let too_rare = self.too_rare.as_ref().and_then(|all| all.get(variable));
+        !self.taken.get(&variable.source).into_iter().chain(too_rare).any(|excluded| excluded.contains(value))
     }
 
     fn get(&self, variable: &Variable) -> Option<&str> {
