@@ -96,7 +96,7 @@ fn random(seed: u64) -> (Scenario, String) {
     // Further levels would depend on the cost of a search.
     let mut policy = Policy::default();
     (policy.depth_budget, policy.stage_budget, policy.side_budget) = (0, 0, 0);
-    policy.random_runs_after = u64::MAX;
+    (policy.random_runs_after, policy.instants_budget) = (u64::MAX, 0);
     let all = all.with_policy(policy).ignoring_results().overtakes(1).depth(24);
     let all = match seed / 2 % 6 {
         0 => all,

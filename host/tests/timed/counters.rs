@@ -82,7 +82,7 @@ impl Counters {
     pub fn scenario(&self) -> Scenario {
         let (keys, offset, constant) = (self.keys, self.offset, self.constant_result);
         let data = keys.iter().fold(stores::Redis::default(), |data, key| data.with(key, &offset.to_string()));
-        let mut scenario = scenario("counters").with_redis([data]).redis().serializable();
+        let mut scenario = scenario("counters").with_redis([data]).redis().serializable().read_only();
         for (name, group) in ["a", "b", "c"].into_iter().zip(self.clients.chunk_by(|a, b| a == b)) {
             let client = group[0].clone();
             let run = move |host| client.clone().run(host, keys, offset, constant);

@@ -24,6 +24,13 @@ fn the_memory_limit_covers_a_reply_and_a_backend() {
     }
 }
 
+#[test]
+#[ignore = "needs postgresql"]
+fn a_statement_cannot_start_a_program() {
+    let help = "send its rows with `COPY … FROM STDIN`";
+    check("", &["copy c from program 'true'"], 6, &["PostgreSQL reaches outside the check", help]);
+}
+
 /// Sends a signal to the checker or to its backend during a statement. Returns the exit code, the output, and how many
 /// clusters there were.
 fn signalled(signal: &str, hits_backend: bool) -> (Option<i32>, String, usize) {

@@ -411,7 +411,11 @@ fn the_setup_leaves_ttls_and_ids_but_no_connections() {
         assert_eq!(redis.ask::<i64>(&format!("SADD ids {}", uuid::Uuid::new_v4())).await?, 1);
         redis.run("SMEMBERS ids").await
     };
-    passes(scenario("leftovers").redis().setup(setup).clients(2, client).long_waits(0).serializable());
+    // The TTLs are exact only while requests take no time.
+    let mut frozen = overtake_checker::scenario::Policy::default();
+    frozen.moving_runs = 0;
+    let leftovers = scenario("leftovers").redis().setup(setup).clients(2, client).with_policy(frozen);
+    passes(leftovers.long_waits(0).serializable());
 }
 
 #[test]

@@ -125,7 +125,9 @@ fn draws_until_locked(draw: fn() -> String, write: fn(&str) -> Vec<String>) -> S
 
 #[test]
 fn two_clients_may_choose_the_same_constant() {
-    let agent = || ["alexandra", "bartholomew", "christopher"][getrandom::u32().unwrap() as usize % 3].to_owned();
+    const AGENTS: [&str; 6] = ["alexandra", "bartholomew", "christopher", "dominique", "evangeline", "frederick"];
+    // In the streams of extreme numbers, both draw the same name at first.
+    let agent = || AGENTS[fastrand::usize(..AGENTS.len())].to_owned();
     let twice = |name: &str| vec![format!("RPUSH tickets for:{name}"), format!("RPUSH calls by:{name}")];
     pass(&draws_until_locked(agent, twice));
 }
