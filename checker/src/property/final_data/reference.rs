@@ -125,7 +125,7 @@ pub(super) struct Reference {
     pub plain: Orders,
     /// The same with other random numbers, by their stream.
     random: FxHashMap<u64, Orders>,
-    /// Whether the renaming of random words has kept an order from fitting.
+    /// Whether only words that may be random have kept an order from fitting.
     has_rejected_chance: bool,
     /// Whether the further streams are used. They cost starts of processes, so only a violation asks for them.
     tests_for_choices: bool,
@@ -258,6 +258,7 @@ impl Reference {
                 for stream in FURTHER_STREAMS {
                     twins.extend(twin_of(self.random(setup, stream), turns, breadth, at)?);
                 }
+                twins.iter().skip(1).for_each(|twin| expected.blur(twin, Blur::Chance));
                 twins::unbind_choices(&mut expected, twins);
             }
         }
@@ -302,6 +303,12 @@ impl Reference {
                 adjust(&mut expected);
                 comparison = actual.compare(&expected, losses, Tolerance::free(slack));
             }
+        }
+        // A choice among few constants may be the same in the twin, and then looks fixed.
+        if stage >= Stage::Random && draws_numbers(setup) && !self.has_rejected_chance && !comparison.is_match() {
+            let mut hopeful = expected.clone().with_moving_times();
+            hopeful.patterns_mut().for_each(Pattern::free_long_words);
+            self.has_rejected_chance = actual.compare(&hopeful, losses, Tolerance::free(slack)).is_match();
         }
         comparison.guesses.add(Leniency::Random, opaque.iter().cloned());
         if query.accepts(&comparison) {

@@ -72,6 +72,15 @@ impl Pattern {
         }
     }
 
+    /// Takes every word that could be random for a wildcard.
+    pub fn free_long_words(&mut self) {
+        self.leaves_mut(&mut |leaf| {
+            if leaf.len() >= MIN_TOKEN_LEN {
+                *leaf = Self::Any(None);
+            }
+        });
+    }
+
     fn len(&self) -> usize {
         match self {
             Self::Word(word) => word.len(),
