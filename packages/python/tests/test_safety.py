@@ -140,11 +140,11 @@ def test_the_checker_ends_when_its_runner_is_killed(pytester, flags):
             overtake.check(shop.append_many, clients=6, invariant=lambda: True, threads=1, redis=True)
     """)
     runner = subprocess.Popen([sys.executable, "-m", "pytest", *flags], stdout=subprocess.DEVNULL)
-    checkers = []
+    name, checkers = _binary.find().name[:15], []
     while not checkers:
         assert runner.poll() is None
         time.sleep(0.05)
-        checkers = [pid for pid in descendants(runner.pid) if name_of(pid) == "overtake" and descendants(pid)]
+        checkers = [pid for pid in descendants(runner.pid) if name_of(pid) == name and descendants(pid)]
     checker = os.pidfd_open(checkers[0])
     runner.kill()
     runner.wait()
