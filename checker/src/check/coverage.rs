@@ -279,7 +279,7 @@ impl Coverage {
         });
         let searched = match scenario.time().ticks.are_on() {
             true => Some("each change of a server takes 1 ms, and reads take no time"),
-            false => further.moving_runs.map(|_| "the clock stands still between requests"),
+            false => further.moving_runs.map(|_| "the clock is frozen between requests"),
         };
         let ticks = searched.map(|searched| match further.moving_runs {
             Some(runs @ 1..) => format!("{searched}; in {}, each request took 1 ms", count(runs, "further run")),

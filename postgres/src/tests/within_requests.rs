@@ -57,7 +57,7 @@ impl Session {
         Summary::of(&self.received).status.is_some()
     }
 
-    /// Waits until it stands still. Returns `None` if it is done, or the other session is in its way.
+    /// Waits until it is blocked. Returns `None` if it is done, or the other session is in its way.
     fn settle(&mut self, admin: &mut Connection) -> Option<Turn> {
         if self.request.is_some() {
             return Some(Turn::Send);

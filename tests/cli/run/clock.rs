@@ -25,13 +25,14 @@ fn the_order_of_commits_makes_no_difference_in_a_time_of_day_or_an_interval() {
     let schema = "create table opened as select now() as at; create table visits (at timestamptz, clock time, \
                   since interval, remaining interval)";
     let visit = "insert into visits select now(), localtime, now() - at, at + interval '1 hour' - now() from opened";
-    expect(&run(schema, &[visit]), 0, &["the clock stands still between requests"]);
+    expect(&run(schema, &[visit]), 0, &["the clock is frozen between requests"]);
 }
 
 /// A sender takes the mails that were queued since its last look, less an overlap.
 fn outbox(overlap: &str) -> Folder {
     let send = format!(
-        r#"["./client", "begin", "update mails set sent = true where at >= (select at - interval '{overlap}' from looked)",
+        r#"["./client", "begin",
+            "update mails set sent = true where at >= (select at - interval '{overlap}' from looked)",
             "update looked set at = now()", "commit""#
     );
     let folder = folder();
@@ -39,7 +40,8 @@ fn outbox(overlap: &str) -> Folder {
         r#"[[scenario]]
         name = "outbox"
         postgres = true
-        setup = ["./client", "create table mails (at timestamptz, sent bool); create table looked as select now() as at"]
+        setup = ["./client", "create table mails (at timestamptz, sent bool)",
+            "create table looked as select now() as at"]
         check = {send}, "select 1 / count(*) from mails where sent"]
         [[scenario.client]]
         command = ["./client", "begin", "insert into mails values (now(), false)", "commit"]

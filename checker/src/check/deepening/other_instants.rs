@@ -69,13 +69,13 @@ impl<'a> Deepening<'a> {
         let scenario = self.scenario;
         let has_lengths = scenario.budget().interrupts > 0 || cuts.has_work || scenario.time().start_window.is_some();
         // A process that reads the wall clock is started anew for each start time.
-        let has_dear_starts =
+        let has_expensive_starts =
             scenario.has_processes() && self.world.setup().programs.iter().any(Program::reads_wall_clock);
         let limit = self.spent() + budget;
         for search in 0..if has_lengths { MAX_SEARCHES } else { MAX_SEARCHES_OF_STARTS } {
             let level = default.level.with_drawn_instants(|selection| {
                 draw_lengths(selection, search);
-                draw_start(selection, cuts, if has_dear_starts { 0 } else { search });
+                draw_start(selection, cuts, if has_expensive_starts { 0 } else { search });
             });
             let before = self.spent();
             match self.search_until_settled(level) {
