@@ -118,7 +118,7 @@ fn programs_that_are_shown_are_real() {
 #[test]
 fn messages_that_are_explained_exist() {
     let mut code = String::new();
-    for folder in ["base/src", "stores/src", "sim/src", "checker/src", "src/cli"] {
+    for folder in ["crates/base/src", "crates/stores/src", "sim/src", "crates/checker/src", "src/cli"] {
         sources(folder, "rs", &mut code);
     }
     // A sentence may go on in the next line.

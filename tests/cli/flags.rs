@@ -12,7 +12,7 @@ fn check(name: &str, flags: &str) -> Value {
 
 #[test]
 fn each_builder_method_for_a_fault_has_a_flag_of_its_name() {
-    let source = include_str!("../../checker/src/scenario/faults.rs");
+    let source = include_str!("../../crates/checker/src/scenario/faults.rs");
     let methods = source.lines().filter(|line| line.ends_with(": u8) -> Self {") && !line.contains('$'));
     let methods = methods.filter_map(|line| line.trim().strip_prefix("pub fn ")?.split('(').next());
     // A macro generates the others from the kinds of faults.

@@ -9,7 +9,7 @@ use std::path::Path;
 /// The same goes for the help about exhausted memory, threads and file descriptors, and for that of the watchdog,
 /// which ends the process. Help that names a built-in property is followed by the tests of `overtake-models`.
 const NOT_PROVOKED: [&str; 7] = [
-    // `checker/tests/runners` provokes these two in other processes.
+    // `crates/checker/tests/runners` provokes these two in other processes.
     "not enough address space",
     "unsupported platform",
     // These need a broken build or a crash.
@@ -35,21 +35,22 @@ fn rust_source(path: &Path) -> String {
 /// The first string literal of each call that creates a diagnostic.
 fn headlines() -> BTreeSet<String> {
     let folders = [
-        "base/src",
-        "stores/src",
-        "checker/src",
-        "host/src",
+        "crates/base/src",
+        "crates/stores/src",
+        "crates/checker/src",
+        "crates/host/src",
         "models/src",
-        "platform/src",
-        "postgres/src",
-        "process/src",
+        "crates/platform/src",
+        "crates/postgres/src",
+        "crates/process/src",
         "sim/src",
         "src",
-        "threads/src",
+        "crates/threads/src",
     ];
     let everything = folders.map(|folder| rust_source(&root().join(folder))).concat();
-    let constructors =
-        ["diagnostic.rs", "refusal.rs"].map(|file| rust_source(&root().join("platform/src").join(file))).concat();
+    let constructors = ["diagnostic.rs", "refusal.rs"]
+        .map(|file| rust_source(&root().join("crates/platform/src").join(file)))
+        .concat();
     [(&everything, "Diagnostic::new("), (&everything, "Refusal::new("), (&constructors, "Self::new(")]
         .into_iter()
         .flat_map(|(source, call)| source.split(call).skip(1))

@@ -12,7 +12,7 @@ use super::programs::{self, ONE_WINNER, Service};
 /// Continues the stored hunt up to 40 runs, and returns their steps and the number of violations.
 fn continued(server: &str, scenario: &Scenario) -> (u64, u64) {
     let folder = tempfile::tempdir().unwrap();
-    let fixture = format!("{}/../tests/compat/95dcd2ce/production-hunts/{server}/.", env!("CARGO_MANIFEST_DIR"));
+    let fixture = format!("{}/../../tests/compat/95dcd2ce/production-hunts/{server}/.", env!("CARGO_MANIFEST_DIR"));
     assert!(Command::new("cp").args(["-R", &fixture]).arg(folder.path()).status().unwrap().success());
     let hunted = hunt(&Hunt {
         scenario,

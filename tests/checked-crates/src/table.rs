@@ -1,5 +1,5 @@
 //! The tables in `REPORT.md`, kept in `src/report/crates.md`. To print them, run `cargo run --manifest-path
-//! checked-crates/Cargo.toml -- table`.
+//! tests/checked-crates/Cargo.toml -- table`.
 
 mod rows;
 
@@ -109,7 +109,7 @@ mod tests {
 
     #[test]
     fn the_report_has_the_table_of_today() {
-        let kept = include_str!("../../src/report/crates.md");
+        let kept = include_str!("../../../src/report/crates.md");
         let table = table(&crate::scenarios()).unwrap();
         assert_eq!(table, kept, "write it with: cargo run … -- table > src/report/crates.md");
     }

@@ -1,4 +1,4 @@
-//! Assertions on verdicts, which `tests/drivers` uses too.
+//! Assertions on verdicts, which `tests/heavy/drivers` uses too.
 
 use overtake_checker::finding::stored::{Replayed, replay};
 use overtake_checker::{Options, Scenario, Trace, Verdict, check};

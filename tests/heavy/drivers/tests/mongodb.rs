@@ -1,7 +1,7 @@
 //! `setup`, `final_check` and `serializable` with MongoDB's driver.
 #![cfg(all(target_os = "linux", target_env = "gnu"))]
 
-#[path = "../../../host/tests/all/final_data/verdicts.rs"]
+#[path = "../../../../crates/host/tests/all/final_data/verdicts.rs"]
 #[expect(dead_code, reason = "other servers need more of it")]
 mod verdicts;
 

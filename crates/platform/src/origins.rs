@@ -12,8 +12,9 @@ use crate::sandbox;
 
 /// Where cargo and rustup keep other people's code.
 const LIBRARIES: [&str; 6] = ["/.cargo/", "/registry/src/", "/rustc/", "/rust/deps/", "/rustlib/", "/vendor/"];
-/// The crates of Overtake that have frames on a client's stack.
-const OWN_CRATES: [&str; 6] = ["platform", "base", "sim", "host", "process", "checker"];
+/// The folders of the crates of Overtake that have frames on a client's stack, from the root of a checkout.
+const OWN_CRATES: [&str; 6] =
+    ["sim", "crates/platform", "crates/base", "crates/host", "crates/process", "crates/checker"];
 
 /// The index of a connection among those of its client, a number of bytes, and `FILE:LINE` or nothing.
 pub type Write = (u32, usize, String);
@@ -80,7 +81,7 @@ pub(crate) fn current() -> String {
 }
 
 fn innermost(backtrace: &str) -> Option<&str> {
-    let root = Path::new(env!("CARGO_MANIFEST_DIR")).with_file_name("");
+    let root = Path::new(env!("CARGO_MANIFEST_DIR")).ancestors().nth(2).unwrap_or(Path::new("/"));
     let is_own = |place: &str| OWN_CRATES.iter().any(|name| Path::new(place).starts_with(root.join(name).join("src")));
     let places = backtrace.lines().filter_map(|line| Some(line.trim_start().strip_prefix("at ")?.rsplit_once(':')?.0));
     places.filter(|it| it.contains(".rs:")).find(|it| !is_own(it) && !LIBRARIES.iter().any(|dir| it.contains(dir)))

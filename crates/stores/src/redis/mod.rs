@@ -1,6 +1,6 @@
 //! A Redis server: each command takes effect as a whole, and nothing else does.
 //!
-//! Real clients use its wire protocol (`host/`). Commands that a connection sends together arrive together, but other
+//! Real clients use its wire protocol (`host`). Commands that a connection sends together arrive together, but other
 //! connections' commands can run between them. A key expires in a step of its own. Without the shared clock, that step
 //! and the timeout of a blocking command can occur at any moment.
 

@@ -10,7 +10,7 @@ use programs::{ONE_WINNER, Service, with_one_winner};
 use redis::AsyncCommands;
 
 fn frozen(server: &str) -> Trace {
-    let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/../tests/compat/95dcd2ce/traces/production");
+    let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/../../tests/compat/95dcd2ce/traces/production");
     Trace::read(format!("{folder}/{server}.trace")).unwrap()
 }
 

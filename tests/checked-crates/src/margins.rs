@@ -154,7 +154,7 @@ pub fn chart() -> String {
 mod tests {
     #[test]
     fn the_report_has_todays_chart() {
-        let kept = include_str!("../../docs/pictures/margins.svg");
+        let kept = include_str!("../../../docs/pictures/margins.svg");
         assert_eq!(super::chart(), kept, "write it with: cargo run … -- chart > docs/pictures/margins.svg");
     }
 }
