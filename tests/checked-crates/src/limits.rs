@@ -73,7 +73,7 @@ pub fn scenarios() -> Vec<Scenario> {
         three(", a connection is lost").may_fail().connection_losses(1),
         three(", the key expires").key_expiries(1).expect_violation(WITHIN).kept_within_bounds_of("redis-rate 0.1.1"),
         retries(", retry_after", Duration::ZERO)
-            .source("docs/findings/redis-rate.md")
+            .source("tests/checked-crates/findings/redis-rate.md")
             .expect_violation(RETRY)
             .fixed_by("redis-rate 0.1.1, retry_after, repaired"),
         retries(", retry_after, repaired", Duration::from_secs(1)),

@@ -126,7 +126,7 @@ pub fn scenarios() -> Vec<Scenario> {
         paused("redis-lock 0.5.1", redis_lock(1, 2)),
         judged("redis-lock 0.5.1, one try, a connection is lost", redis_lock(1, 1).connection_losses(1)),
         cleans_up(judged("redis-lock 0.5.1, 2 servers and one try", redis_lock(2, 1)))
-            .source("docs/findings/redis-lock.md")
+            .source("tests/checked-crates/findings/redis-lock.md")
             .expect_violation(LEFT)
             .fixed_by("redis-lock 0.5.1, 2 servers and one try, repaired"),
         cleans_up(judged("redis-lock 0.5.1, 2 servers and one try, repaired", repaired)),

@@ -74,7 +74,7 @@ fn sessions(name: &str, handler: impl AsyncFn(Context) -> Read + Copy + Send + S
 pub fn scenarios() -> Vec<Scenario> {
     let broken = |scenario: Scenario, page: &str| {
         let repaired = format!("{}, repaired", scenario.name());
-        let scenario = scenario.source(format!("docs/findings/{page}.md"));
+        let scenario = scenario.source(format!("tests/checked-crates/findings/{page}.md"));
         scenario.pauses(1).expect_violation(OWN).fixed_by(repaired)
     };
     vec![

@@ -187,7 +187,7 @@ pub fn scenarios() -> Vec<Scenario> {
         judged("mongo-lock-async 0.4.0, a connection is lost", mongo_lock_async().connection_losses(1)),
         paused("mongo-lock-async 0.4.0", mongo_lock_async()),
         late::<Lock>("mongo-lock-async 0.4.0, the key expires")
-            .source("docs/findings/mongo-lock-async.md")
+            .source("tests/checked-crates/findings/mongo-lock-async.md")
             .expect_violation(ONE)
             .fixed_by("mongo-lock-async 0.4.0, the key expires, repaired"),
         late::<repaired::MongoLock>("mongo-lock-async 0.4.0, the key expires, repaired"),
@@ -200,7 +200,7 @@ pub fn scenarios() -> Vec<Scenario> {
             .long_waits(0)
             .expect_violation(ONE),
         watched("distributed-lock-mongo 0.2.0, lost_token", |lock| lock.lost_token().clone())
-            .source("docs/findings/distributed-lock-mongo.md")
+            .source("tests/checked-crates/findings/distributed-lock-mongo.md")
             .expect_violation(TRUE)
             .fixed_by("distributed-lock-mongo 0.2.0, lost_token, repaired"),
         watched("distributed-lock-mongo 0.2.0, lost_token, repaired", |_| repaired::lost_token()),

@@ -244,7 +244,7 @@ pub fn scenarios() -> Vec<Scenario> {
     // The job is lost, and a repair keeps it.
     let broken = |queue: Scenario, repaired: &str| {
         let page = repaired.split(' ').next().unwrap_or_default();
-        let queue = queue.source(format!("docs/findings/{page}.md"));
+        let queue = queue.source(format!("tests/checked-crates/findings/{page}.md"));
         queue.connection_losses(1).expect_violation(KEPT).fixed_by(repaired)
     };
     // A job that a worker has taken is lost if the worker crashes or the reply is lost. (MongoDB's client library

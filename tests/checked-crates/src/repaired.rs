@@ -1,4 +1,4 @@
-//! The findings with the repairs that `docs/findings` proposes.
+//! The findings with the repairs that `tests/checked-crates/findings` proposes.
 
 use std::time::Duration;
 

@@ -118,7 +118,7 @@ pub fn scenarios() -> Vec<Scenario> {
         scenario("axum_session_mongo 0.10.0, one try, repaired").mongodb().clients(1, visits_repaired).may_fail();
     vec![
         out::<SessionMongoPool>("axum_session_mongo 0.10.0")
-            .source("docs/findings/axum_session_mongo.md")
+            .source("tests/checked-crates/findings/axum_session_mongo.md")
             .expect_violation(OUT)
             .fixed_by("axum_session_mongo 0.10.0, repaired"),
         out::<repaired::Sessions>("axum_session_mongo 0.10.0, repaired"),
@@ -128,7 +128,7 @@ pub fn scenarios() -> Vec<Scenario> {
         stays("axum_session_mongo 0.10.0, logging in, a process pauses", true).pauses(1),
         stays("axum_session_mongo 0.10.0, one try, a connection is lost", false)
             .connection_losses(1)
-            .source("docs/findings/axum_session.md")
+            .source("tests/checked-crates/findings/axum_session.md")
             .expect_violation(IN)
             .fixed_by("axum_session_mongo 0.10.0, one try, repaired"),
         judged(repaired, IN, "/log-in").about("A user logs in, and loads another page.").connection_losses(1),

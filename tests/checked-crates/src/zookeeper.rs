@@ -8,7 +8,7 @@ use overtake::{Scenario, property};
 
 use crate::scenario;
 
-const PAGE: &str = "docs/findings/zookeeper-client.md";
+const PAGE: &str = "tests/checked-crates/findings/zookeeper-client.md";
 
 /// Defines a module with the same programs for each version of the crate.
 macro_rules! programs {
