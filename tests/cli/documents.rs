@@ -185,9 +185,9 @@ fn commands_print_what_the_pages_show() {
 
 #[test]
 fn exit_codes_are_documented() {
-    let page = include_str!("../../docs/usage.md");
+    let page = include_str!("../../docs/command-line.md");
     for (exit, meaning) in overtake::Exit::table() {
         let row = format!("| {} | {meaning} |", exit as u8);
-        assert!(page.lines().any(|line| line == row), "docs/usage.md lacks the row {row:?}");
+        assert!(page.lines().any(|line| line == row), "docs/command-line.md lacks the row {row:?}");
     }
 }
