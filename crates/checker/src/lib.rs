@@ -30,6 +30,7 @@ pub mod margin;
 pub mod odds;
 #[doc(hidden)]
 pub mod output;
+mod plan;
 pub mod property;
 pub mod prove;
 mod regression;

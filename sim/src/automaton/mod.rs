@@ -95,7 +95,7 @@ impl Automaton {
     }
 
     /// Stops renumbering sequence numbers.
-    pub fn let_names_return(&self) {
+    pub fn disable_renumbering(&self) {
         self.table.names_return.store(true, Ordering::Relaxed);
     }
 
@@ -118,7 +118,7 @@ impl Automaton {
     pub fn shows_as(&self, other: &Self) {
         self.table.orders_of_lists.fetch_max(other.orders_of_lists(), Ordering::Relaxed);
         if other.names_return() {
-            self.let_names_return();
+            self.disable_renumbering();
         }
         self.table.coalesced.learn_from(&other.table.coalesced);
     }

@@ -36,8 +36,8 @@ pub(crate) struct Learnt {
     /// Which of the ids that the client sends are constants.
     pub provenance: Provenance,
     /// The number of requests to perturb the hash map order.
-    turned: AtomicU64,
-    has_turned: AtomicBool,
+    hash_order_attempts: AtomicU64,
+    depends_on_hash_order: AtomicBool,
     /// The stream of random numbers in use.
     pub stream: AtomicU64,
     /// The shortcuts that a run has taken, and those that the client can tell from exact runs.
@@ -76,7 +76,7 @@ impl Learnt {
             reads_wall_clock: copy(&self.reads_wall_clock),
             shares_statics: copy(&self.shares_statics),
             has_begun: copy(&self.has_begun),
-            has_turned: copy(&self.has_turned),
+            depends_on_hash_order: copy(&self.depends_on_hash_order),
             provenance: self.provenance.detached(),
             stream: AtomicU64::new(self.stream.load(Ordering::Relaxed)),
             ..Self::default()
@@ -106,7 +106,7 @@ impl Learnt {
 
     /// Whether the client has its own stream only to draw many UUIDs from it.
     pub fn draws_only_ids(&self) -> bool {
-        self.has_many_ids.load(Ordering::Relaxed) && !self.has_drawn() && !self.has_turned()
+        self.has_many_ids.load(Ordering::Relaxed) && !self.has_drawn() && !self.depends_on_hash_order()
     }
 
     pub fn learn_many_ids(&self) {
@@ -182,19 +182,19 @@ impl Learnt {
     }
 
     /// Counts an attempt to perturb the hash map order, and returns whether it is within the budget.
-    pub fn turns_maps(&self) -> bool {
+    pub fn try_perturb_hash_order(&self) -> bool {
         const MAX_ATTEMPTS: u64 = 60;
-        self.turned.fetch_add(1, Ordering::Relaxed) < MAX_ATTEMPTS
+        self.hash_order_attempts.fetch_add(1, Ordering::Relaxed) < MAX_ATTEMPTS
     }
 
     /// Whether the client depends on the iteration order of hash maps.
-    pub fn has_turned(&self) -> bool {
-        self.has_turned.load(Ordering::Relaxed)
+    pub fn depends_on_hash_order(&self) -> bool {
+        self.depends_on_hash_order.load(Ordering::Relaxed)
     }
 
     /// Records a dependence on hash map order, so that each client gets its own.
     pub fn learn_orders(&self) {
-        self.has_turned.store(true, Ordering::Relaxed);
+        self.depends_on_hash_order.store(true, Ordering::Relaxed);
         self.learn_draws();
     }
 

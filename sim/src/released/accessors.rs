@@ -8,6 +8,12 @@ use crate::world::call_log::CallLog;
 use crate::world::{ClientView, View, looks};
 
 impl Automaton {
+    /// The former name of [`disable_renumbering`](Self::disable_renumbering).
+    #[doc(hidden)]
+    pub fn let_names_return(&self) {
+        self.disable_renumbering();
+    }
+
     /// The state of a node, with canonical ids.
     pub fn node(&self, id: NodeId) -> &NodeKey {
         self.state(id).released()

@@ -259,7 +259,7 @@ impl Program {
 
     /// Whether the program depends on hash map order. Each client then has its own order.
     pub fn orders_maps(&self) -> bool {
-        self.learnt.has_turned()
+        self.learnt.depends_on_hash_order()
     }
 
     /// Whether the program was found to depend on random numbers other than ids. Each client then needs its own
@@ -278,7 +278,7 @@ impl Program {
         let sampled = match () {
             () if self.learnt.draws_only_ids() => 1,
             // Two clients may have the same order of a hash map under one stream.
-            () if self.learnt.has_turned() => 6,
+            () if self.learnt.depends_on_hash_order() => 6,
             () => 3,
         };
         let extremes = self.learnt.has_drawn().then_some([LOW_STREAM, HIGH_STREAM]);

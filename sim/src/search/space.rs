@@ -136,8 +136,14 @@ impl<'w> WorldSpace<'w> {
     }
 
     /// Whether the limit of [`observing_at_most`](Self::observing_at_most) is exceeded.
-    pub fn is_too_dear(&self) -> bool {
+    pub fn is_over_budget(&self) -> bool {
         self.world.automaton().observed() > self.most_observed
+    }
+
+    /// The former name of [`is_over_budget`](Self::is_over_budget).
+    #[doc(hidden)]
+    pub fn is_too_dear(&self) -> bool {
+        self.is_over_budget()
     }
 
     /// Whether a client carried one of the marks that guard the property, in a state that was expanded.
@@ -227,7 +233,7 @@ impl Space for WorldSpace<'_> {
         if let Some(error) = self.world.error() {
             return Some(error.to_string());
         }
-        if self.is_too_dear() {
+        if self.is_over_budget() {
             return Some("the programs never come back to what they were".into());
         }
         // A `sometimes` may still be reached.

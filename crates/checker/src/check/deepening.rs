@@ -372,7 +372,8 @@ impl<'a> Deepening<'a> {
         self.most_states = self.most_states.max(seen.states);
         self.states += seen.states as u64 / states_per_observation;
         self.suspects.note(world, &selection);
-        let is_over_budget = space.is_too_dear() || seen.stopped == Some(Stopped::States) && seen.states >= max_states;
+        let is_over_budget =
+            space.is_over_budget() || seen.stopped == Some(Stopped::States) && seen.states >= max_states;
         if is_over_budget && seen.violated == 0 && world.error().is_none() {
             return if until_random_runs.is_some() {
                 self.sample(level, seen, self.scenario.policy().random_budget)
@@ -390,7 +391,7 @@ impl<'a> Deepening<'a> {
             Err(Objection::Undecided(reason)) => Outcome::Decided(seen, Conclusion::Undecided(reason)),
             _ if learnt() != before => Outcome::Repeat(Box::new(level.clone())),
             // A run that seemed to have stalled has not, or not at the time at which a replay says so.
-            Err(Objection::Spurious) => match level.with_patience() {
+            Err(Objection::Spurious) => match level.with_full_stall_test() {
                 Some(patient) => Outcome::Repeat(Box::new(patient)),
                 None => Outcome::Decided(seen, Conclusion::Undecided(Reason::Irreproducible)),
             },
@@ -418,7 +419,7 @@ impl<'a> Deepening<'a> {
             Ok(findings) if findings.is_empty() => self.world.automaton().run_again(),
             Ok(findings) => findings.iter().for_each(|finding| self.verify(finding)),
             Err(NoCounterexample::Irreproducible) if !self.world.automaton().names_return() => {
-                self.world.automaton().let_names_return();
+                self.world.automaton().disable_renumbering();
                 return Err(Objection::Spurious);
             }
             Err(_) => {}

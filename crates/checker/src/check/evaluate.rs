@@ -85,7 +85,7 @@ impl Evaluation<'_> {
         match counterexample::shortest_paths(self.scenario, self.round, self.options) {
             // Renumbered sequence numbers may have collided where real ones do not.
             Err(NoCounterexample::Irreproducible) if !automaton.names_return() => {
-                automaton.let_names_return();
+                automaton.disable_renumbering();
                 Err(Objection::Spurious)
             }
             findings => Err(Objection::Violated(findings?)),

@@ -70,7 +70,7 @@ impl<'a> Level<'a> {
         (selection.long_waits, selection.wait_idle) = (0, policy.short_wait);
         // A client that is idle for long before it ends must not be taken to have stalled.
         if alone.idle < policy.short_patience {
-            (selection.patience, selection.foresight) = (policy.short_patience, policy.short_foresight);
+            (selection.stall_threshold, selection.stall_lookahead) = (policy.short_patience, policy.short_foresight);
         }
         let states_waits = settings.work.is_some() || settings.start_window.is_some() || settings.long_waits.is_some();
         selection.waits_beside_pauses = states_waits || !has_pauses;
@@ -100,11 +100,12 @@ impl<'a> Level<'a> {
         }
     }
 
-    /// The same level with the full patience and foresight, which a violation in a stalled run needs; `None` if it has
-    /// those.
-    pub fn with_patience(&self) -> Option<Self> {
+    /// The same level with the full stall threshold and lookahead, which a violation in a stalled run needs; `None` if
+    /// it has those.
+    pub fn with_full_stall_test(&self) -> Option<Self> {
         let mut next = Self { is_required: true, ..self.clone() };
-        (next.selection.patience, next.selection.foresight) = (Selection::MAX_PATIENCE, Selection::MAX_FORESIGHT);
+        (next.selection.stall_threshold, next.selection.stall_lookahead) =
+            (Selection::MAX_STALL_THRESHOLD, Selection::MAX_STALL_LOOKAHEAD);
         (next.selection != self.selection).then_some(next)
     }
 
@@ -151,12 +152,13 @@ impl<'a> Level<'a> {
             return (spent < self.policy.combined_factor * self.policy.stage_budget).then_some(next);
         }
         let may_be_more_patient =
-            cuts.wait_idle || cuts.stalled.is_some() && self.selection.patience < Selection::MAX_PATIENCE;
+            cuts.wait_idle || cuts.stalled.is_some() && self.selection.stall_threshold < Selection::MAX_STALL_THRESHOLD;
         let has_more_waits = cuts.long_waits || clients - 1 > self.selection.long_waits.into();
         let more = if let Stage::Slow(at) = self.stage { at + 1 } else { 0 };
         if self.stage < Stage::Patient && may_be_more_patient {
             next.stage = Stage::Patient;
-            (next.selection.wait_idle, next.selection.patience) = (Selection::MAX_PATIENCE, Selection::MAX_PATIENCE);
+            (next.selection.wait_idle, next.selection.stall_threshold) =
+                (Selection::MAX_STALL_THRESHOLD, Selection::MAX_STALL_THRESHOLD);
         } else if has_more_waits && self.settings.long_waits.is_none() {
             (next.stage, next.selection.long_waits) = (Stage::Slow(more), *self.policy.more_long_waits.get(more)?);
         } else {

@@ -219,7 +219,7 @@ impl<'a> Rounds<'a> {
             return Outcome::Repeat;
         }
 
-        let reached_cap = seen.stopped == Some(Stopped::States) || space.is_too_dear();
+        let reached_cap = seen.stopped == Some(Stopped::States) || space.is_over_budget();
         let is_capped = matches!(allowance, Allowance::Capped(_)) && reached_cap;
         let is_refined = match self.classes {
             None => self.phase != Phase::Exact || !self.is_minimising(),

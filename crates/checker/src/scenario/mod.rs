@@ -4,7 +4,6 @@ mod auxiliary;
 mod error;
 mod faults;
 mod final_data;
-mod policy;
 mod properties;
 mod requirements;
 mod runners;
@@ -30,11 +29,11 @@ use self::error::Mistake;
 pub(crate) use self::error::ScenarioError;
 use self::faults::FaultSettings;
 use self::final_data::FinalDataSettings;
-#[doc(hidden)]
-pub use self::policy::Policy;
 use self::setup::SetupSettings;
 use self::stores::StoreSettings;
 pub(crate) use self::time::TimeSettings;
+#[doc(hidden)]
+pub use crate::plan::bounds::Policy;
 use crate::property::{Property, no_program_fails, no_program_panics};
 
 /// Starts building a scenario. It has no clients and no faults yet, and checks only that no program panics or fails.

@@ -123,7 +123,10 @@ impl Table {
         const ORDERS: u16 = 4;
         let program = &self.programs[usize::from(program)];
         // The first replays suffice, because a dependence on the order recurs.
-        if !program.profile().own_randomness || program.learnt.has_turned() || !program.learnt.turns_maps() {
+        if !program.profile().own_randomness
+            || program.learnt.depends_on_hash_order()
+            || !program.learnt.try_perturb_hash_order()
+        {
             return Ok(());
         }
         for variant in 1..=ORDERS {

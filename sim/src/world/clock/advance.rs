@@ -100,7 +100,7 @@ impl Scene<'_> {
         let (world, selection) = (self.world, self.selection);
         let is_overtime =
             !self.follows_trace() && waits.unbounded_work.is_some_and(|since| self.clock.now >= since + USUAL_WORK);
-        let (mut next_test, mut before_last) = (selection.patience, None);
+        let (mut next_test, mut before_last) = (selection.stall_threshold, None);
         loop {
             let scene = advance.to.scene(world, selection);
             let Some((time, cause)) = scene.next_instant(waits) else {

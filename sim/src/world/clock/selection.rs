@@ -49,9 +49,9 @@ pub struct Selection {
     /// How many idle instants a free wait without a stated bound may span.
     pub wait_idle: u32,
     /// After how many idle instants a run in which nothing else is pending has stalled.
-    pub patience: u32,
+    pub stall_threshold: u32,
     /// How many idle instants the test for a stall looks ahead.
-    pub foresight: u32,
+    pub stall_lookahead: u32,
     /// A run is cut after this many idle instants in a row, unless a stated bound ends them.
     pub max_idle: u32,
     /// How many inputs may be handled in another order of tasks or `select!` branches.
@@ -79,12 +79,13 @@ pub struct Selection {
 }
 
 impl Selection {
-    /// The highest [`patience`](Self::patience) and [`wait_idle`](Self::wait_idle).
-    pub const MAX_PATIENCE: u32 = 1024;
-    /// The highest [`foresight`](Self::foresight). With a heartbeat each second, it covers the longest timer of Node.
-    pub const MAX_FORESIGHT: u32 = 2_500_000;
+    /// The highest [`stall_threshold`](Self::stall_threshold) and [`wait_idle`](Self::wait_idle).
+    pub const MAX_STALL_THRESHOLD: u32 = 1024;
+    /// The highest [`stall_lookahead`](Self::stall_lookahead). With a heartbeat each second, it covers the longest
+    /// timer of Node.
+    pub const MAX_STALL_LOOKAHEAD: u32 = 2_500_000;
     /// The [`max_idle`](Self::max_idle) of a search whose clients are never idle when they run alone.
-    pub const MAX_IDLE: u32 = 2 * Self::MAX_PATIENCE;
+    pub const MAX_IDLE: u32 = 2 * Self::MAX_STALL_THRESHOLD;
     /// That of a client that runs alone.
     pub const MAX_IDLE_ALONE: u32 = 8 * Self::MAX_IDLE;
     /// Any run is cut after this many.
@@ -99,9 +100,9 @@ impl Selection {
             lengths: Vec::new(),
             long_waits: u8::MAX,
             waits_beside_pauses: true,
-            wait_idle: Self::MAX_PATIENCE,
-            patience: Self::MAX_PATIENCE,
-            foresight: Self::MAX_FORESIGHT,
+            wait_idle: Self::MAX_STALL_THRESHOLD,
+            stall_threshold: Self::MAX_STALL_THRESHOLD,
+            stall_lookahead: Self::MAX_STALL_LOOKAHEAD,
             max_idle: Self::MAX_IDLE + Self::MAX_IDLE_ALONE,
             reorderings: 1,
             reorders_everywhere: false,

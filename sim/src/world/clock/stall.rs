@@ -48,17 +48,17 @@ impl Scene<'_> {
     /// TTLs are over.
     pub(super) fn has_stalled(&self, pace: u64) -> bool {
         let jump = |ticks: u32| pace.saturating_mul(ticks.into()).clamp(MIN_JUMP, MAX_JUMP);
-        let near = jump(self.selection.foresight.min(MAX_MISSED_TICKS));
+        let near = jump(self.selection.stall_lookahead.min(MAX_MISSED_TICKS));
         if self.after(near, 0).change().is_some() {
             return false;
         }
-        if self.selection.foresight <= MAX_MISSED_TICKS {
+        if self.selection.stall_lookahead <= MAX_MISSED_TICKS {
             return true;
         }
         // A timer that keeps its phase may catch up on every tick that it has missed, without ever waiting.
         let future = self.after(near, near);
         let is_safe = future.change().is_none() && future == self.after(near + 1, near + 1);
-        let far = if is_safe { jump(self.selection.foresight) } else { near };
+        let far = if is_safe { jump(self.selection.stall_lookahead) } else { near };
         if self.after(far, 0).change().is_some() {
             return false;
         }
@@ -94,7 +94,7 @@ impl Scene<'_> {
         for (clock, client) in future.clock.clients.iter_mut().zip(&future.clients) {
             clock.origin = future.clock.now - local(client);
         }
-        let instants = if self.selection.foresight <= MAX_MISSED_TICKS { 1 } else { MAX_INSTANTS_AFTER_JUMP };
+        let instants = if self.selection.stall_lookahead <= MAX_MISSED_TICKS { 1 } else { MAX_INSTANTS_AFTER_JUMP };
         let (mut timers, until) = (Vec::new(), future.clock.now + TIME_AFTER_JUMP);
         for instant in 1..=instants {
             match world.run_instant(self.selection, &mut future) {

@@ -338,7 +338,7 @@ impl<'w> Engine<'w> {
             )
         };
         if counter_was_deleted() {
-            self.world.automaton.let_names_return();
+            self.world.automaton.disable_renumbering();
         }
         steps
     }

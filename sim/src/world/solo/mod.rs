@@ -28,7 +28,7 @@ pub struct Solo {
     is_shared: bool,
     verifies: bool,
     /// After how many idle instants a client that only polls is taken to poll forever.
-    patience: Option<u32>,
+    stall_threshold: Option<u32>,
     /// A run is cut when its states together have this many bytes of data more than they began with.
     max_growth: Option<usize>,
     end: Option<End>,
@@ -111,7 +111,7 @@ impl Solo {
             automaton: None,
             is_shared: false,
             verifies: false,
-            patience: None,
+            stall_threshold: None,
             max_growth: None,
             end: None,
             tracked: None,
@@ -154,8 +154,8 @@ impl Solo {
     }
 
     /// Gives up sooner on a client that only polls.
-    pub fn with_patience(self, instants: u32) -> Self {
-        Self { patience: Some(instants), ..self }
+    pub fn with_stall_threshold(self, instants: u32) -> Self {
+        Self { stall_threshold: Some(instants), ..self }
     }
 
     /// The same runs with each [stand-in](crate::program::Program::with_stand_ins) of the client at this slot.
@@ -166,7 +166,7 @@ impl Solo {
             let mut setup = self.setup.clone();
             setup.programs[at] = stand_in;
             Self {
-                patience: self.patience,
+                stall_threshold: self.stall_threshold,
                 tracked: self.tracked.clone(),
                 ..Self::new(setup).until(self.end.clone()).verifying()
             }
@@ -215,7 +215,7 @@ impl Solo {
 
     fn selection(&self) -> Selection {
         let mut selection = Selection::unlimited(TimeBounds::default());
-        selection.patience = self.patience.unwrap_or(selection.patience);
+        selection.stall_threshold = self.stall_threshold.unwrap_or(selection.stall_threshold);
         selection.max_idle = Selection::MAX_IDLE_ALONE;
         selection
     }

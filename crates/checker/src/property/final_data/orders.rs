@@ -11,7 +11,7 @@ use super::compare::Contents;
 use super::results::Returned;
 
 /// A client that polls this often in vain, with nothing pending, does not end without another client.
-pub(crate) const PATIENCE: u32 = 128;
+pub(crate) const STALL_THRESHOLD: u32 = 128;
 
 /// One element of a serial order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -92,7 +92,7 @@ pub(super) struct Orders {
 impl Orders {
     pub fn new(solo: Solo, initial: ServerData, ignored: Ignored, aspect: Aspect) -> Self {
         let (stand_ins, data, indices, edges, measures, first_hang, has_tails) = Default::default();
-        let solo = solo.with_patience(PATIENCE);
+        let solo = solo.with_stall_threshold(STALL_THRESHOLD);
         let mut orders =
             Self { solo, stand_ins, ignored, data, indices, edges, measures, first_hang, aspect, has_tails };
         orders.intern(initial);

@@ -197,7 +197,7 @@ impl Table {
         Variation {
             reordering: self.variation(variant).reordering.filter(|_| may_reorder),
             // Once the order of hash maps is known to matter, the streams sample it.
-            environment: if learnt.has_turned() { Replay::Masked } else { Replay::Perturbed(variant) },
+            environment: if learnt.depends_on_hash_order() { Replay::Masked } else { Replay::Perturbed(variant) },
             wall_shift: if program.profile().is_process && !learnt.reads_wall_clock() { WALL_SHIFT } else { 0 },
             ..self.variation(variant)
         }
@@ -258,7 +258,7 @@ impl Table {
             learnt.learn_wall_clock();
             return Err(ProgramError::LearntMore { program: name });
         }
-        if !learnt.has_turned()
+        if !learnt.depends_on_hash_order()
             && self.diverges(path, Variation { environment: Replay::HashKeys(variant), ..EXACT })?.is_some()
         {
             learnt.learn_orders();

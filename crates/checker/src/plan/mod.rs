@@ -1,0 +1,3 @@
+//! The plan of a check: which searches it runs, and within which bounds and budgets.
+
+pub(crate) mod bounds;
