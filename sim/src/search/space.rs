@@ -8,6 +8,7 @@ use std::sync::atomic::{AtomicBool, AtomicU32, AtomicU64, Ordering::Relaxed};
 use rustc_hash::{FxBuildHasher, FxHashMap};
 
 use crate::world::looks::{Looks, Named};
+use crate::world::state::Row;
 use crate::world::{Engine, Fault, MOST_CLIENTS, Reductions, Step, StepFacts, World};
 
 use crate::property::{Kind, Property};
@@ -306,13 +307,13 @@ struct Outlines {
 
 impl Outlines {
     fn of(&mut self, world: &World, row: &[u32]) -> u64 {
-        let service = *self.services.entry(row[1]).or_insert_with(|| world.service_outline(row[1]));
+        let service = *self.services.entry(row.services()).or_insert_with(|| world.service_outline(row.services()));
         let mut clients = [0; MOST_CLIENTS];
         let clients = &mut clients[..world.setup().clients.len()];
-        for (outline, cid) in clients.iter_mut().zip(&row[2..]) {
+        for (outline, cid) in clients.iter_mut().zip(row.clients(world.client_count())) {
             *outline = *self.clients.entry(*cid).or_insert_with(|| world.client_outline(*cid));
         }
-        FxBuildHasher.hash_one((row[0], service, clients))
+        FxBuildHasher.hash_one((row.budget(), service, clients))
     }
 }
 

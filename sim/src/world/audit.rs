@@ -2,6 +2,7 @@
 
 use overtake_base::time::Rng;
 
+use super::state::Row;
 use super::{Engine, Reductions, ServerState, Solo, Step, World};
 use crate::program::ProgramError;
 
@@ -35,14 +36,13 @@ impl World {
     }
 
     fn recording_state(&self) -> Vec<u32> {
-        let (mut state, mut services) = (self.initial.clone(), ServerState::clone(self.services.get(self.initial[1])));
+        let mut services = ServerState::clone(self.services.get(self.initial.services()));
         services.stores.iter_mut().for_each(|server| server.record_history());
-        state[1] = self.services.intern(services);
-        state
+        self.initial.with_services(self.services.intern(services))
     }
 
     fn audit_state(&self, state: &[u32]) {
-        if let Err(refusal) = self.services.get(state[1]).stores.iter().try_for_each(|server| server.audit()) {
+        if let Err(refusal) = self.services.get(state.services()).stores.iter().try_for_each(|server| server.audit()) {
             self.automaton.fail(ProgramError::refused(self.automaton.program_name(0), &refusal));
         }
     }

@@ -21,6 +21,7 @@ pub(crate) mod server_state;
 mod solo;
 mod stable_hash;
 mod started_waits;
+pub(crate) mod state;
 mod step;
 mod store_effects;
 mod symmetry_and_renumbering;
@@ -69,6 +70,7 @@ use client::ClientState;
 use overtake_stores::HashTable;
 use overtake_stores::server::AnyEvent;
 use server_state::ServerState;
+use state::{Row, new_row};
 
 /// A pseudo-mark that the engine reports for a program that has panicked.
 pub const PANICKED: &str = "(panicked)";
@@ -152,8 +154,9 @@ impl World {
         setup.stores.start_clocks(clock::START);
         let mut world = Self::build(setup, Some(bounds), end);
         world.setup.stores = declared;
-        let start = clock::Clock::new(world.setup.clients.len());
-        world.initial.push(world.timekeeping().clocks.intern(start));
+        let (untimed, count) = (&world.initial, world.client_count());
+        let start = world.timekeeping().clocks.intern(clock::Clock::new(count));
+        world.initial = new_row(untimed.budget(), untimed.services(), untimed.clients(count), Some(start));
         if world.setup.ticks.are_on() {
             world.initial = Engine::new(&world, Reductions::NONE).initial_at(Ticks::START_TIME);
         }
@@ -216,7 +219,7 @@ impl World {
         }
         let mut ensemble = Ensemble::new(setup.zookeeper.clone(), followers);
         let (services, clients) = (Interner::default(), Interner::default());
-        let mut words = Vec::new();
+        let mut client_ids = Vec::new();
         for (slot, client) in setup.clients.iter().enumerate() {
             if usize::from(client.server) > followers {
                 let evidence = format!("{} is attached to server {}, which does not exist", client.name, client.server);
@@ -226,7 +229,7 @@ impl World {
             if automaton.starts_connected(client.program) {
                 ensemble.seed_session(who(slot, 1), client.server);
             }
-            words.push(clients.intern(ClientState::start(&automaton, client.program, slot, 1, 0, client.server)));
+            client_ids.push(clients.intern(ClientState::start(&automaton, client.program, slot, 1, 0, client.server)));
         }
         let resource = setup.resource.then(Box::default);
         let (budget, faults) = setup.budget.pack();
@@ -235,8 +238,7 @@ impl World {
         stores.iter_mut().for_each(|server| server.oversee(&overseer));
         let (footprints, view) = Default::default();
         let servers = ServerState { ensemble, resource, stores, faults, footprints, call_log, view };
-        let mut initial = vec![budget, services.intern(servers)];
-        initial.extend(words);
+        let initial = new_row(budget, services.intern(servers), &client_ids, None);
         let (frames, outcomes) = Default::default();
         Self {
             setup,
@@ -282,6 +284,11 @@ impl World {
     #[doc(hidden)]
     pub fn config(&self) -> &Config {
         &self.setup
+    }
+
+    #[inline]
+    pub(crate) fn client_count(&self) -> usize {
+        self.setup.clients.len()
     }
 
     /// The cache of the clients' transitions.

@@ -5,6 +5,7 @@
 
 use overtake_recipes::client::stores::Field;
 
+use super::state::{Row, new_row};
 use super::{CRASHED, World};
 use crate::stores::StoredValue as Value;
 use crate::time::rng::Rng;
@@ -43,7 +44,7 @@ impl<'w> Imagined<'w> {
             };
             node(client) == CRASHED || program(client) == program(first)
         };
-        let clients = world.initial[2..world.width()].iter();
+        let clients = world.initial.clients(world.client_count()).iter();
         let clients = clients.map(|&first| known.clone().filter(|&c| is_like(c, first)).collect());
         let (clients, services) = (clients.collect(), world.services.len() as u64);
         let mut values = vec![Value::Int(-1), Value::Int(0), Value::Int(1000)];
@@ -110,11 +111,9 @@ impl Iterator for Imagined<'_> {
             drawn = world.services.intern(changed);
             world.imagined_services.lock().expect("imagined services").extend((drawn >= known).then_some(drawn));
         }
-        let mut state = vec![world.initial[0], drawn];
-        state.extend(clients.iter().map(|like| like[rng.below(like.len() as u64) as usize]));
-        let clocks = world.timekeeping.as_ref().map(|timekeeping| timekeeping.clocks.len() as u64);
-        state.extend(clocks.map(|clocks| rng.below(clocks) as u32));
-        Some(state)
+        let clients: Vec<_> = clients.iter().map(|like| like[rng.below(like.len() as u64) as usize]).collect();
+        let clock = world.timekeeping.as_ref().map(|it| rng.below(it.clocks.len() as u64) as u32);
+        Some(new_row(world.initial.budget(), drawn, &clients, clock))
     }
 }
 

@@ -1,6 +1,7 @@
 //! What the servers hold when no client is connected.
 
 use super::clock::START;
+use super::state::Row;
 use super::{ServerState, View, World};
 use crate::names::{Id, OwnerId, PER_CLIENT, VisitIds, slot_of, who};
 use crate::zookeeper::ZooKeeper;
@@ -110,9 +111,9 @@ impl ServerData {
 impl World {
     /// Makes what each client has written part of the state. Call this before any search.
     pub fn track_writes(&mut self, ignored: Ignored) {
-        let mut services = ServerState::clone(self.services.get(self.initial[1]));
+        let mut services = ServerState::clone(self.services.get(self.initial.services()));
         services.footprints = Footprints::tracking(ignored);
-        self.initial[1] = self.services.intern(services);
+        self.initial = self.initial.with_services(self.services.intern(services));
     }
 }
 

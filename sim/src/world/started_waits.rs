@@ -2,6 +2,7 @@
 
 use overtake_recipes::StoreError;
 
+use super::state::Row;
 use super::zookeeper_effects::LATE;
 use super::{CallStatus, Step, StepKind, World};
 use crate::program::{Observation, Operation};
@@ -14,7 +15,7 @@ fn pos_of(step: Step) -> u8 {
 impl World {
     /// The number of local waits (timers, work, choices, writes and interrupts) that the client starts in this step.
     /// They are the last ones in its list. Returns `None` if the step does not advance the program by itself.
-    pub fn made(&self, words: &[u32], step: Step) -> Option<usize> {
+    pub fn made(&self, row: &[u32], step: Step) -> Option<usize> {
         let slot = usize::from(step.slot);
         let moves = match step.kind {
             _ if step.is_of_clock() => false,
@@ -24,12 +25,15 @@ impl World {
             StepKind::Call => self.setup.calls_are_steps && pos_of(step) < LATE,
             _ => false,
         };
-        let mut client = self.clients.get(*words.get(2 + slot).filter(|_| moves)?).clone();
+        if !moves || slot >= self.client_count() {
+            return None;
+        }
+        let mut client = self.clients.get(row.client(slot)).clone();
         let (pos, value) = (pos_of(step), (step.arg >> 8) as u8);
         let moved = match step.kind {
             StepKind::Deliver => client.deliver(&self.automaton, step.connection(), self.setup.quirks),
             StepKind::Write => {
-                let (_, taken) = self.write(self.services.get(words[1]), &client, slot, pos);
+                let (_, taken) = self.write(self.services.get(row.services()), &client, slot, pos);
                 client.observe(&self.automaton, Observation::Written(pos, taken))
             }
             StepKind::Receipt => {
@@ -43,7 +47,7 @@ impl World {
             StepKind::NoAnswer => client.receive_answer(&self.automaton, pos.into(), Err(StoreError::Unknown)),
             StepKind::Ring => client.observe(&self.automaton, Observation::Ring(step.arg)),
             StepKind::Call => {
-                let mut answer = self.call(self.services.get(words[1]), &client, slot, pos)?.answer?;
+                let mut answer = self.call(self.services.get(row.services()), &client, slot, pos)?.answer?;
                 if let Ok(answer) = &mut answer {
                     self.own_names(answer, slot, true);
                 }

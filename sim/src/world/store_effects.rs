@@ -4,6 +4,7 @@ use overtake_platform::panics::{self, Unwind};
 use overtake_recipes::StoreError;
 
 use super::client::{AbandonedCall, CallStatus, ClientState, Moved};
+use super::state::Row;
 use super::zookeeper_effects::LATE;
 use super::{ServerState, Step, StepKind, World};
 use crate::names::{OwnerId, who};
@@ -31,7 +32,7 @@ impl World {
     pub fn was_implicit(&self, state: &[u32], step: Step) -> bool {
         let slot = usize::from(step.slot);
         matches!(step.kind, StepKind::Call | StepKind::Answer)
-            && self.call_at(self.clients.get(state[2 + slot]), slot, step.arg as u8).0.was_implicit()
+            && self.call_at(self.clients.get(state.client(slot)), slot, step.arg as u8).0.was_implicit()
     }
 
     /// Runs a step of a store. If the store cannot simulate the call, the caller's program is not checkable.

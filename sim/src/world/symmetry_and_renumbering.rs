@@ -10,7 +10,8 @@ use smallvec::SmallVec;
 use super::ServerState;
 use super::client::{CRASHED, ClientState};
 use super::clock::Clock;
-use super::engine::{Engine, WORDS, Words};
+use super::engine::Engine;
+use super::state::{ClientId, Row, ServicesId, State};
 use super::{MOST_CLIENTS, World};
 use crate::names::{GONE, Id, VisitIds, slot_of, who};
 use crate::program::OWN;
@@ -157,15 +158,15 @@ impl Engine<'_> {
         (0..self.world().setup().clients.len()).map(view).collect()
     }
 
-    pub(super) fn rename_client(&mut self, cid: u32, keep: Masks) -> u32 {
-        if let Some(&to) = self.renamed.get(&(cid, keep)) {
+    pub(super) fn rename_client(&mut self, client_id: ClientId, keep: Masks) -> u32 {
+        if let Some(&to) = self.renamed.get(&(client_id, keep)) {
             return to;
         }
         let world: &World = self.world;
-        let mut client = world.clients.get(cid).clone();
+        let mut client = world.clients.get(client_id).clone();
         rename(&mut client, keep);
         let to = world.clients.intern(client);
-        self.renamed.insert((cid, keep), to);
+        self.renamed.insert((client_id, keep), to);
         to
     }
 
@@ -181,28 +182,28 @@ impl Engine<'_> {
         })
     }
 
-    pub(super) fn rename_service(&mut self, zid: u32, keep: Masks) -> u32 {
-        if let Some(&to) = self.renamed_services.get(&(zid, keep)) {
+    pub(super) fn rename_service(&mut self, services_id: ServicesId, keep: Masks) -> u32 {
+        if let Some(&to) = self.renamed_services.get(&(services_id, keep)) {
             return to;
         }
         let world: &World = self.world;
-        let mut service = world.services.get(zid).clone();
+        let mut service = world.services.get(services_id).clone();
         rename(&mut service, keep);
         service.normalise();
         let to = world.services.intern(service);
-        self.renamed_services.insert((zid, keep), to);
+        self.renamed_services.insert((services_id, keep), to);
         to
     }
 
     /// Sorts the clients of each group and updates all references to them.
-    pub(super) fn sort_clients(&mut self, next: &mut Words, n: usize) {
-        let clients = n - 2;
+    pub(super) fn sort_clients(&mut self, next: &mut State) {
+        let clients = self.client_count;
         // A client's sort key is the hash of its state, and then that of how the rest of the world sees it.
         let (mut states, mut views) = ([0u64; MOST_CLIENTS], [0u64; MOST_CLIENTS]);
-        views.iter_mut().zip(&self.service(next[1]).views).for_each(|(own, view)| *own = *view);
+        views.iter_mut().zip(&self.service(next.services()).views).for_each(|(own, view)| *own = *view);
         let (mut foreign, of_service) = (0, views);
         for slot in 0..clients {
-            let info = self.client(next[2 + slot]);
+            let info = self.client(next.client(slot));
             states[slot] = info.sort_key;
             foreign |= info.foreign;
             // Otherwise identical clients may differ in which clients refer to them.
@@ -215,7 +216,7 @@ impl Engine<'_> {
         }
         if let Some(clock) = self.world.clock(next) {
             let hashes = || clock.clients.iter().map(|client| FxBuildHasher.hash_one(client)).collect();
-            let of_clock = self.clock_views.entry(next[self.width]).or_insert_with(hashes);
+            let of_clock = self.clock_views.entry(next.clock(self.client_count)).or_insert_with(hashes);
             views.iter_mut().zip(of_clock).for_each(|(own, view)| *own = own.wrapping_add(*view));
         }
         let key = |slot: usize| (self.groups[slot], u128::from(states[slot]) << 64 | u128::from(views[slot]));
@@ -238,7 +239,7 @@ impl Engine<'_> {
     }
 
     /// Permutes the clients into `order` and updates all references to them.
-    fn arrange(&mut self, next: &mut Words, order: &[u8], foreign: bool) {
+    fn arrange(&mut self, next: &mut State, order: &[u8], foreign: bool) {
         if order.iter().enumerate().all(|(at, slot)| *slot as usize == at) {
             return;
         }
@@ -251,42 +252,42 @@ impl Engine<'_> {
         let code = (0..order.len()).fold(0, |code, at| code * (order.len() - at) + lower(at));
         let key = |id: u32| u64::from(id) | (code as u64) << 32;
         let world: &World = self.world;
-        next[1] = match self.permuted_services.get(key(next[1])) {
-            Some(zid) => zid,
-            None => {
-                let mut service = world.services.get(next[1]).clone();
-                permute(&mut service, to);
-                service.normalise();
-                let zid = world.services.intern(service);
-                self.permuted_services.insert(key(next[1]), zid);
-                zid
-            }
-        };
+        let services_key = key(next.services());
+        let services_id = self.permuted_services.get(services_key).unwrap_or_else(|| {
+            let mut service = world.services.get(next.services()).clone();
+            permute(&mut service, to);
+            service.normalise();
+            let permuted = world.services.intern(service);
+            self.permuted_services.insert(services_key, permuted);
+            permuted
+        });
+        next.set_services(services_id);
         if let Some(clock) = world.clock(next) {
-            let key = key(next[self.width]);
-            next[self.width] = self.permuted_clocks.get(key).unwrap_or_else(|| {
+            let clock_key = key(next.clock(self.client_count));
+            let clock_id = self.permuted_clocks.get(clock_key).unwrap_or_else(|| {
                 let clients = order.iter().map(|slot| clock.clients[usize::from(*slot)].clone()).collect();
                 let permuted = world.timekeeping().clocks.intern(Clock { clients, ..clock.clone() });
-                self.permuted_clocks.insert(key, permuted);
+                self.permuted_clocks.insert(clock_key, permuted);
                 permuted
             });
+            next.set_clock(self.client_count, clock_id);
         }
         let before = *next;
         for (at, slot) in order.iter().enumerate() {
-            let mut cid = before[2 + *slot as usize];
-            if foreign && self.client(cid).foreign != 0 {
-                cid = match self.permuted_clients.get(key(cid)) {
-                    Some(cid) => cid,
+            let mut client_id = before.client(usize::from(*slot));
+            if foreign && self.client(client_id).foreign != 0 {
+                client_id = match self.permuted_clients.get(key(client_id)) {
+                    Some(client_id) => client_id,
                     None => {
-                        let mut client = world.clients.get(cid).clone();
+                        let mut client = world.clients.get(client_id).clone();
                         permute(&mut client, to);
                         let renamed = world.clients.intern(client);
-                        self.permuted_clients.insert(key(cid), renamed);
+                        self.permuted_clients.insert(key(client_id), renamed);
                         renamed
                     }
                 };
             }
-            next[2 + at] = cid;
+            next.set_client(at, client_id);
         }
     }
 
@@ -296,13 +297,12 @@ impl Engine<'_> {
         if visit(state) {
             return true;
         }
-        let clients = self.width - 2;
+        let clients = self.client_count;
         if !self.permutes {
             return false;
         }
-        let mut words: Words = [0; WORDS];
-        words[..state.len()].copy_from_slice(state);
-        let foreign = state[2..self.width].iter().any(|cid| self.client(*cid).foreign != 0);
+        let original = State::new(state);
+        let foreign = state.clients(self.client_count).iter().any(|client_id| self.client(*client_id).foreign != 0);
         let mut ranges: SmallVec<[(usize, usize); 2]> = SmallVec::new();
         for slot in 0..clients {
             match ranges.last_mut() {
@@ -314,9 +314,9 @@ impl Engine<'_> {
         let mut ended = false;
         each_arrangement(&mut order, &ranges, &mut |order| {
             if !ended {
-                let mut other = words;
+                let mut other = original;
                 self.arrange(&mut other, order, foreign);
-                ended = other != words && visit(&other[..state.len()]);
+                ended = other != original && visit(self.row_of(&other));
             }
         });
         ended
@@ -324,7 +324,7 @@ impl Engine<'_> {
 
     /// Breaks ties between equal sort keys by choosing the lexicographically smallest permuted state, so that each
     /// orbit has one representative.
-    fn break_ties(&mut self, next: &mut Words, clients: usize, ties: &[(usize, usize)], foreign: bool) {
+    fn break_ties(&mut self, next: &mut State, clients: usize, ties: &[(usize, usize)], foreign: bool) {
         let identity: Slots = (0..clients as u8).collect();
         let mut open: SmallVec<[(usize, usize); 2]> = SmallVec::new();
         for &(from, to) in ties {

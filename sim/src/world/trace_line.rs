@@ -7,6 +7,7 @@ use overtake_recipes::{EventKind, SessionState, StoreError};
 
 use super::client::CallStatus;
 use super::clock::TimedStep;
+use super::state::Row;
 use super::zookeeper_effects::LATE;
 use super::{Frame, Step, StepKind, World};
 use crate::names::{OwnerId, PER_CLIENT, slot_of};
@@ -120,18 +121,18 @@ pub enum Unanswered {
 
 impl World {
     /// Returns the full description of a step.
-    pub fn detail(&self, words: &[u32], step: Step) -> Detail {
+    pub fn detail(&self, row: &[u32], step: Step) -> Detail {
         if let Some(event) = TimedStep::from(step).event() {
-            return self.clock_detail(words, step.into(), event);
+            return self.clock_detail(row, step.into(), event);
         }
         let plain = step.usual_way();
         let mut action = match plain.kind.is_of_servers() {
-            true => self.action_of_servers(words, plain),
-            false if plain.kind == StepKind::Call => self.action_of_call(words, step),
-            false => self.action_of_client(words, plain),
+            true => self.action_of_servers(row, plain),
+            false if plain.kind == StepKind::Call => self.action_of_call(row, step),
+            false => self.action_of_client(row, plain),
         };
         let client = plain.client().map_or_else(String::new, |slot| {
-            let client = self.view(words).client(slot);
+            let client = self.view(row).client(slot);
             match plain.is_on_connection() {
                 true => client.name().to_owned() + &client.on(plain.connection()).session_label(),
                 false => client.name().into(),
@@ -139,35 +140,35 @@ impl World {
         });
         if let (1, Action::Reconnect { failed, .. }) = (step.way(), &mut action) {
             let slot = usize::from(step.slot);
-            let mut requests = self.clients.get(words[2 + slot]).connection(step.connection()).out.clone();
+            let mut requests = self.clients.get(row.client(slot)).connection(step.connection()).out.clone();
             requests.iter_mut().for_each(|request| self.own_names(request, slot, false));
             *failed = requests.iter().map(ToString::to_string).collect();
         }
         let unpolled = step.kind == StepKind::Unpolled;
         let is_named = step.kind == StepKind::Call && {
             let slot = usize::from(step.slot);
-            self.call_at(self.clients.get(words[2 + slot]), slot, step.arg as u8).0.kind().profile.names_ways
+            self.call_at(self.clients.get(row.client(slot)), slot, step.arg as u8).0.kind().profile.names_ways
         };
         let order = if step.kind == StepKind::Reconnect || is_named { 0 } else { step.way() };
-        let is_at_lock = matches!(action, Action::Call { outcome: None, .. }) && self.stops_at_lock(words, step);
+        let is_at_lock = matches!(action, Action::Call { outcome: None, .. }) && self.stops_at_lock(row, step);
         Detail { client, action, order: order | if is_at_lock { AT_LOCK } else { 0 }, unpolled }
     }
 
-    fn stops_at_lock(&self, words: &[u32], step: Step) -> bool {
+    fn stops_at_lock(&self, row: &[u32], step: Step) -> bool {
         let (slot, at) = (usize::from(step.slot), step.arg as u8);
-        let (services, client) = (self.services.get(words[1]), self.clients.get(words[2 + slot]));
+        let (services, client) = (self.services.get(row.services()), self.clients.get(row.client(slot)));
         let called = self.call_in_way(services, client, slot, at, step.way());
         called.and_then(|called| self.call_at(&called.client, slot, at).1).is_some_and(|progress| progress.is_at_lock())
     }
 
     /// Returns a step's line in a trace.
-    pub fn describe(&self, words: &[u32], step: Step) -> String {
-        self.detail(words, step).to_string()
+    pub fn describe(&self, row: &[u32], step: Step) -> String {
+        self.detail(row, step).to_string()
     }
 
-    fn action_of_client(&self, words: &[u32], step: Step) -> Action {
+    fn action_of_client(&self, row: &[u32], step: Step) -> Action {
         let slot = usize::from(step.slot);
-        let client = self.clients.get(words[2 + slot]);
+        let client = self.clients.get(row.client(slot));
         let connection = client.connection(step.connection());
         match step.kind {
             StepKind::Deliver => {
@@ -218,7 +219,7 @@ impl World {
             StepKind::GiveUp => Action::GiveUp,
             StepKind::Write => {
                 let effect = self.effect(client, slot, step.arg as u8);
-                let taken = self.write(self.services.get(words[1]), client, slot, step.arg as u8).1;
+                let taken = self.write(self.services.get(row.services()), client, slot, step.arg as u8).1;
                 Action::Write { path: effect.path.short(), token: effect.token.to_string(), taken }
             }
             StepKind::Receipt => Action::Receipt {
@@ -245,13 +246,13 @@ impl World {
             StepKind::Ring => {
                 Action::Ring { nodes: (0..16).filter(|n| step.arg >> n & 1 == 1).map(|n| n + 1).collect() }
             }
-            _ => self.action_of_call(words, step),
+            _ => self.action_of_call(row, step),
         }
     }
 
-    fn action_of_call(&self, words: &[u32], step: Step) -> Action {
+    fn action_of_call(&self, row: &[u32], step: Step) -> Action {
         let slot = usize::from(step.slot);
-        let (services, client) = (self.services.get(words[1]), self.clients.get(words[2 + slot]));
+        let (services, client) = (self.services.get(row.services()), self.clients.get(row.client(slot)));
         let at = (step.arg & 0xFF) as u8;
         let text = |at: u8| self.call_at(client, slot, at).0.to_string();
         let mut call = text(at);
@@ -291,9 +292,9 @@ impl World {
         }
     }
 
-    fn action_of_servers(&self, words: &[u32], step: Step) -> Action {
-        let services = self.services.get(words[1]);
-        let client = |session: OwnerId| self.view(words).client(slot_of(session));
+    fn action_of_servers(&self, row: &[u32], step: Step) -> Action {
+        let services = self.services.get(row.services());
+        let client = |session: OwnerId| self.view(row).client(slot_of(session));
         let name = |session: OwnerId| client(session).name().to_owned() + &client(session).label_of(session);
         let follower = step.slot;
         match step.kind {

@@ -8,6 +8,7 @@ use overtake_recipes::Value;
 
 use super::clock::Phase;
 use super::server_state::ServerState;
+use super::state::Row;
 use super::{AbandonedCall, Budget, CRASHED, CallStatus, ClientState, Fault, World};
 use crate::client::holders::CANDIDATE_MARKS;
 use crate::names::Text;
@@ -23,7 +24,7 @@ use overtake_stores::{inside, mongodb, outside};
 #[derive(Clone, Copy, Debug)]
 pub struct View<'a> {
     world: &'a World,
-    words: &'a [u32],
+    row: &'a [u32],
 }
 
 impl World {
@@ -72,7 +73,7 @@ impl World {
 
     /// Returns the fault that was injected between two consecutive states, if any.
     pub fn struck(&self, before: &[u32], after: &[u32]) -> Option<Fault> {
-        let left = |state: &[u32]| (state[0], self.services.get(state[1]).faults);
+        let left = |state: &[u32]| (state.budget(), self.services.get(state.services()).faults);
         Fault::spent(left(before), left(after))
     }
 }
@@ -85,12 +86,12 @@ pub struct ClientView<'a> {
     slot: usize,
     /// The one connection to ZooKeeper that the view is restricted to, if any.
     connection: Option<u8>,
-    words: &'a [u32],
+    row: &'a [u32],
 }
 
 impl<'a> View<'a> {
-    pub(super) fn new(world: &'a World, words: &'a [u32]) -> Self {
-        Self { world, words }
+    pub(super) fn new(world: &'a World, row: &'a [u32]) -> Self {
+        Self { world, row }
     }
 
     /// The world that this state belongs to.
@@ -166,23 +167,23 @@ impl<'a> View<'a> {
     }
 
     pub(crate) fn services(&self) -> &'a ServerState {
-        self.world.services.get(self.words[1])
+        self.world.services.get(self.row.services())
     }
 
     /// The time since the start of the run. It stays zero for models, which have no clock.
     pub fn now(&self) -> Duration {
-        Duration::from_millis(self.world.clock(self.words).map_or(0, |clock| clock.now))
+        Duration::from_millis(self.world.clock(self.row).map_or(0, |clock| clock.now))
     }
 
     /// How many inputs the run has handled in another order of tasks or threads.
     #[doc(hidden)]
     pub fn reorderings(&self) -> u8 {
-        self.world.clock(self.words).map_or(0, |clock| clock.reorderings)
+        self.world.clock(self.row).map_or(0, |clock| clock.reorderings)
     }
 
     /// The faults that can still be injected.
     pub fn budget(&self) -> Budget {
-        Budget::unpack((self.words[0], self.services().faults))
+        Budget::unpack((self.row.budget(), self.services().faults))
     }
 
     /// Iterates over the clients in slot order.
@@ -198,8 +199,8 @@ impl<'a> View<'a> {
     pub fn client(&self, slot: usize) -> ClientView<'a> {
         let (wanted, clients) = (slot + 1, self.world.setup.clients.len());
         assert!(wanted <= clients, "a property asks for client {wanted} of {clients}: add clients");
-        let (world, client) = (self.world, self.world.clients.get(self.words[2 + slot]));
-        ClientView { world, client, slot, connection: None, words: self.words }
+        let (world, client) = (self.world, self.world.clients.get(self.row.client(slot)));
+        ClientView { world, client, slot, connection: None, row: self.row }
     }
 
     /// Whether every client has [finished](ClientView::is_over) or crashed. Calls that no client waits for may still be
@@ -214,7 +215,7 @@ impl<'a> ClientView<'a> {
     /// must [track writes](World::track_writes).
     #[doc(hidden)]
     pub fn has_only_skipped(&self) -> bool {
-        let footprints = &self.world.services.get(self.words[1]).footprints;
+        let footprints = &self.world.services.get(self.row.services()).footprints;
         footprints.has_skipped(self.slot) && footprints.of(self.slot).next().is_none()
     }
 
@@ -235,19 +236,19 @@ impl<'a> ClientView<'a> {
 
     /// How long the client's process has been running. This is zero before it starts, after it ends, and for models.
     pub fn running_for(&self) -> Duration {
-        let clock = self.world.clock(self.words).filter(|_| !self.is_over());
+        let clock = self.world.clock(self.row).filter(|_| !self.is_over());
         let started = clock.filter(|clock| clock.clients[self.slot].phase != Phase::Unstarted);
         Duration::from_millis(started.map_or(0, |clock| clock.now - clock.clients[self.slot].origin))
     }
 
     /// Whether the client has started. Production code may start late.
     pub fn has_started(&self) -> bool {
-        self.world.clock(self.words).is_none_or(|clock| clock.clients[self.slot].phase != Phase::Unstarted)
+        self.world.clock(self.row).is_none_or(|clock| clock.clients[self.slot].phase != Phase::Unstarted)
     }
 
     /// Whether the client is production code that repeats its requests forever without changing anything.
     pub fn is_polling(&self) -> bool {
-        self.world.clock(self.words).is_some_and(|clock| clock.is_stalled && clock.clients[self.slot].has_polled)
+        self.world.clock(self.row).is_some_and(|clock| clock.is_stalled && clock.clients[self.slot].has_polled)
     }
 
     /// Whether the client has finished or crashed. A finished client may still have background tasks that wait.
@@ -373,7 +374,7 @@ impl<'a> ClientView<'a> {
                 Operation::Watch(None, ..) | Operation::Interrupt => return None,
                 Operation::Ready(_) => "nothing (an answer is there)".into(),
                 // A client that has stalled with a timer only sends heartbeats.
-                Operation::Timer(_) if self.world.clock(self.words).is_some_and(|clock| clock.is_stalled) => {
+                Operation::Timer(_) if self.world.clock(self.row).is_some_and(|clock| clock.is_stalled) => {
                     return None;
                 }
                 Operation::Timer(_) => "a timer".into(),

@@ -220,11 +220,8 @@ const MOST_ROUNDS: usize = 8;
 /// after the first round: what a program leaves in its memory may differ then.
 fn closes(world: &World, start: &[u32], steps: &[Taken]) -> bool {
     let (mut plain, mut engine) = (Engine::new(world, Reductions::NONE), Engine::new(world, LASSO));
-    // What a program counts without ever looking at it does not come back: then it counts what can be seen, round after round.
-    let look = |row: &[u32]| -> Vec<u64> {
-        let clients = row[2..].iter().map(|client| world.client_print(*client));
-        [row[0].into(), world.service_print(row[1])].into_iter().chain(clients).collect()
-    };
+    // A write-only counter never repeats. If no state recurs, it is enough that every round ends with the same hashes.
+    let look = |row: &[u32]| world.state_prints(row);
     let mut seen = vec![engine.canonical(start)];
     let mut alike = true;
     let mut state = steps.last().expect("a round has steps").state.clone();

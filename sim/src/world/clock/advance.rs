@@ -7,6 +7,7 @@ use super::idle::{Instant, Poll, Round};
 use super::scene::world_time;
 use super::selection::lower;
 use super::{ClientClock, Phase, START, Scene, Selection, Snapshot, Ticked};
+use crate::world::state::Row;
 use crate::world::{Fault, World};
 
 /// Work without a stated bound may always end after this long, and later only when a timer makes an instant busy.
@@ -333,6 +334,6 @@ impl Scene<'_> {
 impl World {
     /// The step in which time passes, as an engine would take it.
     pub(super) fn advance(&self, selection: &Selection, row: &[u32]) -> Option<Advance> {
-        Scene::of(self, selection, row).advance(false, Fault::Interrupt.left(row[0]) > 0)
+        Scene::of(self, selection, row).advance(false, row.may_inject(Fault::Interrupt))
     }
 }

@@ -6,6 +6,7 @@ use overtake_base::sort::Sort;
 
 use super::idle::Poll;
 use super::{ClockEvent, Phase, Scene, Selection, TimedStep};
+use crate::world::state::Row;
 use crate::world::{Action, Detail, World};
 
 const ADVANCE: &str = "time passes until ";
@@ -30,7 +31,7 @@ impl World {
     pub(in crate::world) fn clock_detail(&self, row: &[u32], step: TimedStep, event: ClockEvent) -> Detail {
         let (selection, slot) = (self.selection().expect("the world has a clock"), step.client().unwrap_or(0));
         let client = step.client().map_or("", |slot| &self.setup.clients[slot].name);
-        let stores = &self.services.get(row[1]).stores;
+        let stores = &self.services.get(row.services()).stores;
         let text = match event {
             ClockEvent::Advance => self.describe_advance(&selection, row),
             ClockEvent::Expire(index) => {

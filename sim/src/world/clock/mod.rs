@@ -30,6 +30,7 @@ pub(super) use self::state::{ClientClock, Clock, Delay, Phase, Ticked};
 pub use self::ticks::Ticks;
 use super::{Interner, World};
 use crate::heap::STILL;
+use crate::world::state::Row;
 
 /// The Unix time in milliseconds at which a world starts.
 pub(super) const START: i64 = 1000 * STILL + 999;
@@ -87,7 +88,8 @@ impl World {
     pub fn verify_run<'a>(&self, states: impl Iterator<Item = &'a [u32]>) {
         let (mut before, mut transitions) = (Vec::new(), Vec::new());
         for state in states {
-            let nodes: Vec<_> = state[2..self.width()].iter().map(|client| self.clients.get(*client).node).collect();
+            let nodes: Vec<_> =
+                state.clients(self.client_count()).iter().map(|client| self.clients.get(*client).node).collect();
             let living = |node: &u32| *node != super::CRASHED;
             let moved = nodes.iter().enumerate().filter(|(_, node)| living(node));
             transitions.extend(moved.map(|(slot, node)| (before.get(slot).copied().filter(living), *node)));
@@ -98,18 +100,13 @@ impl World {
 }
 
 impl World {
-    /// The number of words in a row before that of the clock.
-    pub(super) fn width(&self) -> usize {
-        2 + self.setup.clients.len()
-    }
-
     pub(super) fn timekeeping(&self) -> &Timekeeping {
         self.timekeeping.as_ref().expect("the world has a clock")
     }
 
     /// The clock in a state; `None` if the world has none.
     pub(super) fn clock(&self, row: &[u32]) -> Option<&Clock> {
-        Some(self.timekeeping.as_ref()?.clocks.get(row[self.width()]))
+        Some(self.timekeeping.as_ref()?.clocks.get(row.clock(self.client_count())))
     }
 
     pub(super) fn cuts_mut(&self) -> MutexGuard<'_, Cuts> {

@@ -7,6 +7,7 @@ use super::{Clock, Phase, START, Selection};
 use crate::names::OwnerId;
 use crate::program::{NodeId, Operation, ProgramState};
 use crate::runner::live_client::LocalTime;
+use crate::world::state::Row;
 use crate::world::store_effects::caller;
 use crate::world::{ClientState, ServerState, World};
 
@@ -57,8 +58,8 @@ impl<'a> Scene<'a> {
         Self {
             world,
             selection,
-            services: world.services.get(row[1]),
-            clients: row[2..world.width()].iter().map(|client| world.clients.get(*client)).collect(),
+            services: world.services.get(row.services()),
+            clients: row.clients(world.client_count()).iter().map(|client| world.clients.get(*client)).collect(),
             clock: world.clock(row).expect("the world has a clock"),
         }
     }

@@ -5,6 +5,7 @@
 //! with ticks, a write is in the past of everyone who reads it. Concurrent clients can still read the same time.
 
 use super::{Clock, START};
+use crate::world::state::Row;
 use crate::world::{ServerState, Step, StepKind, World};
 
 /// After which requests a millisecond passes.
@@ -50,7 +51,9 @@ impl World {
     pub fn serves_request(&self, row: &[u32], step: Step) -> bool {
         let slot = usize::from(step.slot);
         match step.kind {
-            StepKind::Call => self.call_at(self.clients.get(row[2 + slot]), slot, step.arg as u8).0.data_requests() > 0,
+            StepKind::Call => {
+                self.call_at(self.clients.get(row.client(slot)), slot, step.arg as u8).0.data_requests() > 0
+            }
             kind => kind == StepKind::Serve,
         }
     }

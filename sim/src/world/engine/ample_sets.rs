@@ -16,17 +16,18 @@
 
 use smallvec::SmallVec;
 
+use super::Engine;
 use super::timed_steps::{TimedSteps, may_pause};
-use super::{Engine, Words};
 use crate::names::{Text, who};
 use crate::program::{Operation, ProgramState};
 use crate::world::clock::{ClockEvent, Phase, Scene, TimedStep, Urgency};
+use crate::world::state::{Row, State};
 use crate::world::store_effects::caller;
 use crate::world::zookeeper_effects::LATE;
 use crate::world::{CallStatus, ClientState, Fault, Link, Step, StepKind};
 
 /// Steps with their successors.
-type AmpleSet = SmallVec<[(TimedStep, Words); 1]>;
+type AmpleSet = SmallVec<[(TimedStep, State); 1]>;
 
 /// The faults that are enabled for a client beside its urgent step.
 #[derive(Default)]
@@ -39,54 +40,54 @@ struct Rivals {
 
 impl Engine<'_> {
     /// Steps that can be explored in place of all steps of the state.
-    pub(super) fn ample_set(&mut self, words: &Words, timed: &TimedSteps) -> Option<AmpleSet> {
+    pub(super) fn ample_set(&mut self, state: &State, timed: &TimedSteps) -> Option<AmpleSet> {
         if !self.reductions.deliver_first || timed.is_cut || self.world.setup.calls_are_steps {
             return None;
         }
         let selection = self.selection.clone()?;
-        let scene = Scene::of(self.world, &selection, words);
+        let scene = Scene::of(self.world, &selection, state);
         if scene.clock.clients.iter().any(|client| client.reordering.is_some()) {
             return None;
         }
         let urgent = timed.steps.iter().filter(|(_, urgency)| *urgency == Urgency::Urgent);
-        urgent.filter_map(|(step, _)| step.untimed()).find_map(|step| self.ample_set_of(words, &scene, timed, step))
+        urgent.filter_map(|(step, _)| step.untimed()).find_map(|step| self.ample_set_of(state, &scene, timed, step))
     }
 
-    fn ample_set_of(&mut self, words: &Words, scene: &Scene<'_>, timed: &TimedSteps, step: Step) -> Option<AmpleSet> {
+    fn ample_set_of(&mut self, state: &State, scene: &Scene<'_>, timed: &TimedSteps, step: Step) -> Option<AmpleSet> {
         let slot = step.client()?;
-        self.comes_next(words, scene, step).then_some(())?;
+        self.comes_next(state, scene, step).then_some(())?;
         let rivals = rivals(timed, step)?;
         let mut members = SmallVec::<[TimedStep; 4]>::from_slice(&[TimedStep::Untimed(step)]);
         members.extend(rivals.lost_reply.map(TimedStep::Untimed));
-        members.extend(pause(scene, words, slot)?);
+        members.extend(pause(scene, state, slot)?);
         // A property may read the budget of faults.
         (members.len() == 1 || scene.selection.is_monotone).then_some(())?;
 
         let mut set = AmpleSet::new();
         for member in members {
-            let next = self.after(words, member);
-            self.hides_nothing(words, &next, scene, slot, &rivals).then_some(())?;
+            let next = self.after(state, member);
+            self.hides_nothing(state, &next, scene, slot, &rivals).then_some(())?;
             set.push((member, next));
         }
-        if let Some(crash) = rivals.crash.filter(|_| !self.may_crash_later(words, &set[0].1, slot)) {
+        if let Some(crash) = rivals.crash.filter(|_| !self.may_crash_later(state, &set[0].1, slot)) {
             let client = scene.clients[slot];
             let is_independent = client.first.out.is_empty() && self.world.setup.followers == 0;
             (scene.selection.is_monotone && is_independent && is_unmarked(scene, slot) && is_unobserved(scene, slot))
                 .then_some(())?;
-            set.push((TimedStep::Untimed(crash), self.after(words, TimedStep::Untimed(crash))));
+            set.push((TimedStep::Untimed(crash), self.after(state, TimedStep::Untimed(crash))));
         }
         Some(set)
     }
 
-    fn after(&mut self, words: &Words, step: TimedStep) -> Words {
-        let mut next = *words;
+    fn after(&mut self, state: &State, step: TimedStep) -> State {
+        let mut next = *state;
         self.take_timed(&mut next, step);
         next
     }
 
     /// Whether the step is one of the table's, and no step of another client or of a server can enable an observation
     /// before it. A timer that is not due now does not compete.
-    fn comes_next(&mut self, words: &Words, scene: &Scene<'_>, step: Step) -> bool {
+    fn comes_next(&mut self, state: &State, scene: &Scene<'_>, step: Step) -> bool {
         let slot = usize::from(step.slot);
         let (client, Some(key)) = (scene.clients[slot], scene.key(slot)) else { return false };
         let is_next = match step.kind {
@@ -102,7 +103,7 @@ impl Engine<'_> {
         if !is_next || !client.further.is_empty() || self.world.setup.stores.iter().any(|it| it.ring_changes()) {
             return false;
         }
-        let is_left = |fault: Fault| fault.left(words[0]) > 0;
+        let is_left = |fault: Fault| state.may_inject(fault);
         let may_break = [Fault::Disconnect, Fault::Election, Fault::Resync].into_iter().any(is_left);
         let is_input = |op: &Operation| {
             matches!(op, Operation::Call(..) | Operation::Timer(_) | Operation::Request(..) | Operation::Watch(..))
@@ -123,13 +124,13 @@ impl Engine<'_> {
     /// Whether every violation that needs the client as it was before its step also shows after it.
     fn hides_nothing(
         &mut self,
-        before: &Words,
-        after: &Words,
+        before: &State,
+        after: &State,
         scene: &Scene<'_>,
         slot: usize,
         rivals: &Rivals,
     ) -> bool {
-        let (world, old, new) = (self.world, before[2 + slot], after[2 + slot]);
+        let (world, old, new) = (self.world, before.client(slot), after.client(slot));
         let (was, is) = (self.hot_client(old), self.hot_client(new));
         let keeps_connection = (was.session, was.link) == (is.session, is.link);
         let keeps_marks = self.marks(world.clients.get(old)) == self.marks(world.clients.get(new));
@@ -147,12 +148,12 @@ impl Engine<'_> {
     }
 
     /// Whether a crash after the client's step leaves everything as a crash before it does, if no new request arrives.
-    fn may_crash_later(&mut self, before: &Words, after: &Words, slot: usize) -> bool {
-        let sessions = |words: &Words| self.world.clock(words).map(|clock| &clock.clients[slot].sessions);
+    fn may_crash_later(&mut self, before: &State, after: &State, slot: usize) -> bool {
+        let sessions = |state: &State| self.world.clock(state).map(|clock| &clock.clients[slot].sessions);
         sessions(before) == sessions(after)
-            && self.stays_as_connected(before[2 + slot], after[2 + slot])
-            && !self.hot_client(after[2 + slot]).done
-            && self.may_be_hit(slot, after[2 + slot])
+            && self.stays_as_connected(before.client(slot), after.client(slot))
+            && !self.hot_client(after.client(slot)).done
+            && self.may_be_hit(slot, after.client(slot))
     }
 
     /// The client's marks with the ids that they stand for.
@@ -188,8 +189,8 @@ fn rivals(timed: &TimedSteps, urgent: Step) -> Option<Rivals> {
 /// The client's pause, if it can have one in this instant; `None` if that depends on other clients.
 ///
 /// Without the reduction a pause comes when the others are done with the instant. It commutes with their steps.
-fn pause(scene: &Scene<'_>, words: &Words, slot: usize) -> Option<Option<TimedStep>> {
-    let budget = Fault::Interrupt.left(words[0]);
+fn pause(scene: &Scene<'_>, state: &State, slot: usize) -> Option<Option<TimedStep>> {
+    let budget = Fault::Interrupt.left(state.budget());
     let may_start = scene.clock.now == 0 && scene.slots().any(|slot| scene.phase(slot) == Phase::Unstarted);
     match may_pause(scene, budget) {
         true => Some((!scene.is_over(slot)).then(|| ClockEvent::Pause.step(slot))),

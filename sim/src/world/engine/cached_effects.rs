@@ -10,9 +10,10 @@ use super::super::intern::{Interner, Shared};
 use super::super::symmetry_and_renumbering::{Masks, highest_is_dense, is_dense};
 use super::super::zookeeper_effects::Served;
 use super::store_steps_and_faults::Called;
-use super::{Engine, UNKNOWN, Words, client_key};
+use super::{Engine, UNKNOWN, client_key};
 use crate::names::{GONE, Id, OwnerId, VisitIds, slot_of, who};
 use crate::program::{Observation, Operation};
+use crate::world::state::{ClientId, Row, ServicesId, State};
 use crate::world::step::{Step, StepKind};
 use crate::world::zookeeper_effects::LATE;
 use crate::zookeeper::Reply;
@@ -83,27 +84,27 @@ pub(super) enum Simple {
 impl Engine<'_> {
     /// The client after the delivery of its oldest frame, and whether nobody outside can tell.
     #[inline]
-    pub(super) fn delivered(&mut self, cid: u32) -> (u32, bool) {
-        let info = self.client(cid);
+    pub(super) fn delivered(&mut self, client_id: ClientId) -> (u32, bool) {
+        let info = self.client(client_id);
         if info.deliver != UNKNOWN {
             return (info.deliver, info.deliver_silent);
         }
         self.stats.computed += 1;
-        let mut client = self.world.clients.get(cid).clone();
+        let mut client = self.world.clients.get(client_id).clone();
         let moved = client.deliver(&self.world.automaton, 0, self.world.setup.quirks);
         let to = self.world.clients.intern(client);
-        let info = self.client(cid);
+        let info = self.client(client_id);
         (info.deliver, info.deliver_silent) = (to, moved.silent);
         (to, moved.silent)
     }
 
     /// The resource takes or refuses a write, or its answer reaches the client, or (as is usual) both at once.
-    pub(super) fn written(&mut self, next: &mut Words, step: Step) {
+    pub(super) fn written(&mut self, next: &mut State, step: Step) {
         let (world, slot, pos) = (self.world, usize::from(step.slot), step.arg as u8);
-        let mut client = world.clients.get(next[2 + slot]).clone();
+        let mut client = world.clients.get(next.client(slot)).clone();
         if step.kind == StepKind::Write {
-            let (services, taken) = world.write(world.services.get(next[1]), &client, slot, pos);
-            next[1] = world.services.intern(services);
+            let (services, taken) = world.write(world.services.get(next.services()), &client, slot, pos);
+            next.set_services(world.services.intern(services));
             match pos.checked_sub(LATE) {
                 // Nobody is there to be answered.
                 Some(at) => drop(client.late.remove(at.into())),
@@ -114,16 +115,16 @@ impl Engine<'_> {
             let obs = client.take_receipt(&world.automaton, pos);
             client.observe(&world.automaton, obs);
         }
-        next[2 + slot] = world.clients.intern(client);
+        next.set_client(slot, world.clients.intern(client));
     }
 
-    pub(super) fn local_step(&mut self, cid: u32, arg: u16) -> u32 {
-        let key = u64::from(cid) << 16 | u64::from(arg);
+    pub(super) fn local_step(&mut self, client_id: ClientId, arg: u16) -> u32 {
+        let key = u64::from(client_id) << 16 | u64::from(arg);
         if let Some(to) = self.local.get(key) {
             return to;
         }
         self.stats.computed += 1;
-        let mut client = self.world.clients.get(cid).clone();
+        let mut client = self.world.clients.get(client_id).clone();
         let (pos, value) = ((arg & 0xFF) as u8, (arg >> 8) as u8);
         let node = self.world.automaton.state(client.node);
         let obs = match node.ops[pos as usize] {
@@ -137,15 +138,15 @@ impl Engine<'_> {
     }
 
     /// Changes the client at the slot, or its connection with the index `at`.
-    pub(super) fn simple(&mut self, kind: Simple, cid: u32, (slot, at): (usize, u8)) -> u32 {
+    pub(super) fn simple(&mut self, kind: Simple, client_id: ClientId, (slot, at): (usize, u8)) -> u32 {
         let place = if matches!(kind, Simple::Restart | Simple::Crash) { slot as u64 } else { at.into() };
-        let key = u64::from(cid) << 16 | (kind as u64) << 8 | place;
+        let key = u64::from(client_id) << 16 | (kind as u64) << 8 | place;
         if let Some(to) = self.simple.get(key) {
             return to;
         }
         self.stats.computed += 1;
         let world = self.world;
-        let mut client = world.clients.get(cid).clone();
+        let mut client = world.clients.get(client_id).clone();
         match kind {
             Simple::Cut => client.connection_mut(at).cut(),
             Simple::Closed => client.connection_mut(at).closed_by_server(),
@@ -173,8 +174,8 @@ impl Engine<'_> {
     }
 
     /// The server forgets what a connection of the client watched.
-    pub(super) fn disconnect(&mut self, next: &mut Words, cid: u32, (slot, at): (usize, u8)) {
-        let client = self.world.clients.get(cid);
+    pub(super) fn disconnect(&mut self, next: &mut State, client_id: ClientId, (slot, at): (usize, u8)) {
+        let client = self.world.clients.get(client_id);
         let session = self.world.session_of(client.connection(at), slot);
         if self.world.setup.followers > 0 {
             self.change(next, |services| match client.further.is_empty() {
@@ -191,30 +192,30 @@ impl Engine<'_> {
     }
 
     /// Changes the servers in a way that is not worth a table.
-    pub(super) fn change(&mut self, next: &mut Words, change: impl FnOnce(&mut ServerState)) {
-        let mut services = self.world.services.get(next[1]).clone();
+    pub(super) fn change(&mut self, next: &mut State, change: impl FnOnce(&mut ServerState)) {
+        let mut services = self.world.services.get(next.services()).clone();
         change(&mut services);
-        next[1] = self.world.services.intern(services);
+        next.set_services(self.world.services.intern(services));
     }
 
     /// The service with the session closing.
-    pub(super) fn closing(&mut self, zid: u32, session: OwnerId) -> u32 {
-        let key = u64::from(zid) << 32 | u64::from(session);
-        if let Some(zid) = self.closing.get(key) {
-            return zid;
+    pub(super) fn closing(&mut self, services_id: ServicesId, session: OwnerId) -> u32 {
+        let key = u64::from(services_id) << 32 | u64::from(session);
+        if let Some(services_id) = self.closing.get(key) {
+            return services_id;
         }
-        let mut services = self.world.services.get(zid).clone();
+        let mut services = self.world.services.get(services_id).clone();
         services.ensemble.leader.begin_expiry(session);
-        let zid = self.world.services.intern(services);
-        self.closing.insert(key, zid);
-        zid
+        let services_id = self.world.services.intern(services);
+        self.closing.insert(key, services_id);
+        services_id
     }
 
     /// Applies the end of a session to `next`; the client that has it on an open connection is told.
-    pub(super) fn ended(&mut self, zid: u32, step: Step, next: &mut Words) -> u8 {
+    pub(super) fn ended(&mut self, services_id: ServicesId, step: Step, next: &mut State) -> u8 {
         let session = step.usual_way().arg;
-        let outcome = self.memoised(Involves::End, zid, step.arg.into(), |engine| {
-            let mut services = engine.world.services.get(zid).clone();
+        let outcome = self.memoised(Involves::End, services_id, step.arg.into(), |engine| {
+            let mut services = engine.world.services.get(services_id).clone();
             let mut sent = Vec::new();
             services.ensemble.set_order_of_ends(step.way());
             services.ensemble.end_session(session, &mut sent);
@@ -223,83 +224,96 @@ impl Engine<'_> {
                 // There the client learns of it by a step of its own.
                 sent.retain(|s| !matches!(s, Sent::Closed(_)));
             }
-            engine.keep(zid, Served { services, client: None, sent })
+            engine.keep(services_id, Served { services, client: None, sent })
         });
         self.apply_outcome(outcome, next)
     }
 
-    pub(super) fn swept(&mut self, zid: u32, at: u8, next: &mut Words) -> u8 {
-        let mut services = self.world.services.get(zid).clone();
+    pub(super) fn swept(&mut self, services_id: ServicesId, at: u8, next: &mut State) -> u8 {
+        let mut services = self.world.services.get(services_id).clone();
         let mut sent = Vec::new();
         services.ensemble.sweep(at as usize, &mut sent);
-        let outcome = self.keep(zid, Served { services, client: None, sent });
+        let outcome = self.keep(services_id, Served { services, client: None, sent });
         self.apply_outcome(outcome, next)
     }
 
     #[inline]
-    pub(super) fn served(&mut self, zid: u32, cid: u32, step: Step) -> Outcome {
+    pub(super) fn served(&mut self, services_id: ServicesId, client_id: ClientId, step: Step) -> Outcome {
         if step.arg > 0 {
-            return self.served_in_another_way(zid, cid, step);
+            return self.served_in_another_way(services_id, client_id, step);
         }
         let (world, slot) = (self.world, usize::from(step.slot));
-        self.memoised(Involves::Serve, zid, client_key(cid, slot), |engine| {
-            let served = world.serve(world.services.get(zid), world.clients.get(cid), slot, 0);
-            engine.keep(zid, served)
+        self.memoised(Involves::Serve, services_id, client_key(client_id, slot), |engine| {
+            let served = world.serve(world.services.get(services_id), world.clients.get(client_id), slot, 0);
+            engine.keep(services_id, served)
         })
     }
 
     /// In an unusual order, or on a further connection.
     #[inline(never)]
-    fn served_in_another_way(&mut self, zid: u32, cid: u32, step: Step) -> Outcome {
+    fn served_in_another_way(&mut self, services_id: ServicesId, client_id: ClientId, step: Step) -> Outcome {
         let (at, way) = (step.connection(), step.way());
-        let mut services = self.world.services.get(zid).clone();
+        let mut services = self.world.services.get(services_id).clone();
         services.ensemble.set_order_of_ends(way);
-        let mut served = self.world.serve(&services, self.world.clients.get(cid), step.slot.into(), at);
+        let mut served = self.world.serve(&services, self.world.clients.get(client_id), step.slot.into(), at);
         served.services.ensemble.set_order_of_ends(0);
         let last = served.client.as_mut().and_then(|client| client.connection_mut(at).incoming.last_mut());
         if let Some(Frame::Reply(Reply { result: Ok(response), .. })) = last {
             response.reorder_children(way);
         }
-        self.keep(zid, served)
+        self.keep(services_id, served)
     }
 
-    pub(super) fn reconnected(&mut self, zid: u32, cid: u32, step: Step) -> Outcome {
+    pub(super) fn reconnected(&mut self, services_id: ServicesId, client_id: ClientId, step: Step) -> Outcome {
         let (world, slot) = (self.world, usize::from(step.slot));
         if step.arg > 0 {
             let (at, server) = (step.connection(), step.arg as u8);
-            let mut client = world.clients.get(cid).clone();
+            let mut client = world.clients.get(client_id).clone();
             if step.way() > 0 {
                 client.receive_session(&world.automaton, at, SessionState::Disconnected);
             }
-            let services = world.services.get(zid);
+            let services = world.services.get(services_id);
             let served = match client.connection(at).link {
                 Link::Down => world.reconnect(services, &client, slot, at, server),
                 // The program has asked for another session instead.
                 _ => Served { services: services.clone(), client: Some(client), sent: Vec::new() },
             };
-            return self.keep(zid, served);
+            return self.keep(services_id, served);
         }
-        self.memoised(Involves::Reconnect, zid, client_key(cid, slot), |engine| {
-            let served = world.reconnect(world.services.get(zid), world.clients.get(cid), slot, 0, LEADER);
-            engine.keep(zid, served)
+        self.memoised(Involves::Reconnect, services_id, client_key(client_id, slot), |engine| {
+            let served =
+                world.reconnect(world.services.get(services_id), world.clients.get(client_id), slot, 0, LEADER);
+            engine.keep(services_id, served)
         })
     }
 
     /// Looks up the outcome of a step, which the key identifies among those of its kind at the service.
     #[inline]
-    fn memoised(&mut self, kind: Involves, zid: u32, key: u32, compute: impl FnOnce(&mut Self) -> Outcome) -> Outcome {
-        match self.outcomes[kind as usize].get(zid, key) {
+    fn memoised(
+        &mut self,
+        kind: Involves,
+        services_id: ServicesId,
+        key: u32,
+        compute: impl FnOnce(&mut Self) -> Outcome,
+    ) -> Outcome {
+        match self.outcomes[kind as usize].get(services_id, key) {
             Some(outcome) => outcome,
-            None => self.memoise(kind, zid, key, compute),
+            None => self.memoise(kind, services_id, key, compute),
         }
     }
 
     /// Takes the outcome from another thread, or computes it for all.
     #[inline(never)]
-    fn memoise(&mut self, kind: Involves, zid: u32, key: u32, compute: impl FnOnce(&mut Self) -> Outcome) -> Outcome {
+    fn memoise(
+        &mut self,
+        kind: Involves,
+        services_id: ServicesId,
+        key: u32,
+        compute: impl FnOnce(&mut Self) -> Outcome,
+    ) -> Outcome {
         let outcome = if self.shares {
             let known = &self.world.outcomes.known;
-            let key = ((kind as u8) << 1 | u8::from(self.names_follow_service), zid, key);
+            let key = ((kind as u8) << 1 | u8::from(self.names_follow_service), services_id, key);
             known.get(key).unwrap_or_else(|| {
                 let outcome = compute(self);
                 known.insert(key, outcome);
@@ -308,17 +322,17 @@ impl Engine<'_> {
         } else {
             compute(self)
         };
-        self.outcomes[kind as usize].insert(zid, key, outcome);
+        self.outcomes[kind as usize].insert(services_id, key, outcome);
         outcome
     }
 
     /// The leader takes what a follower has forwarded or what is adrift, or a follower applies a commit.
-    pub(super) fn replicated(&mut self, zid: u32, step: Step, next: &mut Words) -> u8 {
+    pub(super) fn replicated(&mut self, services_id: ServicesId, step: Step, next: &mut State) -> u8 {
         let (server, accepts) = (step.slot, step.kind == StepKind::Accept);
         let key = u32::from(step.arg) << 8 | u32::from(server);
         let kind = if accepts { Involves::Accept } else { Involves::Commit };
-        let outcome = self.memoised(kind, zid, key, |engine| {
-            let before = engine.world.services.get(zid);
+        let outcome = self.memoised(kind, services_id, key, |engine| {
+            let before = engine.world.services.get(services_id);
             let (mut services, mut sent) = (before.clone(), Vec::new());
             services.ensemble.set_order_of_ends(step.way());
             if accepts && server == LEADER {
@@ -333,7 +347,7 @@ impl Engine<'_> {
                 services.ensemble.commit(server, &mut sent);
             }
             services.ensemble.set_order_of_ends(0);
-            engine.keep(zid, Served { services, client: None, sent })
+            engine.keep(services_id, Served { services, client: None, sent })
         });
         self.apply_outcome(outcome, next)
     }
@@ -376,26 +390,27 @@ impl Engine<'_> {
     /// Puts the service and the events of an outcome into the state; answers how many events there were if nodes went: whom a release
     /// wakes, or the end of a session.
     #[inline]
-    pub(super) fn apply_outcome(&mut self, outcome: Outcome, next: &mut Words) -> u8 {
-        let before = std::mem::replace(&mut next[1], outcome.service);
+    pub(super) fn apply_outcome(&mut self, outcome: Outcome, next: &mut State) -> u8 {
+        let before = next.services();
+        next.set_services(outcome.service);
         if outcome.side_effects == NO_SIDE_EFFECTS {
             return 0;
         }
         let SideEffects { events, renaming } = self.world.outcomes.side_effects.get(outcome.side_effects);
         let mut count = 0;
         for &(slot, session, is_reply, frame) in events {
-            let (slot, place) = (usize::from(slot), 2 + usize::from(slot));
-            let hot = self.hot_client(next[place]);
+            let slot = usize::from(slot);
+            let hot = self.hot_client(next.client(slot));
             count += usize::from(!is_reply && frame != CLOSED);
             if hot.has_further {
-                next[place] = self.sent_to_session(next[place], slot, session, frame);
+                next.set_client(slot, self.sent_to_session(next.client(slot), slot, session, frame));
             } else if frame == CLOSED {
                 if hot.link == Link::Up && hot.has(session.into()) {
-                    next[place] = self.simple(Simple::Closed, next[place], (slot, 0));
+                    next.set_client(slot, self.simple(Simple::Closed, next.client(slot), (slot, 0)));
                 }
             } else if hot.link == Link::Up && (is_reply || hot.session == session) {
                 // For a reply, the server knows whether the connection is still there.
-                next[place] = self.pushed(next[place], frame);
+                next.set_client(slot, self.pushed(next.client(slot), frame));
             }
         }
         if let Some(renaming) = *renaming {
@@ -406,11 +421,11 @@ impl Engine<'_> {
     }
 
     /// Names that have left the service become one, the others move up.
-    fn rename_clients(&mut self, at: usize, next: &mut Words) {
+    fn rename_clients(&mut self, at: usize, next: &mut State) {
         if self.renamed_clients.len() <= at {
             self.renamed_clients.resize(at + 1, Vec::new());
         }
-        for word in &mut next[2..self.width] {
+        for word in next.clients_mut(self.client_count) {
             *word = match self.renamed_clients[at].get(*word as usize) {
                 Some(&to) if to != UNKNOWN => to,
                 _ => self.learn_renaming(at, *word),
@@ -419,23 +434,23 @@ impl Engine<'_> {
     }
 
     #[cold]
-    fn learn_renaming(&mut self, at: usize, cid: u32) -> u32 {
+    fn learn_renaming(&mut self, at: usize, client_id: ClientId) -> u32 {
         let keep = *self.world.outcomes.renamings.get(at as u32);
-        let stays = highest_is_dense(self.hot_client(cid).seq, keep.seq);
-        let to = if stays { cid } else { self.rename_client(cid, keep) };
+        let stays = highest_is_dense(self.hot_client(client_id).seq, keep.seq);
+        let to = if stays { client_id } else { self.rename_client(client_id, keep) };
         let renamed = &mut self.renamed_clients[at];
-        renamed.resize(renamed.len().max(cid as usize + 1), UNKNOWN);
-        renamed[cid as usize] = to;
+        renamed.resize(renamed.len().max(client_id as usize + 1), UNKNOWN);
+        renamed[client_id as usize] = to;
         to
     }
 
     #[inline]
-    fn pushed(&mut self, cid: u32, frame: u32) -> u32 {
-        let key = u64::from(cid) << 32 | u64::from(frame);
+    fn pushed(&mut self, client_id: ClientId, frame: u32) -> u32 {
+        let key = u64::from(client_id) << 32 | u64::from(frame);
         if let Some(to) = self.push.get(key) {
             return to;
         }
-        let mut client = self.world.clients.get(cid).clone();
+        let mut client = self.world.clients.get(client_id).clone();
         client.first.incoming.push(self.world.frames.get(frame).clone());
         let to = self.world.clients.intern(client);
         self.push.insert(key, to);

@@ -1,19 +1,20 @@
 //! Writes the history of calls in worlds that record it.
 
-use super::{Engine, Words};
+use super::Engine;
 use crate::world::arrival::Arrival;
 use crate::world::client::CallStatus;
+use crate::world::state::{Row, State};
 use crate::world::step::{Step, StepKind};
 
 impl Engine<'_> {
     /// Before `step` is taken, records the calls made since the previous step and those that `step` ends.
     #[cold]
-    pub(super) fn record_calls(&mut self, next: &mut Words, step: Step) {
+    pub(super) fn record_calls(&mut self, next: &mut State, step: Step) {
         let world = self.world;
-        let mut services = world.services.get(next[1]).clone();
+        let mut services = world.services.get(next.services()).clone();
         let Some(log) = &mut services.call_log else { return };
         for slot in 0..world.setup.clients.len() {
-            let client = world.clients.get(next[2 + slot]);
+            let client = world.clients.get(next.client(slot));
             let recorded = log.pending(slot).count();
             for at in recorded..client.flights.len() {
                 log.start(slot, client.lives, world.call_at(client, slot, at as u8).0);
@@ -21,7 +22,7 @@ impl Engine<'_> {
         }
         let (slot, at) = (usize::from(step.slot), usize::from(step.arg & 0xFF));
         let reply = |at: usize| {
-            let CallStatus::Answered(mut reply) = world.clients.get(next[2 + slot]).flights[at].clone() else {
+            let CallStatus::Answered(mut reply) = world.clients.get(next.client(slot)).flights[at].clone() else {
                 unreachable!("the step delivers a reply")
             };
             reply.iter_mut().for_each(|reply| world.own_names(reply, slot, false));
@@ -41,6 +42,6 @@ impl Engine<'_> {
             }
             _ => {}
         }
-        next[1] = world.services.intern(services);
+        next.set_services(world.services.intern(services));
     }
 }

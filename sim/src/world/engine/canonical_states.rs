@@ -1,56 +1,57 @@
 //! Brings a successor into its canonical form, with `partial_order` and `symmetry_and_renumbering`.
 
 use super::super::symmetry_and_renumbering::{AS_THEY_ARE, Masks, highest_is_dense, is_dense};
-use super::{Engine, Words};
+use super::Engine;
+use crate::world::state::{Row, State};
 
 impl Engine<'_> {
     /// Applies the enabled reductions in order: eager delivery, renumbering and symmetry.
     #[inline(always)]
-    pub(in crate::world) fn settle(&mut self, next: &mut Words, n: usize) {
+    pub(in crate::world) fn settle(&mut self, next: &mut State) {
         if self.delivers_eagerly || self.reductions.symmetry || self.reductions.renumber && !self.names_follow_service {
-            self.reduce(next, n);
+            self.reduce(next);
         }
     }
 
-    fn reduce(&mut self, next: &mut Words, n: usize) {
+    fn reduce(&mut self, next: &mut State) {
         if self.delivers_eagerly {
-            self.deliver_eagerly(next, n);
+            self.deliver_eagerly(next);
         }
         if self.reductions.renumber && !self.names_follow_service {
-            let service = self.hot_service(next[1]).seq;
+            let service = self.hot_service(next.services()).seq;
             let mut all = service;
-            for &cid in &next[2..n] {
-                all |= self.hot_client(cid).seq;
+            for &client_id in next.clients(self.client_count) {
+                all |= self.hot_client(client_id).seq;
             }
             let seq = match self.reductions.forget_gone {
                 _ if self.literal => AS_THEY_ARE,
                 true => service,
                 false => all,
             };
-            let zxid = if self.world.setup.zxids { self.zxids(next, n) } else { 0 };
+            let zxid = if self.world.setup.zxids { self.zxids(next) } else { 0 };
             if !(is_dense(seq) && is_dense(zxid) && all & !seq == 0) {
-                self.renumber(next, n, Masks { seq, zxid });
+                self.renumber(next, Masks { seq, zxid });
             }
         }
         if self.reductions.symmetry {
-            self.sort_clients(next, n);
+            self.sort_clients(next);
         }
     }
 
-    fn zxids(&mut self, next: &Words, n: usize) -> u64 {
-        let service = self.service(next[1]).zxid;
-        let clients = &next[2..n];
-        clients.iter().fold(service, |all, &cid| all | self.client(cid).zxid)
+    fn zxids(&mut self, next: &State) -> u64 {
+        let service = self.service(next.services()).zxid;
+        let clients = next.clients(self.client_count);
+        clients.iter().fold(service, |all, &client_id| all | self.client(client_id).zxid)
     }
 
-    fn renumber(&mut self, next: &mut Words, n: usize, keep: Masks) {
+    fn renumber(&mut self, next: &mut State, keep: Masks) {
         let zxids = keep.zxid != 0;
-        let seq = self.hot_service(next[1]).seq;
-        let zxid = if zxids { self.service(next[1]).zxid } else { 0 };
+        let seq = self.hot_service(next.services()).seq;
+        let zxid = if zxids { self.service(next.services()).zxid } else { 0 };
         if !(highest_is_dense(seq, keep.seq) && highest_is_dense(zxid, keep.zxid)) {
-            next[1] = self.rename_service(next[1], keep);
+            next.set_services(self.rename_service(next.services(), keep));
         }
-        for word in &mut next[2..n] {
+        for word in next.clients_mut(self.client_count) {
             let seq = self.hot_client(*word).seq;
             let zxid = if zxids { self.client(*word).zxid } else { 0 };
             if !(highest_is_dense(seq, keep.seq) && highest_is_dense(zxid, keep.zxid)) {

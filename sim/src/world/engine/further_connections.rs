@@ -3,21 +3,22 @@
 use smallvec::SmallVec;
 
 use super::cached_effects::{CLOSED, Simple};
-use super::{Engine, HotClient, Words};
+use super::{Engine, HotClient};
+use crate::world::state::{ClientId, Row, State};
 use crate::world::{Fault, Link, Step, StepKind};
 
 impl Engine<'_> {
     /// The facts about a client, with those about this connection in place of the first's.
-    pub(super) fn hot_connection(&mut self, cid: u32, at: u8) -> HotClient {
-        let client = self.world.clients.get(cid);
-        self.hot_client(cid).on(client, client.key(&self.world.automaton), at)
+    pub(super) fn hot_connection(&mut self, client_id: ClientId, at: u8) -> HotClient {
+        let client = self.world.clients.get(client_id);
+        self.hot_client(client_id).on(client, client.key(&self.world.automaton), at)
     }
 
     /// The steps between one connection and the servers, and how many of them are more than faults.
-    pub(super) fn steps_on(&mut self, words: &Words, slot: usize, at: u8) -> (SmallVec<[Step; 4]>, usize) {
-        let (service, hot) = (self.hot_service(words[1]), self.hot_connection(words[2 + slot], at));
+    pub(super) fn steps_on(&mut self, state: &State, slot: usize, at: u8) -> (SmallVec<[Step; 4]>, usize) {
+        let (service, hot) = (self.hot_service(state.services()), self.hot_connection(state.client(slot), at));
         let mut steps = SmallVec::new();
-        let forced = self.wire_steps(words, (slot, at), service, hot, &mut |_, step| steps.push(step));
+        let forced = self.wire_steps(state, (slot, at), service, hot, &mut |_, step| steps.push(step));
         (steps, forced)
     }
 
@@ -26,15 +27,15 @@ impl Engine<'_> {
     #[inline(never)]
     pub(super) fn further_steps(
         &mut self,
-        words: &Words,
+        state: &State,
         slot: usize,
         visit: &mut impl FnMut(&mut Self, Step),
     ) -> usize {
-        let (cid, mut all_forced) = (words[2 + slot], 0);
+        let (client_id, mut all_forced) = (state.client(slot), 0);
         let may_break =
-            Fault::Disconnect.left(words[0]) > 0 && self.may_be_hit(slot, cid) && !self.hot_client(cid).over;
-        for (at, connection) in self.world.clients.get(cid).connections().skip(1) {
-            let (mut steps, forced) = self.steps_on(words, slot, at);
+            state.may_inject(Fault::Disconnect) && self.may_be_hit(slot, client_id) && !self.hot_client(client_id).over;
+        for (at, connection) in self.world.clients.get(client_id).connections().skip(1) {
+            let (mut steps, forced) = self.steps_on(state, slot, at);
             steps.extend((may_break && connection.link == Link::Up).then(|| Step::new(StepKind::Cut, slot, 0).on(at)));
             steps.into_iter().for_each(|step| visit(self, step));
             all_forced += forced;
@@ -44,22 +45,24 @@ impl Engine<'_> {
 
     /// The client after the delivery of the oldest frame of a further connection.
     #[cold]
-    pub(super) fn delivered_on(&mut self, cid: u32, at: u8) -> u32 {
+    pub(super) fn delivered_on(&mut self, client_id: ClientId, at: u8) -> u32 {
         self.stats.computed += 1;
-        let mut client = self.world.clients.get(cid).clone();
+        let mut client = self.world.clients.get(client_id).clone();
         client.deliver(&self.world.automaton, at, self.world.setup.quirks);
         self.world.clients.intern(client)
     }
 
     /// The client after a server has sent a frame to the session with this index, or has closed its connection.
     #[cold]
-    pub(super) fn sent_to_session(&mut self, cid: u32, slot: usize, session: u8, frame: u32) -> u32 {
+    pub(super) fn sent_to_session(&mut self, client_id: ClientId, slot: usize, session: u8, frame: u32) -> u32 {
         let world = self.world;
-        let client = world.clients.get(cid);
+        let client = world.clients.get(client_id);
         let mut open = client.connections().filter(|(_, connection)| connection.link == Link::Up).map(|(at, _)| at);
-        let Some(at) = open.find(|at| self.hot_connection(cid, *at).has(session.into())) else { return cid };
+        let Some(at) = open.find(|at| self.hot_connection(client_id, *at).has(session.into())) else {
+            return client_id;
+        };
         if frame == CLOSED {
-            return self.simple(Simple::Closed, cid, (slot, at));
+            return self.simple(Simple::Closed, client_id, (slot, at));
         }
         let mut client = client.clone();
         client.connection_mut(at).incoming.push(world.frames.get(frame).clone());

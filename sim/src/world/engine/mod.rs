@@ -36,29 +36,19 @@ use super::step::Step;
 use super::symmetry_and_renumbering::Masks;
 use super::{Fault, MOST_CLIENTS, Reductions, World};
 use crate::program::HOLDER_MARKS;
+use crate::world::state::{ClientId, Row, State};
 use crate::zookeeper::counter_was_deleted;
 
 const UNKNOWN: u32 = u32::MAX;
-pub(super) const WORDS: usize = 3 + MOST_CLIENTS;
 /// Where a state counts what may befall processes.
 const PROCESS_FAULTS: u32 = Fault::Disconnect.mask() | Fault::Crash.mask() | Fault::Restart.mask();
 /// Where a state counts what may befall servers.
 const SERVER_FAULTS: u32 = Fault::Election.mask() | Fault::Resync.mask();
 
-/// A state with room for the largest world.
-pub(super) type Words = [u32; WORDS];
-
-#[inline]
-fn words(row: &[u32]) -> Words {
-    let mut words = [0; WORDS];
-    words[..row.len()].copy_from_slice(row);
-    words
-}
-
 /// Identifies a client in a slot.
 #[inline]
-fn client_key(cid: u32, slot: usize) -> u32 {
-    cid << 4 | slot as u32
+fn client_key(client_id: ClientId, slot: usize) -> u32 {
+    client_id << 4 | slot as u32
 }
 
 /// The statistics of an engine.
@@ -106,12 +96,11 @@ pub struct Engine<'w> {
     records: bool,
     /// Some program goes on differently when it is polled only once for two things that have come.
     coalesces: bool,
-    /// The words of a row, without that of the clock.
-    pub(super) width: usize,
+    pub(super) client_count: usize,
     /// Set in a world with a clock.
     selection: Option<Arc<Selection>>,
     /// The last state in which time could pass, and the result.
-    advanced: Option<(Words, Advance)>,
+    advanced: Option<(State, Advance)>,
     /// Whether the bounds have cut the last expanded state.
     was_cut: bool,
     data_prints: FxHashMap<u32, u64>,
@@ -181,7 +170,7 @@ impl<'w> Engine<'w> {
             stores: world.setup.has_stores(),
             records,
             coalesces: world.automaton.coalesces_somewhere() && !world.has_clock(),
-            width: world.width(),
+            client_count: world.client_count(),
             selection: world.selection(),
             advanced: None,
             was_cut: false,
@@ -255,9 +244,15 @@ impl<'w> Engine<'w> {
 
     /// Returns a state's canonical representative under the reductions in use.
     pub fn canonical(&mut self, state: &[u32]) -> Vec<u32> {
-        let mut words = words(state);
-        self.settle(&mut words, self.width);
-        words[..state.len()].to_vec()
+        let mut state = State::new(state);
+        self.settle(&mut state);
+        self.row_of(&state).to_vec()
+    }
+
+    /// The row that a state has in this world.
+    #[inline]
+    pub(super) fn row_of<'s>(&self, state: &'s State) -> &'s [u32] {
+        state.row(self.client_count, self.selection.is_some())
     }
 
     /// Returns the bit that represents a mark in [`Engine::marked`].
@@ -276,21 +271,23 @@ impl<'w> Engine<'w> {
 
     /// Counts the clients that carry any of the marks with these bits. Each holder in a process counts.
     #[inline]
-    pub fn marked(&mut self, words: &[u32], bits: u32) -> usize {
+    pub fn marked(&mut self, state: &[u32], bits: u32) -> usize {
         let mut count = 0;
-        for &cid in &words[2..self.width] {
-            count += usize::from(self.hot_client(cid).marks & bits != 0);
+        for &client_id in state.clients(self.client_count) {
+            count += usize::from(self.hot_client(client_id).marks & bits != 0);
         }
-        if count > 0 && self.selection.is_some() { count + self.further_holders(words, bits) } else { count }
+        if count > 0 && self.selection.is_some() { count + self.further_holders(state, bits) } else { count }
     }
 
-    fn further_holders(&self, words: &[u32], bits: u32) -> usize {
+    fn further_holders(&self, state: &[u32], bits: u32) -> usize {
         let holds = self.mark_names.iter().position(|name| *name == HOLDER_MARKS[0]);
         if holds.is_none_or(|at| bits >> at & 1 == 0) {
             return 0;
         }
-        let keys =
-            words[2..self.width].iter().filter_map(|cid| self.world.clients.get(*cid).key(&self.world.automaton));
+        let keys = state
+            .clients(self.client_count)
+            .iter()
+            .filter_map(|client_id| self.world.clients.get(*client_id).key(&self.world.automaton));
         keys.flat_map(|key| &key.marks).filter(|mark| HOLDER_MARKS[1..].contains(&mark.0)).count()
     }
 
@@ -302,21 +299,21 @@ impl<'w> Engine<'w> {
 
     /// Not generic, so that it is compiled once, and with the optimisation level of this crate.
     fn successors_dyn(&mut self, row: &[u32], emit: &mut dyn FnMut(&mut Self, StepFacts, &[u32])) -> usize {
-        let (n, words) = (self.width, &words(row));
+        let (client_count, state) = (self.client_count, &State::new(row));
         _ = counter_was_deleted();
         let steps = if self.selection.is_some() {
-            let timed = self.timed_steps(words);
+            let timed = self.timed_steps(state);
             let mut settle_and_emit = |engine: &mut Self, facts, mut next| {
-                engine.settle(&mut next, n);
-                emit(engine, facts, &next[..=n]);
+                engine.settle(&mut next);
+                emit(engine, facts, next.row(client_count, true));
             };
-            if let Some(set) = self.ample_set(words, &timed) {
+            if let Some(set) = self.ample_set(state, &timed) {
                 for (step, next) in set {
                     settle_and_emit(self, StepFacts { step: step.into(), notified: 0 }, next);
                 }
             } else {
                 for &(step, _) in &timed.steps {
-                    let mut next = *words;
+                    let mut next = *state;
                     let notified = self.take_timed(&mut next, step);
                     settle_and_emit(self, StepFacts { step: step.into(), notified }, next);
                 }
@@ -326,14 +323,13 @@ impl<'w> Engine<'w> {
         } else {
             // Each caller knows the kind of its step, so inlining removes the dispatch on it.
             self.each_step(
-                words,
-                n,
+                state,
                 #[inline(always)]
                 |engine, step| {
-                    let mut next = *words;
+                    let mut next = *state;
                     let notified = engine.take_step(&mut next, step);
-                    engine.settle(&mut next, n);
-                    emit(engine, StepFacts { step, notified }, &next[..n]);
+                    engine.settle(&mut next);
+                    emit(engine, StepFacts { step, notified }, next.row(client_count, false));
                 },
             )
         };

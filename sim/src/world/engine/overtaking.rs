@@ -12,8 +12,9 @@
 
 use smallvec::SmallVec;
 
-use super::{Engine, Words};
+use super::Engine;
 use crate::world::clock::{Delay, Scene};
+use crate::world::state::{Row, State};
 use crate::world::zookeeper_effects::LATE;
 use crate::world::{CallStatus, Step, StepKind};
 
@@ -38,7 +39,7 @@ pub(super) fn delay_at_resume(scene: &Scene<'_>, slot: usize) -> Delay {
 
 impl Engine<'_> {
     /// Whether the step counts against the selection's bound on overtaking requests.
-    pub(super) fn overtakes(&mut self, words: &Words, scene: &Scene<'_>, step: Step) -> bool {
+    pub(super) fn overtakes(&mut self, state: &State, scene: &Scene<'_>, step: Step) -> bool {
         let slot = usize::from(step.slot);
         if scene.selection.overtakes.is_none() {
             return false;
@@ -46,9 +47,9 @@ impl Engine<'_> {
         if takes_a_turn(step) {
             return !scene.clients[slot].further.is_empty()
                 && scene.clock.clients[slot].ahead.0 != Some(step.connection())
-                && self.is_out_of_turn(words, scene, step);
+                && self.is_out_of_turn(state, scene, step);
         }
-        let mut passed = self.passed_calls(words, scene, step);
+        let mut passed = self.passed_calls(state, scene, step);
         if !passed.is_empty()
             && scene.clock.clients[slot].delay == Delay::Overtaken
             && let Some(delayed) = passed.iter().position(|status| **status == CallStatus::Sent)
@@ -59,17 +60,17 @@ impl Engine<'_> {
     }
 
     /// The client's delay after one of its steps.
-    pub(super) fn delay_after(&mut self, words: &Words, scene: &Scene<'_>, step: Step) -> Delay {
+    pub(super) fn delay_after(&mut self, state: &State, scene: &Scene<'_>, step: Step) -> Delay {
         match scene.clock.clients[usize::from(step.slot)].delay {
             Delay::None => Delay::None,
             delay if !begins_a_call(scene, step) => delay,
-            _ if self.passed_calls(words, scene, step).contains(&&CallStatus::Sent) => Delay::Overtaken,
+            _ if self.passed_calls(state, scene, step).contains(&&CallStatus::Sent) => Delay::Overtaken,
             _ => Delay::None,
         }
     }
 
     /// The earlier calls that could proceed instead of the one that this step begins.
-    fn passed_calls<'a>(&mut self, words: &Words, scene: &Scene<'a>, step: Step) -> SmallVec<[&'a CallStatus; 4]> {
+    fn passed_calls<'a>(&mut self, state: &State, scene: &Scene<'a>, step: Step) -> SmallVec<[&'a CallStatus; 4]> {
         if !begins_a_call(scene, step) {
             return SmallVec::new();
         }
@@ -78,7 +79,7 @@ impl Engine<'_> {
         let call = |at: u8| client.open_call(&scene.world.automaton, at.into()).1;
         let mut can_proceed = |earlier: u8| match client.flights[usize::from(earlier)] {
             CallStatus::Answered(_) => !scene.is_frozen(slot),
-            _ => self.called(words[1], words[2 + slot], slot, earlier).is_some(),
+            _ => self.called(state.services(), state.client(slot), slot, earlier).is_some(),
         };
         let is_ordered = |earlier| !scene.selection.orders_only_peers || call(earlier).goes_to_peer_of(call(at));
         let passed = (0..at).filter(|earlier| is_ordered(*earlier) && can_proceed(*earlier));
@@ -86,14 +87,14 @@ impl Engine<'_> {
     }
 
     /// Whether another of the client's connections to ZooKeeper has a step that comes before this one.
-    fn is_out_of_turn(&mut self, words: &Words, scene: &Scene<'_>, step: Step) -> bool {
+    fn is_out_of_turn(&mut self, state: &State, scene: &Scene<'_>, step: Step) -> bool {
         let (slot, own) = (usize::from(step.slot), step.connection());
         let rank = |step: Step| match step.kind {
             StepKind::Serve => Some((1, scene.key(slot)?.first_request(step.connection())?.0)),
             _ => (takes_a_turn(step) && !scene.is_frozen(slot)).then_some((0, step.connection())),
         };
         let others = scene.clients[slot].connections().filter(|(at, _)| *at != own);
-        let first = others.flat_map(|(at, _)| self.steps_on(words, slot, at).0).filter_map(rank).min();
+        let first = others.flat_map(|(at, _)| self.steps_on(state, slot, at).0).filter_map(rank).min();
         first.zip(rank(step)).is_some_and(|(first, own)| first < own)
     }
 }

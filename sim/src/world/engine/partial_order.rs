@@ -1,22 +1,23 @@
 //! Partial-order reduction by eager delivery: a reply or event that is invisible and independent of other steps is
 //! delivered immediately. Worlds with a clock use `ample_sets`.
 
-use super::{Engine, Words};
+use super::Engine;
 use crate::world::Fault::{Crash, Disconnect, Election, Expiry, Interrupt, Resync, Timeout};
+use crate::world::state::{ClientId, Row, ServicesId, State};
 
 impl Engine<'_> {
     /// Delivers every reply and event that may go first.
     #[inline]
-    pub(super) fn deliver_eagerly(&mut self, next: &mut Words, n: usize) {
-        let faults = if self.stores { self.world.services.get(next[1]).faults } else { 0 };
-        let budget = (next[0], faults);
+    pub(super) fn deliver_eagerly(&mut self, next: &mut State) {
+        let faults = if self.stores { self.world.services.get(next.services()).faults } else { 0 };
+        let budget = (next.budget(), faults);
         let mut slot = 0;
-        while slot < n - 2 {
-            let cid = next[2 + slot];
-            if self.may_go_first(cid, slot, next[1], budget) {
-                next[2 + slot] = self.delivered(cid).0;
-            } else if self.stores && self.answer_may_go_first(cid, budget) {
-                next[2 + slot] = self.answered(cid, 0).0;
+        while slot < self.client_count {
+            let client_id = next.client(slot);
+            if self.may_go_first(client_id, slot, next.services(), budget) {
+                next.set_client(slot, self.delivered(client_id).0);
+            } else if self.stores && self.answer_may_go_first(client_id, budget) {
+                next.set_client(slot, self.answered(client_id, 0).0);
             } else {
                 slot += 1;
             }
@@ -26,8 +27,8 @@ impl Engine<'_> {
     /// Whether the delivery of the client's oldest frame is invisible, and independent of the client's other steps and
     /// of every remaining fault.
     #[inline]
-    fn may_go_first(&mut self, cid: u32, slot: usize, zid: u32, budget: (u32, u64)) -> bool {
-        let before = self.hot_client(cid);
+    fn may_go_first(&mut self, client_id: ClientId, slot: usize, services_id: ServicesId, budget: (u32, u64)) -> bool {
+        let before = self.hot_client(client_id);
         if !before.incoming
             || before.calls
             || before.has_further
@@ -35,18 +36,18 @@ impl Engine<'_> {
         {
             return false;
         }
-        let info = self.client(cid);
+        let info = self.client(client_id);
         if !info.only_deliveries || info.interrupts && Interrupt.left_in(budget) > 0 {
             return false;
         }
         if self.world.setup.calls_are_steps {
             // Where a client learns of its expiry at once, the news clears the wire.
-            let alive = (self.hot_service(zid).alive >> (4 * slot)) as u8 & 15 == before.session;
+            let alive = (self.hot_service(services_id).alive >> (4 * slot)) as u8 & 15 == before.session;
             if Expiry.left_in(budget) > 0 || before.session != 0 && !alive {
                 return false;
             }
         }
-        let (to, silent) = self.delivered(cid);
+        let (to, silent) = self.delivered(client_id);
         if !silent {
             return false;
         }
@@ -59,17 +60,17 @@ impl Engine<'_> {
     }
 
     /// Like [`may_go_first`](Self::may_go_first), for the only reply of a store that is in flight to the client.
-    fn answer_may_go_first(&mut self, cid: u32, budget: (u32, u64)) -> bool {
-        if !self.is_answer_undisturbed(cid, budget) {
+    fn answer_may_go_first(&mut self, client_id: ClientId, budget: (u32, u64)) -> bool {
+        if !self.is_answer_undisturbed(client_id, budget) {
             return false;
         }
         // Anything else that the program waits for may come before it.
-        let key = self.world.clients.get(cid).key(&self.world.automaton);
+        let key = self.world.clients.get(client_id).key(&self.world.automaton);
         if key.is_none_or(|key| key.ops.len() != 1) {
             return false;
         }
-        let (to, silent) = self.answered(cid, 0);
-        silent && self.stays_as_connected(cid, to)
+        let (to, silent) = self.answered(client_id, 0);
+        silent && self.stays_as_connected(client_id, to)
     }
 
     /// Whether the client still runs after an answer, with the same ZooKeeper connection. Properties can read both.
@@ -79,8 +80,8 @@ impl Engine<'_> {
     }
 
     /// Whether an answer is all that the client has in flight, and neither a fault nor a new hash ring can precede it.
-    fn is_answer_undisturbed(&mut self, cid: u32, budget: (u32, u64)) -> bool {
-        let hot = self.hot_client(cid);
+    fn is_answer_undisturbed(&mut self, client_id: ClientId, budget: (u32, u64)) -> bool {
+        let hot = self.hot_client(client_id);
         hot.one_answer
             && !hot.incoming
             && !hot.outgoing

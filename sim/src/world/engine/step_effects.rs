@@ -3,27 +3,28 @@
 use overtake_base::fault::Fault;
 
 use super::cached_effects::Simple;
-use super::{Engine, Words};
+use super::{Engine, UNKNOWN};
 use crate::names::who;
 use crate::world::Link;
+use crate::world::state::{Row, State};
 use crate::world::step::{Step, StepKind};
 
 impl Engine<'_> {
     #[inline(always)]
-    pub(super) fn take_now(&mut self, next: &mut Words, step: Step) -> u8 {
+    pub(super) fn take_now(&mut self, next: &mut State, step: Step) -> u8 {
         let slot = step.slot as usize;
         match step.kind {
             StepKind::Deliver if step.arg == 0 => {
-                next[2 + slot] = self.delivered(next[2 + slot]).0;
+                next.set_client(slot, self.delivered(next.client(slot)).0);
                 0
             }
             StepKind::Serve => {
-                let outcome = self.served(next[1], next[2 + slot], step);
-                next[2 + slot] = outcome.client;
+                let outcome = self.served(next.services(), next.client(slot), step);
+                next.set_client(slot, outcome.client);
                 self.apply_outcome(outcome, next)
             }
             StepKind::Local => {
-                next[2 + slot] = self.local_step(next[2 + slot], step.arg);
+                next.set_client(slot, self.local_step(next.client(slot), step.arg));
                 0
             }
             StepKind::Call | StepKind::Answer => {
@@ -36,27 +37,27 @@ impl Engine<'_> {
 
     /// A server goes (all of them, or that one), and with it its connections, and what is on its way to the clients in
     /// `lose`. A program that is over is left alone.
-    fn close(&mut self, next: &mut Words, server: Option<u8>, lose: u16) {
+    fn close(&mut self, next: &mut State, server: Option<u8>, lose: u16) {
         let world = self.world;
         for slot in 0..world.setup.clients.len() {
-            let (client, is_over) = (world.clients.get(next[2 + slot]), self.hot_client(next[2 + slot]).over);
+            let (client, is_over) = (world.clients.get(next.client(slot)), self.hot_client(next.client(slot)).over);
             let how = if lose >> slot & 1 == 1 { Simple::Cut } else { Simple::Closed };
             for (at, connection) in client.connections() {
                 let is_here = server.is_none_or(|server| world.server_of(client, slot, at) == server);
                 if is_here && connection.link == Link::Up && !is_over {
-                    next[2 + slot] = self.simple(how, next[2 + slot], (slot, at));
+                    next.set_client(slot, self.simple(how, next.client(slot), (slot, at)));
                 }
             }
         }
     }
 
-    fn take_rare_step(&mut self, next: &mut Words, step: Step) -> u8 {
+    fn take_rare_step(&mut self, next: &mut State, step: Step) -> u8 {
         let slot = step.slot as usize;
-        // The service's steps have another kind of place.
-        let place = if step.kind.is_of_servers() { 0 } else { 2 + slot };
-        let (cid, at) = (next[place], step.connection());
+        // The slot of a step that involves only servers is not that of a client, and no such step uses `client_id`.
+        let client_id = step.client().map_or(UNKNOWN, |slot| next.client(slot));
+        let at = step.connection();
         match step.kind {
-            StepKind::Deliver => next[place] = self.delivered_on(cid, at),
+            StepKind::Deliver => next.set_client(slot, self.delivered_on(client_id, at)),
             StepKind::Serve | StepKind::Local | StepKind::Call | StepKind::Answer => {
                 unreachable!("taken above")
             }
@@ -64,38 +65,39 @@ impl Engine<'_> {
                 self.take_call_step(next, step);
             }
             StepKind::Interrupt => {
-                Fault::Interrupt.spend(&mut next[0]);
-                next[place] = self.local_step(cid, step.arg);
+                next.spend(Fault::Interrupt);
+                next.set_client(slot, self.local_step(client_id, step.arg));
             }
             StepKind::Reconnect => {
-                let outcome = self.reconnected(next[1], cid, step);
-                next[place] = outcome.client;
+                let outcome = self.reconnected(next.services(), client_id, step);
+                next.set_client(slot, outcome.client);
                 return self.apply_outcome(outcome, next);
             }
             StepKind::Unpolled => {
-                let what = step.arrives();
-                next[place] = self.unpolled(cid).iter().find(|known| known.0 == what).expect("the step is enabled").1;
+                let mut deferred = self.unpolled(client_id).into_iter();
+                let (_, after) = deferred.find(|(input, _)| *input == step.arrives()).expect("the step is enabled");
+                next.set_client(slot, after);
             }
-            StepKind::Notice => next[place] = self.simple(Simple::Notice, cid, (slot, at)),
+            StepKind::Notice => next.set_client(slot, self.simple(Simple::Notice, client_id, (slot, at))),
             StepKind::Cut => {
-                Fault::Disconnect.spend(&mut next[0]);
-                next[place] = self.simple(Simple::Cut, cid, (slot, at));
-                self.disconnect(next, cid, (slot, at));
+                next.spend(Fault::Disconnect);
+                next.set_client(slot, self.simple(Simple::Cut, client_id, (slot, at)));
+                self.disconnect(next, client_id, (slot, at));
             }
             StepKind::Crash => {
-                Fault::Crash.spend(&mut next[0]);
-                next[place] = self.simple(Simple::Crash, cid, (slot, at));
-                for (at, _) in self.world.clients.get(cid).connections() {
-                    self.disconnect(next, cid, (slot, at));
+                next.spend(Fault::Crash);
+                next.set_client(slot, self.simple(Simple::Crash, client_id, (slot, at)));
+                for (at, _) in self.world.clients.get(client_id).connections() {
+                    self.disconnect(next, client_id, (slot, at));
                 }
                 if self.stores {
                     self.notice_death(next, slot);
                 }
             }
             StepKind::Restart => {
-                Fault::Restart.spend(&mut next[0]);
-                let started = self.simple(Simple::Restart, cid, (slot, at));
-                next[place] = started;
+                next.spend(Fault::Restart);
+                let started = self.simple(Simple::Restart, client_id, (slot, at));
+                next.set_client(slot, started);
                 let session = self.hot_client(started).session as usize;
                 if session != 0 {
                     self.change(next, |services| services.ensemble.open_session(who(slot, session)));
@@ -103,45 +105,48 @@ impl Engine<'_> {
             }
             StepKind::Expire | StepKind::Lapse => {
                 if step.kind == StepKind::Expire {
-                    Fault::Expiry.spend(&mut next[0]);
+                    next.spend(Fault::Expiry);
                 }
                 if step.kind == StepKind::Expire && self.world.setup.quirks.deposed_leader {
                     self.change(next, |services| services.ensemble.propose_expiry(step.arg));
                     return 0;
                 }
                 if !self.world.setup.calls_are_steps {
-                    next[1] = self.closing(next[1], step.arg);
+                    next.set_services(self.closing(next.services(), step.arg));
                     return 0;
                 }
-                let notified = self.ended(next[1], step, next);
-                if self.reductions.forget_gone && step.kind == StepKind::Expire && !self.hot_client(cid).has_further {
-                    next[place] = self.simple(Simple::ForgetNames, next[place], (slot, at));
+                let notified = self.ended(next.services(), step, next);
+                if self.reductions.forget_gone
+                    && step.kind == StepKind::Expire
+                    && !self.hot_client(client_id).has_further
+                {
+                    next.set_client(slot, self.simple(Simple::ForgetNames, next.client(slot), (slot, at)));
                 }
                 return notified;
             }
-            StepKind::Apply => return self.ended(next[1], step, next),
+            StepKind::Apply => return self.ended(next.services(), step, next),
             StepKind::Write | StepKind::Receipt => self.written(next, step),
-            StepKind::GiveUp => next[place] = self.simple(Simple::GiveUp, cid, (slot, at)),
+            StepKind::GiveUp => next.set_client(slot, self.simple(Simple::GiveUp, client_id, (slot, at))),
             StepKind::Ask => {
-                Fault::Disconnect.spend(&mut next[0]);
-                let session = self.world.session_of(self.world.clients.get(cid).connection(at), slot);
+                next.spend(Fault::Disconnect);
+                let session = self.world.session_of(self.world.clients.get(client_id).connection(at), slot);
                 self.change(next, |services| services.ensemble.ask_and_leave(step.arg as u8, session));
             }
-            StepKind::Accept | StepKind::Commit => return self.replicated(next[1], step, next),
+            StepKind::Accept | StepKind::Commit => return self.replicated(next.services(), step, next),
             StepKind::Elect => {
-                Fault::Election.spend(&mut next[0]);
+                next.spend(Fault::Election);
                 self.change(next, |services| services.ensemble.elect());
                 self.close(next, None, step.arg);
             }
             StepKind::Resync => {
-                Fault::Resync.spend(&mut next[0]);
+                next.spend(Fault::Resync);
                 let quirks = self.world.setup.quirks;
                 self.change(next, |services| services.ensemble.resync(step.slot, quirks));
                 self.close(next, Some(step.slot), step.arg);
             }
             StepKind::Sweep => {
-                Fault::Sweep.spend(&mut next[0]);
-                return self.swept(next[1], step.slot, next);
+                next.spend(Fault::Sweep);
+                return self.swept(next.services(), step.slot, next);
             }
         }
         0

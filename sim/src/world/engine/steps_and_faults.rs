@@ -1,10 +1,11 @@
 //! Which steps and faults are enabled in a state.
 
 use super::summaries::{End, WORK};
-use super::{Engine, HotClient, HotService, Words};
+use super::{Engine, HotClient, HotService};
 use crate::names::{OwnerId, slot_of, who};
 use crate::program::{Operation, local_operations};
 use crate::world::Link;
+use crate::world::state::{ClientId, Row, State};
 use crate::world::step::{Step, StepKind};
 use crate::zookeeper::ensemble::LEADER;
 use crate::zookeeper::{Request, orders};
@@ -14,82 +15,82 @@ impl Engine<'_> {
     /// Lists the enabled steps in search order, without computing their successors. Returns the number of those that
     /// are not faults. A state without any is quiescent.
     pub fn enabled(&mut self, row: &[u32], steps: &mut Vec<Step>) -> usize {
-        let words = super::words(row);
+        let state = State::new(row);
         if self.selection.is_some() {
-            let timed = self.timed_steps(&words);
+            let timed = self.timed_steps(&state);
             steps.extend(timed.steps.iter().map(|(step, _)| Step::from(*step)));
             return timed.forced();
         }
-        self.untimed_steps(&words, row.len(), steps)
+        self.untimed_steps(&state, steps)
     }
 
     /// Appends the steps that would be enabled without a clock. Returns the number of those that are not faults.
-    pub(super) fn untimed_steps(&mut self, words: &Words, n: usize, steps: &mut Vec<Step>) -> usize {
-        self.each_step(words, n, |_, step| steps.push(step))
+    pub(super) fn untimed_steps(&mut self, state: &State, steps: &mut Vec<Step>) -> usize {
+        self.each_step(state, |_, step| steps.push(step))
     }
 
     /// Applies an enabled step to the state. Returns the number of watch events that it sent, if it deleted nodes.
     pub fn take(&mut self, row: &mut [u32], step: Step) -> u8 {
-        let mut words = super::words(row);
+        let mut state = State::new(row);
         let notified = match self.selection {
-            Some(_) => self.take_timed(&mut words, step.into()),
-            None => self.take_step(&mut words, step),
+            Some(_) => self.take_timed(&mut state, step.into()),
+            None => self.take_step(&mut state, step),
         };
-        self.settle(&mut words, self.width);
-        row.copy_from_slice(&words[..row.len()]);
+        self.settle(&mut state);
+        row.copy_from_slice(self.row_of(&state));
         notified
     }
 
     /// Calls `visit` with each step that is enabled; answers how many of them are more than faults.
     #[inline]
-    pub(super) fn each_step(&mut self, words: &Words, n: usize, mut visit: impl FnMut(&mut Self, Step)) -> usize {
-        let (service, visit) = (self.hot_service(words[1]), &mut visit);
+    pub(super) fn each_step(&mut self, state: &State, mut visit: impl FnMut(&mut Self, Step)) -> usize {
+        let (service, visit) = (self.hot_service(state.services()), &mut visit);
         let stores = self.stores;
         if self.coalesces {
-            for slot in 0..n - 2 {
-                if self.hot_client(words[2 + slot]).unpolled {
-                    return self.arrivals(words[2 + slot], slot, visit);
+            for slot in 0..self.client_count {
+                if self.hot_client(state.client(slot)).unpolled {
+                    return self.arrivals(state.client(slot), slot, visit);
                 }
             }
         }
-        let of_stores = if stores { self.store_steps(words, service, visit) } else { 0 };
+        let of_stores = if stores { self.store_steps(state, service, visit) } else { 0 };
         let mut forced = of_stores;
-        for slot in 0..n - 2 {
-            let hot = self.hot_client(words[2 + slot]);
-            forced += self.wire_steps(words, (slot, 0), service, hot, visit);
+        for slot in 0..self.client_count {
+            let hot = self.hot_client(state.client(slot));
+            forced += self.wire_steps(state, (slot, 0), service, hot, visit);
             if hot.has_further {
-                forced += self.further_steps(words, slot, visit);
+                forced += self.further_steps(state, slot, visit);
             }
             if hot.acts {
-                forced += self.local_steps(words, slot, visit);
+                forced += self.local_steps(state, slot, visit);
             }
             if stores {
-                forced += self.call_steps(words, slot, hot, visit);
+                forced += self.call_steps(state, slot, hot, visit);
             }
             if self.coalesces {
-                self.unpolled_steps(words[2 + slot], slot, visit);
+                self.unpolled_steps(state.client(slot), slot, visit);
             }
-            if words[0] & super::PROCESS_FAULTS != 0 && self.may_be_hit(slot, words[2 + slot]) {
-                self.process_faults(words[0], slot, hot, visit);
+            if state.budget() & super::PROCESS_FAULTS != 0 && self.may_be_hit(slot, state.client(slot)) {
+                self.process_faults(state.budget(), slot, hot, visit);
             }
         }
-        forced += self.session_steps(words, n, service, visit);
-        if words[0] & super::SERVER_FAULTS != 0 || service.forwarded | service.behind != 0 || service.adrift {
-            forced += self.server_steps(words, n, service, visit);
+        forced += self.session_steps(state, service, visit);
+        if state.budget() & super::SERVER_FAULTS != 0 || service.forwarded | service.behind != 0 || service.adrift {
+            forced += self.server_steps(state, service, visit);
         }
-        if Fault::Sweep.left(words[0]) > 0 {
+        if state.may_inject(Fault::Sweep) {
             for at in 0..service.containers {
                 visit(self, Step::new(StepKind::Sweep, at as usize, 0));
             }
         }
-        if of_stores > 0 && forced == of_stores && self.has_come_to_its_end(words, n) { 0 } else { forced }
+        if of_stores > 0 && forced == of_stores && self.has_come_to_its_end(state) { 0 } else { forced }
     }
 
     /// Whether faults may hit the client as it is now. (A silent delivery changes no mark, so it changes no answer.)
     #[inline]
-    pub(super) fn may_be_hit(&self, slot: usize, cid: u32) -> bool {
+    pub(super) fn may_be_hit(&self, slot: usize, client_id: ClientId) -> bool {
         let client = &self.world.setup.clients[slot];
-        let key = || self.world.clients.get(cid).key(&self.world.automaton);
+        let key = || self.world.clients.get(client_id).key(&self.world.automaton);
         client.victim && client.hit_while.is_none_or(|mark| key().is_none_or(|key| key.mark(mark).is_some()))
     }
 
@@ -97,7 +98,7 @@ impl Engine<'_> {
     #[inline]
     pub(super) fn wire_steps(
         &mut self,
-        words: &Words,
+        state: &State,
         (slot, at): (usize, u8),
         service: HotService,
         hot: HotClient,
@@ -105,7 +106,7 @@ impl Engine<'_> {
     ) -> usize {
         let calls_are_steps = self.world.setup.calls_are_steps;
         let is_newest = (service.alive >> (4 * slot)) as u8 & 15 == hot.session;
-        let alive = hot.session != 0 && (is_newest || hot.has_further && self.is_alive(words, slot, hot.session));
+        let alive = hot.session != 0 && (is_newest || hot.has_further && self.is_alive(state, slot, hot.session));
         let mut forced = 0;
         if hot.incoming {
             forced += 1;
@@ -113,23 +114,23 @@ impl Engine<'_> {
         }
         let can_serve =
             hot.outgoing && hot.link == Link::Up && (!calls_are_steps || !hot.incoming && (hot.opens || alive));
-        if can_serve && (self.world.setup.followers == 0 || self.takes(words, slot, at)) {
+        if can_serve && (self.world.setup.followers == 0 || self.takes(state, slot, at)) {
             forced += 1;
             let step = Step::new(StepKind::Serve, slot, 0).on(at);
-            match service.orders.then(|| self.closes(words, slot, at)).flatten() {
-                Some(session) => self.each_order(words, step, End::Session(session), visit),
+            match service.orders.then(|| self.closes(state, slot, at)).flatten() {
+                Some(session) => self.each_order(state, step, End::Session(session), visit),
                 None => {
                     visit(self, step);
                     let most = self.world.automaton.orders_of_lists();
                     if most > 1 {
-                        let orders = orders(self.listed(words, slot, at)).min(most);
+                        let orders = orders(self.listed(state, slot, at)).min(most);
                         (1..orders).for_each(|order| visit(self, step.in_way(order)));
                     }
                 }
             }
         }
         if hot.link == Link::Down && !hot.incoming && !hot.gone {
-            forced += self.reconnect_steps(words, (slot, at), visit);
+            forced += self.reconnect_steps(state, (slot, at), visit);
         }
         if calls_are_steps && hot.session != 0 && hot.link == Link::Up && !alive {
             forced += 1;
@@ -140,58 +141,60 @@ impl Engine<'_> {
 
     /// Whether the client's session with this index is alive.
     #[cold]
-    fn is_alive(&self, words: &Words, slot: usize, index: u8) -> bool {
-        self.world.services.get(words[1]).zookeeper().is_alive(who(slot, index.into()))
+    fn is_alive(&self, state: &State, slot: usize, index: u8) -> bool {
+        self.world.services.get(state.services()).zookeeper().is_alive(who(slot, index.into()))
     }
 
     /// The session that the connection's oldest request closes, if the leader takes it.
-    fn closes(&self, words: &Words, slot: usize, at: u8) -> Option<OwnerId> {
-        let connection = self.world.clients.get(words[2 + slot]).connection(at);
+    fn closes(&self, state: &State, slot: usize, at: u8) -> Option<OwnerId> {
+        let connection = self.world.clients.get(state.client(slot)).connection(at);
         let closes = connection.server == LEADER && connection.out[0] == Request::CloseSession;
         closes.then(|| self.world.session_of(connection, slot))
     }
 
     /// How many children the connection's oldest request asks for, where they may come in more than one order.
-    fn listed(&self, words: &Words, slot: usize, at: u8) -> usize {
-        let connection = self.world.clients.get(words[2 + slot]).connection(at);
+    fn listed(&self, state: &State, slot: usize, at: u8) -> usize {
+        let connection = self.world.clients.get(state.client(slot)).connection(at);
         let (Request::GetChildren { path, .. } | Request::GetChildren2 { path, .. }) = &connection.out[0] else {
             return 0;
         };
         let mut path = *path;
         self.world.own_names(&mut path, slot, false);
-        let ensemble = &self.world.services.get(words[1]).ensemble;
+        let ensemble = &self.world.services.get(state.services()).ensemble;
         if self.world.setup.calls_are_steps { 0 } else { ensemble.at(connection.server).children(path).len() }
     }
 
     /// Visits a step with which a session ends, and where somebody can tell in which order its nodes go, the other orders.
-    fn each_order(&mut self, words: &Words, step: Step, end: End, visit: &mut impl FnMut(&mut Self, Step)) {
+    fn each_order(&mut self, state: &State, step: Step, end: End, visit: &mut impl FnMut(&mut Self, Step)) {
         visit(self, step);
-        if self.hot_service(words[1]).orders {
-            let orders = self.service(words[1]).orders.iter().find(|known| known.0 == end).map_or(1, |known| known.1);
+        if self.hot_service(state.services()).orders {
+            let orders =
+                self.service(state.services()).orders.iter().find(|known| known.0 == end).map_or(1, |known| known.1);
             (1..orders).for_each(|order| visit(self, step.in_way(order)));
         }
     }
 
     /// Whether the connection's server takes its oldest request now.
-    fn takes(&self, words: &Words, slot: usize, at: u8) -> bool {
-        let client = self.world.clients.get(words[2 + slot]);
+    fn takes(&self, state: &State, slot: usize, at: u8) -> bool {
+        let client = self.world.clients.get(state.client(slot));
         let (server, session) = (self.world.server_of(client, slot, at), self.world.requesting(client, slot, at));
-        self.world.services.get(words[1]).ensemble.takes(server, session, &client.connection(at).out[0])
+        self.world.services.get(state.services()).ensemble.takes(server, session, &client.connection(at).out[0])
     }
 
     /// How a library that is disconnected may go on.
     fn reconnect_steps(
         &mut self,
-        words: &Words,
+        state: &State,
         (slot, at): (usize, u8),
         visit: &mut impl FnMut(&mut Self, Step),
     ) -> usize {
         let world = self.world;
         let mut forced = 1;
         // Where connections break at all, an attempt to connect may fail too, and with it what was called meanwhile.
-        let connection = world.clients.get(words[2 + slot]).connection(at);
-        let fails =
-            !connection.out.is_empty() && world.setup.budget.disconnects > 0 && self.may_be_hit(slot, words[2 + slot]);
+        let connection = world.clients.get(state.client(slot)).connection(at);
+        let fails = !connection.out.is_empty()
+            && world.setup.budget.disconnects > 0
+            && self.may_be_hit(slot, state.client(slot));
         let mut reconnect = |engine: &mut Self, server: u8| {
             let step = Step::new(StepKind::Reconnect, slot, server.into()).on(at);
             visit(engine, step);
@@ -202,13 +205,13 @@ impl Engine<'_> {
         if world.setup.followers == 0 {
             reconnect(self, LEADER);
         } else {
-            let servers = world.reachable(world.services.get(words[1]), connection, slot);
+            let servers = world.reachable(world.services.get(state.services()), connection, slot);
             forced = servers.len();
             servers.iter().for_each(|&server| reconnect(self, server));
             // Asking and going away is a connection that breaks before it serves.
             if world.setup.quirks.asks_and_leaves
-                && Fault::Disconnect.left(words[0]) > 0
-                && self.may_be_hit(slot, words[2 + slot])
+                && state.may_inject(Fault::Disconnect)
+                && self.may_be_hit(slot, state.client(slot))
             {
                 for server in servers.into_iter().filter(|s| *s != LEADER) {
                     visit(self, Step::new(StepKind::Ask, slot, server.into()).on(at));
@@ -222,16 +225,10 @@ impl Engine<'_> {
     }
 
     /// What the servers do among themselves.
-    fn server_steps(
-        &mut self,
-        words: &Words,
-        n: usize,
-        service: HotService,
-        visit: &mut impl FnMut(&mut Self, Step),
-    ) -> usize {
-        let (budget, mut forced) = (words[0], 0);
+    fn server_steps(&mut self, state: &State, service: HotService, visit: &mut impl FnMut(&mut Self, Step)) -> usize {
+        let (budget, mut forced) = (state.budget(), 0);
         if service.adrift {
-            for at in self.world.services.get(words[1]).ensemble.next_adrift() {
+            for at in self.world.services.get(state.services()).ensemble.next_adrift() {
                 visit(self, Step::new(StepKind::Accept, LEADER.into(), at));
             }
         }
@@ -239,33 +236,33 @@ impl Engine<'_> {
             let bit = 1 << (server - 1);
             if service.forwarded & bit != 0 {
                 forced += 1;
-                self.each_order(words, Step::new(StepKind::Accept, server, 0), End::Accepted(server as u8), visit);
+                self.each_order(state, Step::new(StepKind::Accept, server, 0), End::Accepted(server as u8), visit);
             }
             if service.behind & bit != 0 {
                 forced += 1;
-                self.each_order(words, Step::new(StepKind::Commit, server, 0), End::Committed(server as u8), visit);
+                self.each_order(state, Step::new(StepKind::Commit, server, 0), End::Committed(server as u8), visit);
             }
             if Fault::Resync.left(budget) > 0 {
-                self.each_loss(words, n, Some(server as u8), &mut |engine, lost| {
+                self.each_loss(state, Some(server as u8), &mut |engine, lost| {
                     visit(engine, Step::new(StepKind::Resync, server, lost));
                 });
             }
         }
         if Fault::Election.left(budget) > 0 {
-            self.each_loss(words, n, None, &mut |engine, lost| visit(engine, Step::new(StepKind::Elect, 0, lost)));
+            self.each_loss(state, None, &mut |engine, lost| visit(engine, Step::new(StepKind::Elect, 0, lost)));
         }
         forced
     }
 
     /// Calls `visit` for each choice, as bits by slot, of the clients that lose what a dying server (all of them, or that one)
     /// has on its way to them.
-    fn each_loss(&mut self, words: &Words, n: usize, server: Option<u8>, visit: &mut impl FnMut(&mut Self, u16)) {
+    fn each_loss(&mut self, state: &State, server: Option<u8>, visit: &mut impl FnMut(&mut Self, u16)) {
         let mut may = 0u16;
-        for slot in 0..n - 2 {
-            let client = self.world.clients.get(words[2 + slot]);
+        for slot in 0..self.client_count {
+            let client = self.world.clients.get(state.client(slot));
             let mut here = client.connections().filter(|(_, it)| server.is_none_or(|server| it.server == server));
             let may_lose = here.any(|(_, it)| it.link == Link::Up && !it.incoming.is_empty());
-            may |= u16::from(may_lose && !self.hot_client(words[2 + slot]).over) << slot;
+            may |= u16::from(may_lose && !self.hot_client(state.client(slot)).over) << slot;
         }
         // Every subset of the bits, from none to all.
         let mut lost = 0u16;
@@ -279,10 +276,10 @@ impl Engine<'_> {
     }
 
     /// What a client does by itself.
-    fn local_steps(&mut self, words: &Words, slot: usize, visit: &mut impl FnMut(&mut Self, Step)) -> usize {
-        let cid = words[2 + slot];
-        let info = self.client(cid);
-        let interrupts = info.interrupts && Fault::Interrupt.left(words[0]) > 0;
+    fn local_steps(&mut self, state: &State, slot: usize, visit: &mut impl FnMut(&mut Self, Step)) -> usize {
+        let client_id = state.client(slot);
+        let info = self.client(client_id);
+        let interrupts = info.interrupts && state.may_inject(Fault::Interrupt);
         if info.local.is_empty() && info.effects.is_empty() && !interrupts {
             return 0;
         }
@@ -303,7 +300,7 @@ impl Engine<'_> {
             }
         }
         if interrupts {
-            let key = self.world.automaton.state(self.world.clients.get(cid).node);
+            let key = self.world.automaton.state(self.world.clients.get(client_id).node);
             let interrupt = |(pos, op): (u8, &Operation)| (*op == Operation::Interrupt).then_some(pos);
             for pos in local_operations(key).filter_map(interrupt) {
                 visit(self, Step::new(StepKind::Interrupt, slot, u16::from(pos)));
@@ -325,28 +322,22 @@ impl Engine<'_> {
     }
 
     #[inline]
-    fn session_steps(
-        &mut self,
-        words: &Words,
-        n: usize,
-        service: HotService,
-        visit: &mut impl FnMut(&mut Self, Step),
-    ) -> usize {
+    fn session_steps(&mut self, state: &State, service: HotService, visit: &mut impl FnMut(&mut Self, Step)) -> usize {
         let mut forced = 0;
         if service.mixed {
-            let sessions = self.service(words[1]).sessions.clone();
+            let sessions = self.service(state.services()).sessions.clone();
             for (session, closing) in sessions {
-                forced += self.session_step(words, session, closing, visit);
+                forced += self.session_step(state, session, closing, visit);
             }
             return forced;
         }
-        let expires = Fault::Expiry.left(words[0]) > 0;
-        for slot in 0..n - 2 {
+        let expires = state.may_inject(Fault::Expiry);
+        for slot in 0..self.client_count {
             let index = (service.alive >> (4 * slot)) as u16 & 15;
-            let hot = self.hot_client(words[2 + slot]);
+            let hot = self.hot_client(state.client(slot));
             let current = hot.has(index) && !hot.gone;
             if index != 0 && !(current && (!expires || hot.over)) {
-                forced += self.session_step(words, who(slot, index as usize), false, visit);
+                forced += self.session_step(state, who(slot, index as usize), false, visit);
             }
         }
         forced
@@ -355,7 +346,7 @@ impl Engine<'_> {
     /// What the server may do with a session; answers 1 when it is bound to do it some time.
     fn session_step(
         &mut self,
-        words: &Words,
+        state: &State,
         session: OwnerId,
         closing: bool,
         visit: &mut impl FnMut(&mut Self, Step),
@@ -364,7 +355,7 @@ impl Engine<'_> {
         let mut ends = |engine: &mut Self, kind: StepKind| {
             let step = Step::new(kind, slot, session);
             match kind == StepKind::Apply || engine.world.setup.calls_are_steps {
-                true => engine.each_order(words, step, End::Session(session), visit),
+                true => engine.each_order(state, step, End::Session(session), visit),
                 false => visit(engine, step),
             }
         };
@@ -372,13 +363,13 @@ impl Engine<'_> {
             ends(self, StepKind::Apply);
             return 1;
         }
-        let hot = self.hot_client(words[2 + slot]);
+        let hot = self.hot_client(state.client(slot));
         if hot.gone || !hot.has(session % 16) {
             ends(self, StepKind::Lapse);
             return 1;
         }
-        let spared = hot.over || !self.may_be_hit(slot, words[2 + slot]);
-        if Fault::Expiry.left(words[0]) > 0 && !spared {
+        let spared = hot.over || !self.may_be_hit(slot, state.client(slot));
+        if state.may_inject(Fault::Expiry) && !spared {
             ends(self, StepKind::Expire);
         }
         0

@@ -1,10 +1,11 @@
 //! Steps of calls to stores, and of the stores themselves: which are enabled, and what each does.
 
 use super::summaries::{HotClient, HotService};
-use super::{Engine, UNKNOWN, Words, client_key};
+use super::{Engine, UNKNOWN, client_key};
 use crate::names::{OwnerId, slot_of};
 use crate::world::Fault;
 use crate::world::client::{CRASHED, CallStatus, ClientState};
+use crate::world::state::{ClientId, Row, ServicesId, State};
 use crate::world::step::{Step, StepKind};
 use crate::world::store_effects::caller;
 use crate::world::zookeeper_effects::LATE;
@@ -28,16 +29,22 @@ const IN_TABLE: u64 = 7;
 impl Engine<'_> {
     /// The call of that number taken one step further.
     #[inline]
-    pub(super) fn called(&mut self, zid: u32, cid: u32, slot: usize, at: u8) -> Option<Called> {
+    pub(super) fn called(
+        &mut self,
+        services_id: ServicesId,
+        client_id: ClientId,
+        slot: usize,
+        at: u8,
+    ) -> Option<Called> {
         let place = if at < LATE { u64::from(at) } else { u64::from(at - LATE) + IN_TABLE - 1 };
         let table = place < IN_TABLE && (place < IN_TABLE - 1 || at >= LATE);
-        let key = (u64::from(zid) << 32 | u64::from(client_key(cid, slot))) ^ place << 61;
+        let key = (u64::from(services_id) << 32 | u64::from(client_key(client_id, slot))) ^ place << 61;
         let known = if table { self.calls.get(key) } else { None };
         let called = known.unwrap_or_else(|| {
-            let (shared, of_world) = (&self.world.outcomes.calls, (at, zid, client_key(cid, slot)));
+            let (shared, of_world) = (&self.world.outcomes.calls, (at, services_id, client_key(client_id, slot)));
             let shared = self.selection.is_some().then_some(shared);
             let called = shared.and_then(|shared| shared.get(of_world)).unwrap_or_else(|| {
-                let called = self.compute_call(zid, cid, slot, at);
+                let called = self.compute_call(services_id, client_id, slot, at);
                 if let Some(shared) = shared {
                     shared.insert(of_world, called);
                 }
@@ -51,10 +58,10 @@ impl Engine<'_> {
         (called.service != UNKNOWN).then_some(called)
     }
 
-    fn compute_call(&mut self, zid: u32, cid: u32, slot: usize, at: u8) -> Called {
+    fn compute_call(&mut self, services_id: ServicesId, client_id: ClientId, slot: usize, at: u8) -> Called {
         self.stats.computed += 1;
         let world = self.world;
-        let called = world.call(world.services.get(zid), world.clients.get(cid), slot, at);
+        let called = world.call(world.services.get(services_id), world.clients.get(client_id), slot, at);
         called.map_or(Called { service: UNKNOWN, client: UNKNOWN, other_ways: 0 }, |called| Called {
             other_ways: called.other_ways,
             service: world.services.intern(called.services),
@@ -63,13 +70,13 @@ impl Engine<'_> {
     }
 
     /// The client after the answer to the call of that number has reached its program, and whether nobody outside can tell.
-    pub(super) fn answered(&mut self, cid: u32, at: u8) -> (u32, bool) {
-        let key = u64::from(cid) << 8 | u64::from(at);
+    pub(super) fn answered(&mut self, client_id: ClientId, at: u8) -> (u32, bool) {
+        let key = u64::from(client_id) << 8 | u64::from(at);
         if let Some(known) = self.answers.get(key) {
             return (known >> 1, known & 1 == 1);
         }
         let world = self.world;
-        let mut client = world.clients.get(cid).clone();
+        let mut client = world.clients.get(client_id).clone();
         let CallStatus::Answered(result) = client.flights[usize::from(at)].clone() else {
             unreachable!("the call is not answered")
         };
@@ -83,21 +90,21 @@ impl Engine<'_> {
     #[inline]
     pub(super) fn call_steps(
         &mut self,
-        words: &Words,
+        state: &State,
         slot: usize,
         hot: HotClient,
         visit: &mut impl FnMut(&mut Self, Step),
     ) -> usize {
-        let cid = words[2 + slot];
+        let client_id = state.client(slot);
         let mut forced = 0;
         if !hot.calls {
-            return self.ring_step(words, slot, hot, visit);
+            return self.ring_step(state, slot, hot, visit);
         }
-        let info = self.client(cid);
+        let info = self.client(client_id);
         let (flights, late) = (info.flights.clone(), info.late_calls);
-        let faults = self.world.services.get(words[1]).faults;
+        let faults = self.world.services.get(state.services()).faults;
         let may = |fault: Fault| fault.left(faults) > 0;
-        let hit = (may(Fault::Timeout) || may(Fault::Duplicate)) && self.may_be_hit(slot, cid);
+        let hit = (may(Fault::Timeout) || may(Fault::Duplicate)) && self.may_be_hit(slot, client_id);
         for (at, flight) in flights.into_iter().enumerate() {
             let number = at as u16;
             match flight {
@@ -105,9 +112,9 @@ impl Engine<'_> {
                     forced += 1;
                     visit(self, Step::new(StepKind::Answer, slot, number));
                 }
-                FlightKind::Open { .. } => forced += usize::from(self.call_step(words, slot, at as u8, visit)),
+                FlightKind::Open { .. } => forced += usize::from(self.call_step(state, slot, at as u8, visit)),
             }
-            if hit && may(Fault::Timeout) && !self.ends_dropped_call(cid, at) {
+            if hit && may(Fault::Timeout) && !self.ends_dropped_call(client_id, at) {
                 // A call that may arrive later may also never do so.
                 let becomes = if matches!(flight, FlightKind::Open { outlives: true }) { LATER } else { LOST };
                 visit(self, Step::new(StepKind::NoAnswer, slot, number | becomes << 8));
@@ -117,26 +124,27 @@ impl Engine<'_> {
             }
         }
         for late in 0..late {
-            if self.call_step(words, slot, LATE + late, visit) {
+            if self.call_step(state, slot, LATE + late, visit) {
                 // One that the store has begun goes on; one that is on its way may never arrive.
-                forced += usize::from(self.world.clients.get(cid).late_calls[usize::from(late)].progress.is_some());
+                forced +=
+                    usize::from(self.world.clients.get(client_id).late_calls[usize::from(late)].progress.is_some());
             }
         }
-        forced + self.ring_step(words, slot, hot, visit)
+        forced + self.ring_step(state, slot, hot, visit)
     }
 
     /// Whether this call closes a connection while the client has dropped another call. The server notices a close even
     /// on a broken connection, and the dropped call would otherwise block forever.
-    fn ends_dropped_call(&self, cid: u32, at: usize) -> bool {
-        let (client, automaton) = (self.world.clients.get(cid), &self.world.automaton);
+    fn ends_dropped_call(&self, client_id: ClientId, at: usize) -> bool {
+        let (client, automaton) = (self.world.clients.get(client_id), &self.world.automaton);
         client.open_call(automaton, at).1.only_closes()
             && automaton.state(client.node).calls().any(|(_, call, is_dropped)| is_dropped && !call.only_closes())
     }
 
     /// Visits the ways in which a store takes the call of that number further; `false` when the call has to wait.
     #[inline]
-    fn call_step(&mut self, words: &Words, slot: usize, at: u8, visit: &mut impl FnMut(&mut Self, Step)) -> bool {
-        let Some(called) = self.called(words[1], words[2 + slot], slot, at) else { return false };
+    fn call_step(&mut self, state: &State, slot: usize, at: u8, visit: &mut impl FnMut(&mut Self, Step)) -> bool {
+        let Some(called) = self.called(state.services(), state.client(slot), slot, at) else { return false };
         let step = Step::new(StepKind::Call, slot, at.into());
         visit(self, step);
         for way in 1..=called.other_ways {
@@ -149,12 +157,12 @@ impl Engine<'_> {
     #[inline]
     fn ring_step(
         &mut self,
-        words: &Words,
+        state: &State,
         slot: usize,
         hot: HotClient,
         visit: &mut impl FnMut(&mut Self, Step),
     ) -> usize {
-        let ring = self.hot_service(words[1]).ring;
+        let ring = self.hot_service(state.services()).ring;
         if ring == hot.ring || hot.done || hot.crashed {
             return 0;
         }
@@ -165,17 +173,17 @@ impl Engine<'_> {
     /// What the stores may do by themselves; answers how many of the steps are more than faults.
     pub(super) fn store_steps(
         &mut self,
-        words: &Words,
+        state: &State,
         service: HotService,
         visit: &mut impl FnMut(&mut Self, Step),
     ) -> usize {
         if !service.inner {
             return 0;
         }
-        let inner = self.service(words[1]).inner.clone();
+        let inner = self.service(state.services()).inner.clone();
         let mut forced = 0;
         for (at, fault) in inner {
-            if fault && self.world.setup.stores.has_real() && self.spares_victim(words, at) {
+            if fault && self.world.setup.stores.has_real() && self.spares_victim(state, at) {
                 continue;
             }
             let kind = if fault { StepKind::StoreFault } else { StepKind::Store };
@@ -186,22 +194,28 @@ impl Engine<'_> {
     }
 
     /// Whether the event at this index would hit a client that faults must not hit now.
-    fn spares_victim(&mut self, words: &Words, at: u16) -> bool {
-        let stores = &self.world.services.get(words[1]).stores;
+    fn spares_victim(&mut self, state: &State, at: u16) -> bool {
+        let stores = &self.world.services.get(state.services()).stores;
         let event = stores.events().swap_remove(at.into());
-        stores.at(event.kind()).victim(&event).map(slot_of).is_some_and(|slot| !self.may_be_hit(slot, words[2 + slot]))
+        stores
+            .at(event.kind())
+            .victim(&event)
+            .map(slot_of)
+            .is_some_and(|slot| !self.may_be_hit(slot, state.client(slot)))
     }
 
     /// Whether all clients have ended, and only expiries of their keys remain. A run waits only for the keys of a
     /// client that has crashed.
     #[cold]
-    pub(super) fn has_come_to_its_end(&mut self, words: &Words, n: usize) -> bool {
-        if !(0..n - 2).all(|slot| self.hot_client(words[2 + slot]).over || self.hot_client(words[2 + slot]).crashed) {
+    pub(super) fn has_come_to_its_end(&mut self, state: &State) -> bool {
+        if !(0..self.client_count)
+            .all(|slot| self.hot_client(state.client(slot)).over || self.hot_client(state.client(slot)).crashed)
+        {
             return false;
         }
-        let stores = &self.world.services.get(words[1]).stores;
+        let stores = &self.world.services.get(state.services()).stores;
         let ended = |holder: OwnerId| {
-            let client = self.world.clients.get(words[2 + slot_of(holder)]);
+            let client = self.world.clients.get(state.client(slot_of(holder)));
             client.node != CRASHED && caller(slot_of(holder), client.lives) == holder
         };
         let forced = stores.events().into_iter().filter(|event| event.fault().is_none());
@@ -209,27 +223,29 @@ impl Engine<'_> {
     }
 
     /// Takes a step of a call or of a store.
-    pub(super) fn take_call_step(&mut self, next: &mut Words, step: Step) {
-        let (slot, place) = (step.slot as usize, 2 + step.slot as usize);
+    pub(super) fn take_call_step(&mut self, next: &mut State, step: Step) {
+        let slot = usize::from(step.slot);
         let at = (step.arg & 0xFF) as u8;
         match step.kind {
             StepKind::Call if step.way() > 0 => {
                 let world = self.world;
                 let called = world.call_in_way(
-                    world.services.get(next[1]),
-                    world.clients.get(next[place]),
+                    world.services.get(next.services()),
+                    world.clients.get(next.client(slot)),
                     slot,
                     at,
                     step.way(),
                 );
                 let called = called.expect("the step is enabled");
-                (next[1], next[place]) = (world.services.intern(called.services), world.clients.intern(called.client));
+                next.set_services(world.services.intern(called.services));
+                next.set_client(slot, world.clients.intern(called.client));
             }
             StepKind::Call => {
-                let called = self.called(next[1], next[place], slot, at).expect("the step is enabled");
-                (next[1], next[place]) = (called.service, called.client);
+                let called = self.called(next.services(), next.client(slot), slot, at).expect("the step is enabled");
+                next.set_services(called.service);
+                next.set_client(slot, called.client);
             }
-            StepKind::Answer => next[place] = self.answered(next[place], at).0,
+            StepKind::Answer => next.set_client(slot, self.answered(next.client(slot), at).0),
             StepKind::NoAnswer => {
                 let lost = step.arg >> 8 == LOST;
                 self.change_client(next, slot, |world, client| client.gives_up(&world.automaton, at.into(), lost));
@@ -246,36 +262,36 @@ impl Engine<'_> {
                 });
             }
             StepKind::Store | StepKind::StoreFault => {
-                let key = u64::from(next[1]) << 16 | u64::from(step.arg);
-                next[1] = self.inner.get(key).unwrap_or_else(|| {
-                    let mut services = self.world.services.get(next[1]).clone();
+                let key = u64::from(next.services()) << 16 | u64::from(step.arg);
+                next.set_services(self.inner.get(key).unwrap_or_else(|| {
+                    let mut services = self.world.services.get(next.services()).clone();
                     let event = services.stores.events().swap_remove(step.arg.into());
                     if let Some(fault) = event.fault() {
                         fault.spend(&mut services.faults);
                     }
                     services.stores.at_mut(event.kind()).take(&event);
-                    let zid = self.world.services.intern(services);
-                    self.inner.insert(key, zid);
-                    zid
-                });
+                    let services_id = self.world.services.intern(services);
+                    self.inner.insert(key, services_id);
+                    services_id
+                }));
             }
             _ => unreachable!("no step of a call"),
         }
     }
 
     /// The stores notice that the process is dead.
-    pub(super) fn notice_death(&mut self, next: &mut Words, slot: usize) {
-        let caller = caller(slot, self.world.clients.get(next[2 + slot]).lives);
+    pub(super) fn notice_death(&mut self, next: &mut State, slot: usize) {
+        let caller = caller(slot, self.world.clients.get(next.client(slot)).lives);
         self.change(next, |services| services.stores.died(caller));
     }
 
     /// Takes an enabled step; answers how many watch events it sent if it took nodes away.
     #[inline(always)]
-    pub(super) fn take_step(&mut self, next: &mut Words, step: Step) -> u8 {
+    pub(super) fn take_step(&mut self, next: &mut State, step: Step) -> u8 {
         if self.records {
             self.record_calls(next, step);
         }
-        let before = (self.stores && !step.kind.is_of_servers()).then(|| next[2 + usize::from(step.slot)]);
+        let before = (self.stores && !step.kind.is_of_servers()).then(|| next.client(usize::from(step.slot)));
         let notified = self.take_now(next, step);
         if let Some(before) = before {
             self.notice_end(next, step.slot.into(), before);
@@ -285,8 +301,8 @@ impl Engine<'_> {
 
     /// Tells the stores if a hosted client has exited since `before`.
     #[inline]
-    pub(super) fn notice_end(&mut self, next: &mut Words, slot: usize, before: u32) {
-        let client = next[2 + slot];
+    pub(super) fn notice_end(&mut self, next: &mut State, slot: usize, before: u32) {
+        let client = next.client(slot);
         let has_ended = |engine: &mut Self, client| {
             let hot = engine.hot_client(client);
             hot.gone && !hot.crashed
@@ -297,11 +313,11 @@ impl Engine<'_> {
         }
     }
 
-    fn change_client(&mut self, next: &mut Words, slot: usize, change: impl FnOnce(&super::World, &mut ClientState)) {
+    fn change_client(&mut self, next: &mut State, slot: usize, change: impl FnOnce(&super::World, &mut ClientState)) {
         let world = self.world;
-        let mut client = world.clients.get(next[2 + slot]).clone();
+        let mut client = world.clients.get(next.client(slot)).clone();
         change(world, &mut client);
-        next[2 + slot] = world.clients.intern(client);
+        next.set_client(slot, world.clients.intern(client));
     }
 }
 

@@ -11,6 +11,7 @@ use super::{Engine, UNKNOWN, client_key};
 use crate::names::{OwnerId, slot_of, who};
 use crate::program::{Operation, Outcome, ProgramState, local_operations};
 use crate::world::intern::prefetch;
+use crate::world::state::{ClientId, Row, ServicesId};
 use crate::world::zookeeper_effects::LATE;
 use crate::world::{FAILED, Fault, PANICKED, Step, StepKind};
 use crate::zookeeper::{Reply, Request, Response};
@@ -204,24 +205,24 @@ const COLD_SERVICE: HotService = HotService {
 
 impl Engine<'_> {
     #[inline]
-    pub(in crate::world) fn hot_client(&mut self, cid: u32) -> HotClient {
+    pub(in crate::world) fn hot_client(&mut self, client_id: ClientId) -> HotClient {
         // A value returned by the cold path would make the hot one copy through the stack as well.
-        if !self.hot_clients.get(cid as usize).is_some_and(|hot| hot.known) {
-            self.look_at_client(cid);
+        if !self.hot_clients.get(client_id as usize).is_some_and(|hot| hot.known) {
+            self.look_at_client(client_id);
         }
-        self.hot_clients[cid as usize]
+        self.hot_clients[client_id as usize]
     }
 
     #[inline]
-    pub(in crate::world) fn client(&mut self, cid: u32) -> &mut ClientInfo {
-        self.hot_client(cid);
-        self.clients[cid as usize].as_mut().expect("just looked at")
+    pub(in crate::world) fn client(&mut self, client_id: ClientId) -> &mut ClientInfo {
+        self.hot_client(client_id);
+        self.clients[client_id as usize].as_mut().expect("just looked at")
     }
 
     #[cold]
-    fn look_at_client(&mut self, cid: u32) {
+    fn look_at_client(&mut self, client_id: ClientId) {
         let world = self.world;
-        let client = world.clients.get(cid);
+        let client = world.clients.get(client_id);
         let (masks, foreign, sort_key) = self.client_masks(client);
         let key = client.key(&world.automaton);
         let (mut local, mut effects) = (SmallVec::new(), SmallVec::new());
@@ -294,31 +295,31 @@ impl Engine<'_> {
             late_calls,
             unpolled: None,
         };
-        if self.clients.len() <= cid as usize {
-            self.clients.resize(cid as usize + 1, None);
-            self.hot_clients.resize(cid as usize + 1, COLD_CLIENT);
+        if self.clients.len() <= client_id as usize {
+            self.clients.resize(client_id as usize + 1, None);
+            self.hot_clients.resize(client_id as usize + 1, COLD_CLIENT);
         }
-        self.clients[cid as usize] = Some(info);
-        self.hot_clients[cid as usize] = hot;
+        self.clients[client_id as usize] = Some(info);
+        self.hot_clients[client_id as usize] = hot;
     }
 
     #[inline]
-    pub(in crate::world) fn hot_service(&mut self, zid: u32) -> HotService {
-        if !self.hot_services.get(zid as usize).is_some_and(|hot| hot.known) {
-            self.look_at_service(zid);
+    pub(in crate::world) fn hot_service(&mut self, services_id: ServicesId) -> HotService {
+        if !self.hot_services.get(services_id as usize).is_some_and(|hot| hot.known) {
+            self.look_at_service(services_id);
         }
-        self.hot_services[zid as usize]
+        self.hot_services[services_id as usize]
     }
 
     #[inline]
-    pub(in crate::world) fn service(&mut self, zid: u32) -> &ServiceInfo {
-        self.hot_service(zid);
-        self.services[zid as usize].as_ref().expect("just looked at")
+    pub(in crate::world) fn service(&mut self, services_id: ServicesId) -> &ServiceInfo {
+        self.hot_service(services_id);
+        self.services[services_id as usize].as_ref().expect("just looked at")
     }
 
     #[cold]
-    fn look_at_service(&mut self, zid: u32) {
-        let services = self.world.services.get(zid);
+    fn look_at_service(&mut self, services_id: ServicesId) {
+        let services = self.world.services.get(services_id);
         let service = services.zookeeper();
         let sessions: SmallVec<[(OwnerId, bool); 8]> = service.sessions().map(|s| (s, service.is_closing(s))).collect();
         let masks = self.service_masks(services);
@@ -369,30 +370,31 @@ impl Engine<'_> {
             nodes: nodes as u16,
         };
         let info = ServiceInfo { zxid: masks.zxid, sessions, orders, views: self.service_views(services), inner };
-        if self.services.len() <= zid as usize {
-            self.services.resize(zid as usize + 1, None);
-            self.hot_services.resize(zid as usize + 1, COLD_SERVICE);
+        if self.services.len() <= services_id as usize {
+            self.services.resize(services_id as usize + 1, None);
+            self.hot_services.resize(services_id as usize + 1, COLD_SERVICE);
         }
-        self.services[zid as usize] = Some(info);
-        self.hot_services[zid as usize] = hot;
+        self.services[services_id as usize] = Some(info);
+        self.hot_services[services_id as usize] = hot;
     }
 
     /// Prefetches the table entries that are needed to expand these states.
     pub fn prepare(&mut self, rows: &[u32], width: usize) {
         for row in rows.chunks_exact(width) {
-            if let Some(hot) = self.hot_services.get(row[1] as usize) {
+            if let Some(hot) = self.hot_services.get(row.services() as usize) {
                 prefetch(hot);
             }
-            self.outcomes[Involves::Serve as usize].prefetch_group(row[1]);
-            self.outcomes[Involves::End as usize].prefetch_group(row[1]);
+            self.outcomes[Involves::Serve as usize].prefetch_group(row.services());
+            self.outcomes[Involves::End as usize].prefetch_group(row.services());
         }
         // A prefetch costs less than the mispredicted branch that would avoid it.
         for row in rows.chunks_exact(width) {
-            let requests = row[2..self.width].iter().enumerate().map(|(slot, &cid)| client_key(cid, slot));
-            self.outcomes[Involves::Serve as usize].prefetch(row[1], requests);
-            if Fault::Expiry.left(row[0]) > 0 {
-                let first_sessions = (0..self.width - 2).map(|slot| who(slot, 1).into());
-                self.outcomes[Involves::End as usize].prefetch(row[1], first_sessions);
+            let requests =
+                row.clients(self.client_count).iter().enumerate().map(|(slot, &client_id)| client_key(client_id, slot));
+            self.outcomes[Involves::Serve as usize].prefetch(row.services(), requests);
+            if row.may_inject(Fault::Expiry) {
+                let first_sessions = (0..self.client_count).map(|slot| who(slot, 1).into());
+                self.outcomes[Involves::End as usize].prefetch(row.services(), first_sessions);
             }
         }
     }

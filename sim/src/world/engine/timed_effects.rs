@@ -4,18 +4,19 @@ use std::sync::Arc;
 
 use overtake_base::sort::Sort;
 
+use super::Engine;
 use super::overtaking::{delay_at_resume, takes_a_turn};
 use super::timed_steps::{fired_timer, observer, reaches_client};
-use super::{Engine, Words};
 use crate::automaton::table::Launch;
 use crate::names::who;
 use crate::world::clock::{ClientClock, Clock, ClockEvent, Phase, START, Scene, TimedStep};
+use crate::world::state::{ClientId, Row, State};
 use crate::world::zookeeper_effects::LATE;
 use crate::world::{ClientState, Fault, ServerState, Step, StepKind};
 
 impl Engine<'_> {
     /// Takes an enabled step; answers how many watch events it sent if it took nodes away.
-    pub(super) fn take_timed(&mut self, next: &mut Words, step: TimedStep) -> u8 {
+    pub(super) fn take_timed(&mut self, next: &mut State, step: TimedStep) -> u8 {
         let (world, selection) = (self.world, Arc::clone(self.selection.as_ref().expect("the world has a clock")));
         let (before, event) = (*next, step.event());
         if event == Some(ClockEvent::Advance) {
@@ -31,19 +32,21 @@ impl Engine<'_> {
             }
             TimedStep::Untimed(step) => self.take_untimed(next, &scene, &mut clock, step),
         };
-        let (services, has_changed) =
-            (world.services.get(next[1]), self.data_print(next[1]) != self.data_print(before[1]));
+        let (services, has_changed) = (
+            world.services.get(next.services()),
+            self.data_print(next.services()) != self.data_print(before.services()),
+        );
         if has_changed {
             note_timestamps(&scene, &mut clock, services, step);
         }
-        let is_visible = |slot: usize| self.visible_print(before[2 + slot]) != self.visible_print(next[2 + slot]);
+        let is_visible = |slot: usize| self.visible_print(before.client(slot)) != self.visible_print(next.client(slot));
         if has_changed || step.client().is_some_and(is_visible) {
             clock.note_change();
             let running = step.client().filter(|slot| event.is_none() && scene.time(*slot).is_some());
             running.into_iter().for_each(|slot| world.cuts_mut().note_wake_up(clock.now - scene.origin(slot)));
         }
         for (slot, own) in clock.clients.iter_mut().enumerate() {
-            let client = world.clients.get(next[2 + slot]);
+            let client = world.clients.get(next.client(slot));
             world.note_sessions(client, own);
             let is_busy = |at: &u8| client.connections().nth((*at).into()).is_some_and(|(_, it)| !it.is_quiet());
             own.ahead.0 = own.ahead.0.filter(is_busy);
@@ -53,53 +56,53 @@ impl Engine<'_> {
                 own.retire();
             }
         }
-        if let Some(slot) = step.client().filter(|_| clock.is_quiet && Fault::Interrupt.left(next[0]) > 0) {
+        if let Some(slot) = step.client().filter(|_| clock.is_quiet && next.may_inject(Fault::Interrupt)) {
             let slack = scene.tighter_renewal(&Scene { clock: &clock, ..Scene::of(world, &selection, next) }, slot);
             clock.clients[slot].least_slack = slack.or(clock.clients[slot].least_slack);
         }
-        if world.takes_time(&before, step.into(), next[1] != before[1]) {
+        if world.takes_time(&before, step.into(), next.services() != before.services()) {
             self.tick(next, &mut clock);
         }
-        next[self.width] = world.timekeeping().clocks.intern(clock);
+        next.set_clock(self.client_count, world.timekeeping().clocks.intern(clock));
         notified
     }
 
-    fn tick(&mut self, next: &mut Words, clock: &mut Clock) {
-        if !clock.is_before_deadline(self.world.services.get(next[1])) {
+    fn tick(&mut self, next: &mut State, clock: &mut Clock) {
+        if !clock.is_before_deadline(self.world.services.get(next.services())) {
             clock.ticked.0 += 1;
             self.set_time(next, clock, clock.now + 1);
         }
     }
 
-    fn set_time(&mut self, next: &mut Words, clock: &mut Clock, now: u64) {
+    fn set_time(&mut self, next: &mut State, clock: &mut Clock, now: u64) {
         clock.now = now;
         self.change(next, |services| services.stores.set_time(START + now as i64));
     }
 
     /// The initial state, with every client starting at this time.
     pub(in crate::world) fn initial_at(&mut self, now: u64) -> Vec<u32> {
-        let (world, mut next) = (self.world, super::words(&self.world.initial));
+        let (world, mut next) = (self.world, State::new(&self.world.initial));
         let mut clock = Clock::new(world.setup.clients.len());
         self.set_time(&mut next, &mut clock, now);
         for slot in 0..clock.clients.len() {
             self.relaunch(&mut next, &mut clock, slot);
         }
-        next[self.width] = world.timekeeping().clocks.intern(clock);
-        next[..=self.width].to_vec()
+        next.set_clock(self.client_count, world.timekeeping().clocks.intern(clock));
+        self.row_of(&next).to_vec()
     }
 
-    fn advance(&mut self, next: &mut Words) {
+    fn advance(&mut self, next: &mut State) {
         if self.advanced.as_ref().is_none_or(|(from, _)| from != next) {
             self.timed_steps(next);
         }
         let world = self.world;
         // Only an error of a client can make the step disappear.
         let Some((_, advance)) = self.advanced.take().filter(|(from, _)| from == next) else { return };
-        next[1] = world.services.intern(advance.to.services);
-        for (word, client) in next[2..].iter_mut().zip(advance.to.clients) {
+        next.set_services(world.services.intern(advance.to.services));
+        for (word, client) in next.clients_mut(self.client_count).iter_mut().zip(advance.to.clients) {
             *word = world.clients.intern(client);
         }
-        next[self.width] = world.timekeeping().clocks.intern(advance.to.clock);
+        next.set_clock(self.client_count, world.timekeeping().clocks.intern(advance.to.clock));
     }
 
     fn data_print(&mut self, services: u32) -> u64 {
@@ -107,12 +110,12 @@ impl Engine<'_> {
         *self.data_prints.entry(services).or_insert_with(|| world.services.get(services).data_print())
     }
 
-    pub(super) fn visible_print(&mut self, cid: u32) -> u64 {
+    pub(super) fn visible_print(&mut self, client_id: ClientId) -> u64 {
         let world = self.world;
-        *self.visible_prints.entry(cid).or_insert_with(|| world.visible_print(world.clients.get(cid)))
+        *self.visible_prints.entry(client_id).or_insert_with(|| world.visible_print(world.clients.get(client_id)))
     }
 
-    fn take_event(&mut self, next: &mut Words, scene: &Scene<'_>, clock: &mut Clock, event: ClockEvent, slot: usize) {
+    fn take_event(&mut self, next: &mut State, scene: &Scene<'_>, clock: &mut Clock, event: ClockEvent, slot: usize) {
         let now = clock.now;
         match event {
             ClockEvent::Advance => unreachable!("taken before"),
@@ -125,7 +128,7 @@ impl Engine<'_> {
                 let node = self.world.automaton.unstarted(client.node);
                 let mut held = ClientState { node, further: Vec::new(), flights: Vec::new(), ..client.clone() };
                 held.first.out.clear();
-                next[2 + slot] = self.world.clients.intern(held);
+                next.set_client(slot, self.world.clients.intern(held));
                 clock.clients[slot] =
                     ClientClock { phase: Phase::Unstarted, skew: clock.clients[slot].skew, ..Default::default() };
             }
@@ -142,7 +145,7 @@ impl Engine<'_> {
                 self.relaunch(next, clock, slot);
             }
             ClockEvent::Pause => {
-                Fault::Interrupt.spend(&mut next[0]);
+                next.spend(Fault::Interrupt);
                 (clock.clients[slot].phase, clock.has_paused) = (Phase::Paused(now), true);
             }
             ClockEvent::Resume => {
@@ -159,9 +162,9 @@ impl Engine<'_> {
     }
 
     /// Puts the client at the start of its program, at the current time.
-    fn relaunch(&mut self, next: &mut Words, clock: &mut Clock, slot: usize) {
+    fn relaunch(&mut self, next: &mut State, clock: &mut Clock, slot: usize) {
         let (world, own) = (self.world, &mut clock.clients[slot]);
-        let (old, setup) = (world.clients.get(next[2 + slot]), &world.setup.clients[slot]);
+        let (old, setup) = (world.clients.get(next.client(slot)), &world.setup.clients[slot]);
         (own.phase, own.origin) = (Phase::Running, clock.now);
         let (wall_offset, reordering) = (clock.now as i64 + own.skew, own.reordering.take());
         let session = old.sessions + u8::from(!world.automaton.starts_connected(setup.program));
@@ -170,11 +173,12 @@ impl Engine<'_> {
             let start = world.automaton.launch(Launch { program: setup.program, slot, born, wall_offset, reordering });
             (start.to, start.bind, start.sent)
         });
-        let before = std::mem::replace(&mut next[2 + slot], world.clients.intern(client.after(old)));
+        let before = next.client(slot);
+        next.set_client(slot, world.clients.intern(client.after(old)));
         self.notice_end(next, slot, before);
     }
 
-    fn take_untimed(&mut self, next: &mut Words, scene: &Scene<'_>, clock: &mut Clock, step: Step) -> u8 {
+    fn take_untimed(&mut self, next: &mut State, scene: &Scene<'_>, clock: &mut Clock, step: Step) -> u8 {
         clock.is_opening = false;
         let overtakes = self.overtakes(next, scene, step);
         clock.overtakes += u8::from(overtakes);
@@ -188,7 +192,7 @@ impl Engine<'_> {
         if reaches_client(scene, TimedStep::Untimed(step)) {
             let node = observer(scene, slot, TimedStep::Untimed(step));
             if node != scene.clients[slot].node {
-                next[2 + slot] = world.clients.intern(ClientState { node, ..scene.clients[slot].clone() });
+                next.set_client(slot, world.clients.intern(ClientState { node, ..scene.clients[slot].clone() }));
             }
             (own.steps, own.reordering) = (own.steps.saturating_add(1), None);
             own.has_woken |= is_quiet && fired_timer(scene, step).is_some();

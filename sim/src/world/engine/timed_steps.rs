@@ -4,12 +4,13 @@ use std::sync::Arc;
 
 use overtake_base::sort::Sort;
 
+use super::Engine;
 use super::overtaking::takes_a_turn;
-use super::{Engine, Words};
 use crate::names::{PER_CLIENT, who};
 use crate::program::{NodeId, Operation};
 use crate::runner::Reordering;
 use crate::world::clock::{ClockEvent, Phase, START, Scene, TimedStep, Urgency};
+use crate::world::state::{Row, State};
 use crate::world::zookeeper_effects::LATE;
 use crate::world::{CallStatus, Fault, Step, StepKind};
 
@@ -64,16 +65,16 @@ pub(super) fn observer(scene: &Scene<'_>, slot: usize, step: TimedStep) -> NodeI
 }
 
 impl Engine<'_> {
-    pub(super) fn timed_steps(&mut self, words: &Words) -> TimedSteps {
+    pub(super) fn timed_steps(&mut self, state: &State) -> TimedSteps {
         let (world, selection) = (self.world, Arc::clone(self.selection.as_ref().expect("the world has a clock")));
-        let (scene, mut all) = (Scene::of(world, &selection, words), TimedSteps::default());
+        let (scene, mut all) = (Scene::of(world, &selection, state), TimedSteps::default());
         if scene.clock.is_stalled {
             return all;
         }
         let mut untimed = Vec::new();
-        self.untimed_steps(words, self.width, &mut untimed);
+        self.untimed_steps(state, &mut untimed);
         for step in untimed {
-            if Some(scene.clock.overtakes) == selection.overtakes && self.overtakes(words, &scene, step) {
+            if Some(scene.clock.overtakes) == selection.overtakes && self.overtakes(state, &scene, step) {
                 let mut cuts = world.cuts_mut();
                 cuts.overtakes = true;
                 match takes_a_turn(step) {
@@ -101,7 +102,7 @@ impl Engine<'_> {
             return all;
         }
         all.add_choices(&scene);
-        let pauses = Fault::Interrupt.left(words[0]);
+        let pauses = Fault::Interrupt.left(state.budget());
         all.add_pauses(&scene, pauses);
         if all.is_cut {
             let mut cuts = world.cuts_mut();
@@ -122,7 +123,7 @@ impl Engine<'_> {
                 Some(advance) => {
                     let urgency = if scene.awaits_time() { Urgency::Patient } else { Urgency::Optional };
                     all.steps.push((ClockEvent::Advance.step(0), urgency));
-                    self.advanced = Some((*words, advance));
+                    self.advanced = Some((*state, advance));
                 }
                 None => all.is_cut = world.cuts_mut().runs != cuts && scene.awaits_time(),
             }
@@ -132,7 +133,7 @@ impl Engine<'_> {
 
     /// Whether the bounds cut every run through this state short.
     pub(in crate::world) fn is_cut(&mut self, row: &[u32]) -> bool {
-        self.selection.is_some() && self.timed_steps(&super::words(row)).is_cut
+        self.selection.is_some() && self.timed_steps(&State::new(row)).is_cut
     }
 }
 

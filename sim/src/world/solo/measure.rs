@@ -4,6 +4,7 @@ use std::hash::{Hash, Hasher};
 
 use crate::program::{Operation, ProgramState};
 use crate::world::World;
+use crate::world::state::Row;
 use crate::zookeeper::Request;
 
 /// The length of a run, and whether its client does several things at once.
@@ -24,7 +25,7 @@ impl Measures {
     pub(super) fn note(&mut self, world: &World, state: &[u32]) {
         let clock = world.clock(state).expect("the world has a clock");
         (self.steps, self.idle) = (self.steps.max(clock.clients[0].steps + 1), self.idle.max(clock.idle));
-        let Some(key) = world.clients.get(state[2]).key(&world.automaton) else { return };
+        let Some(key) = world.clients.get(state.client(0)).key(&world.automaton) else { return };
         self.is_concurrent |= requests(key) > 1;
         self.writes |= is_writing(key);
     }
@@ -65,7 +66,7 @@ pub(super) fn data_size(world: &World, state: &[u32]) -> usize {
     }
 
     let mut counter = Counter(0);
-    let servers = world.services.get(state[1]);
+    let servers = world.services.get(state.services());
     servers.hash(&mut counter);
     counter.0 + servers.stores.iter().map(|server| server.summarised_bytes()).sum::<usize>()
 }

@@ -15,6 +15,7 @@ use super::{
 use crate::names::{Id, VisitIds, slot_of, who};
 use crate::program::{Automaton, Declared, End, Outcome, Output, ProgramError};
 use crate::runner::{Shortcut, Shortcuts};
+use crate::world::state::Row;
 use overtake_base::record::{INITIAL_SLOT, Ignored};
 
 /// Runs the clients of a setup one at a time. All runs share a tree of histories, so a client is only executed where
@@ -307,7 +308,7 @@ fn run_to_end(world: &World, now: u64, max_growth: Option<usize>) -> SoloRun {
         engine.take(&mut state, step);
         last_effect.note(world, &state);
         logged.extend(world.view(&state).client(0).logged_since(Some(&world.view(&before).client(0))));
-        if max_growth.is_some() && state[1] != before[1] {
+        if max_growth.is_some() && state.services() != before.services() {
             growth += measure::data_size(world, &state).saturating_sub(first_size);
         }
     }
@@ -324,7 +325,7 @@ struct LastEffect {
 
 impl LastEffect {
     fn note(&mut self, world: &World, state: &[u32]) {
-        let (view, key) = (world.view(state), world.clients.get(state[2]).key(&world.automaton));
+        let (view, key) = (world.view(state), world.clients.get(state.client(0)).key(&world.automaton));
         let results = view.client(0).output().map_or(0, |output| output.results.len() + output.effects.len());
         let is_same_instant = self.state.as_ref().is_some_and(|last| world.view(last).now() == view.now());
         if is_same_instant || results > self.results || key.is_some_and(measure::is_writing) {

@@ -10,6 +10,7 @@ use super::{Solo, SoloRun, next_step, start};
 use crate::program::{Operation, ProgramError, ProgramState};
 use crate::runner::Allowance;
 use crate::world::clock::Scene;
+use crate::world::state::{Row, State};
 use crate::world::{CallStatus, ClientState, Engine, Reductions, World};
 
 /// A series is long after this many steps in one instant, or with this many requests in one call.
@@ -80,7 +81,7 @@ impl Seeding<'_> {
             if steps >= Solo::MAX_STEPS {
                 return true;
             }
-            let key = world.clients.get(self.state[2]).key(&world.automaton);
+            let key = world.clients.get(self.state.client(0)).key(&world.automaton);
             // The engine would try each of several open calls, and a real server would have to start over for that.
             if world.setup.stores.has_real() || self.steps_in_instant > MAX_SHORT || key.is_some_and(has_long_call) {
                 let calls = self.serve_series((Solo::MAX_STEPS - steps).div_ceil(2));
@@ -123,9 +124,11 @@ impl Seeding<'_> {
         }
         if calls > 0 {
             snapshot.clock.note_change();
-            self.state[1] = world.services.intern(snapshot.services);
-            self.state[2] = world.clients.intern(snapshot.clients.remove(0));
-            self.state[world.width()] = world.timekeeping().clocks.intern(snapshot.clock);
+            let mut state = State::new(&self.state);
+            state.set_services(world.services.intern(snapshot.services));
+            state.set_client(0, world.clients.intern(snapshot.clients.remove(0)));
+            state.set_clock(world.client_count(), world.timekeeping().clocks.intern(snapshot.clock));
+            self.state.copy_from_slice(self.engine.row_of(&state));
         }
         calls
     }

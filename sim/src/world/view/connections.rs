@@ -3,6 +3,7 @@
 use super::ClientView;
 use crate::names::{OwnerId, Text, VisitIds, who};
 use crate::world::connection::Connection;
+use crate::world::state::Row;
 use crate::world::trace_line::session_text;
 use crate::world::{Frame, Link, looks};
 use crate::zookeeper::Request;
@@ -66,7 +67,7 @@ impl<'a> ClientView<'a> {
     /// Whether the client has a session, and none of its sessions has expired without being replaced.
     #[doc(hidden)]
     pub fn keeps_its_sessions(&self) -> bool {
-        let zookeeper = self.world.services.get(self.words[1]).zookeeper();
+        let zookeeper = self.world.services.get(self.row.services()).zookeeper();
         self.session().is_some()
             && self.sessions().all(|session| zookeeper.is_alive(session))
             && self.shown_connections().all(|(_, connection)| !connection.has_expired)
