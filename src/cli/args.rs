@@ -236,9 +236,19 @@ pub(super) struct Output {
     /// Print JSON
     #[arg(long)]
     pub json: bool,
-    /// Print every scenario, every step and search statistics
-    #[arg(short, long, visible_alias = "stats")]
-    pub verbose: bool,
+    /// Print every scenario, every step and search statistics; -vv also logs each stage of a check and its budget
+    #[arg(short, long, visible_alias = "stats", action = clap::ArgAction::Count)]
+    verbose: u8,
+}
+
+impl Output {
+    pub fn is_verbose(&self) -> bool {
+        self.verbose > 0
+    }
+
+    pub fn shows_plan(&self) -> bool {
+        self.verbose > 1
+    }
 }
 
 #[cfg(test)]

@@ -19,7 +19,7 @@ use super::scenario_source::has_commands;
 use super::screen::{self, counted, field, grouped, odds, paragraph, quoted, say};
 use super::search_flags::Search;
 use super::units::{size_text, time_text};
-use super::{CommandLine, annotations, files, interrupts, junit, verdict, warnings};
+use super::{CommandLine, annotations, files, interrupts, junit, plan_log, verdict, warnings};
 use overtake_checker::check::guarded;
 
 /// What a pass must meet besides its scenario.
@@ -96,6 +96,9 @@ pub(super) fn check(
         let own = line.scenario(name)?;
         wanted.push((own, demands.apply(bounds.apply(own)?)));
     }
+    if output.shows_plan() {
+        plan_log::print(names.len() > 1);
+    }
     let options = search.options();
     interrupts(&options.limits.stop);
     let mut exit = Exit::AsExpected;
@@ -140,8 +143,8 @@ pub(super) fn check(
                 verdict::tested(&result.tested)?;
                 warnings::print(line, &result)?;
             }
-            verdict::details(&result, output.verbose)?;
-            if output.verbose && !scenario.link().is_empty() {
+            verdict::details(&result, output.is_verbose())?;
+            if output.is_verbose() && !scenario.link().is_empty() {
                 field("source", scenario.link())?;
             }
             hint(line, scenario, bounds, &checked)?;
@@ -157,7 +160,7 @@ pub(super) fn check(
                     } else {
                         let counterexample = Counterexample::of(&checked.world, found);
                         counterexample.annotate(scenario.name());
-                        counterexample.print(Some(found.property), output.verbose)?;
+                        counterexample.print(Some(found.property), output.is_verbose())?;
                     }
                     checked.help(found.property).into_iter().try_for_each(|help| field("help", help))?;
                     // A finding is reported even if it could not be saved.
@@ -166,7 +169,7 @@ pub(super) fn check(
                     }
                 }
             }
-            if output.verbose {
+            if output.is_verbose() {
                 parameters(scenario, &options)?;
                 numbers(&result)?;
             }

@@ -20,6 +20,7 @@ mod list;
 mod margin;
 mod names;
 mod odds;
+mod plan_log;
 mod progress;
 mod replay;
 mod result;

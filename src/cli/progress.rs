@@ -12,6 +12,7 @@ use overtake_checker::output::escape;
 use overtake_checker::search::{Progress, now_and_then};
 use overtake_sim::program::runs_so_far;
 
+use super::plan_log;
 use super::screen::{bytes, grouped, warn};
 
 /// How often the line is drawn.
@@ -36,7 +37,7 @@ impl Watcher {
         let (over, is_over) = channel();
         let thread = std::thread::spawn({
             let shared = shared.clone();
-            move || match std::io::stderr().is_terminal() {
+            move || match std::io::stderr().is_terminal() && !plan_log::is_printed() {
                 true => show(&shared, &is_over),
                 false => now_and_then(&is_over, || line(&shared).into_iter().for_each(|(line, _)| warn(line))),
             }

@@ -3,6 +3,7 @@
 use std::path::Path;
 use std::time::Duration;
 
+use overtake_checker::check::LogEntry;
 use overtake_checker::expected::as_expected;
 use overtake_checker::prove::WARNINGS;
 use overtake_checker::search::Seen;
@@ -12,6 +13,7 @@ use serde_json::{Value, json};
 use super::exit::{Exit, Outcome};
 use super::files;
 use super::names::typed_bounds;
+use super::plan_log;
 use super::warnings::{self, Level, SavedWarning};
 
 /// A finding and its file.
@@ -53,6 +55,7 @@ pub(super) struct ScenarioResult {
     pub tested: Tested,
     /// How a client fails even when it runs alone.
     pub failure_alone: Option<String>,
+    pub log: Vec<LogEntry>,
     /// The exit code of the verdict, regardless of the expectation.
     pub verdict_exit: Exit,
     /// The flags for the bounds, if they differ from the scenario's own. The expected verdict does not apply to those.
@@ -98,6 +101,7 @@ impl ScenarioResult {
             warnings: SavedWarning::all_of(checked),
             tested: checked.tested().clone(),
             failure_alone: checked.failure_alone().map(String::from),
+            log: checked.log().to_vec(),
             verdict_exit: verdict_exit(checked, interrupted),
             other_bounds: if bounds == typed_bounds(own) { String::new() } else { bounds.join(" ") },
         }
@@ -167,6 +171,7 @@ impl ScenarioResult {
             "notices": warnings::json(&self.warnings, Level::Notice),
             "tested": { "results": self.tested.results, "written": self.tested.written },
             "failure_alone": self.failure_alone,
+            "log": plan_log::json(&self.log),
         })
     }
 }

@@ -18,7 +18,7 @@ use super::result::ScenarioResult;
 use super::scenario_source::SOURCE;
 use super::screen::{BAD, BUG, FAINT, GOOD, STRONG, Table, counted, grouped, paragraph, quoted, say, seconds, styled};
 use super::snapshots::PICTURES;
-use super::{CommandLine, annotations, interrupts, junit, threads, warnings};
+use super::{CommandLine, annotations, interrupts, junit, plan_log, threads, warnings};
 use overtake_checker::check::check_all;
 
 /// The subject of a table or a summary, and the unit that its searches count.
@@ -50,6 +50,9 @@ pub(super) fn run(
 
 pub(super) fn everything(line: &CommandLine, args: &Cli) -> Outcome {
     let begin = Instant::now();
+    if args.output.shows_plan() {
+        plan_log::print(true);
+    }
     let options = args.search.options();
     interrupts(&options.limits.stop);
     let mut results: Vec<Option<ScenarioResult>> = line.scenarios.iter().map(|_| None).collect();
@@ -101,14 +104,14 @@ pub(super) fn everything(line: &CommandLine, args: &Cli) -> Outcome {
             "exit": exit as u8,
         }))?;
     } else {
-        match args.output.verbose {
+        match args.output.is_verbose() {
             true => print_each(SCENARIOS, &done)?,
             false => by_subject(&line.scenarios, &results).lines().iter().try_for_each(say)?,
         }
         if !line.threads.is_empty() {
             say("")?;
             let threads: Vec<&ScenarioResult> = of_threads.iter().collect();
-            if args.output.verbose {
+            if args.output.is_verbose() {
                 print_each(THREADS, &threads)?;
             }
             summary(THREADS, &threads, threads_not_run, exit, threads_time)?;

@@ -33,7 +33,7 @@ pub(super) fn show(
             let steps = runs.iter().map(|run| run.trace.all_steps());
             shown.extend(steps.map(|steps| json!({ "name": scenario.name(), "property": what, "steps": steps })));
         } else {
-            print(&scenario, what, &world, &runs, output.verbose)?;
+            print(&scenario, what, &world, &runs, output.is_verbose())?;
         }
     }
     if output.json {

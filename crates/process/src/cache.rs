@@ -5,6 +5,7 @@
 //! has become more expensive than a copy. Parking affects only the cost: every repeated reaction must be the known one.
 
 use std::collections::{BTreeMap, HashMap};
+use std::sync::atomic::Ordering;
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError, Weak};
 use std::time::{Duration, Instant};
 
@@ -185,6 +186,7 @@ impl Cursor {
     }
 
     fn start(&self, launch: &Launch) -> Result<Instance, Refusal> {
+        crate::STARTS.fetch_add(1, Ordering::Relaxed);
         Ok(Instance::start(&self.cache.command, launch)?.within(self.limits()))
     }
 

@@ -41,6 +41,7 @@ mod wire;
 use std::ffi::OsString;
 use std::path::PathBuf;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
 
 use overtake_platform::advice::Source;
 use overtake_sim::program::machine::Ends;
@@ -53,6 +54,15 @@ pub use self::owners::when_one_ends;
 #[cfg(not(supported))]
 pub fn when_one_ends(_: &[i32], _: fn()) -> std::io::Result<()> {
     Err(std::io::ErrorKind::Unsupported.into())
+}
+
+overtake_platform::internal_static! {
+    static STARTS: AtomicU64 = AtomicU64::new(0);
+}
+
+/// How many client processes all checks have started from scratch. Copies of a process do not count.
+pub fn starts_so_far() -> u64 {
+    STARTS.load(Ordering::Relaxed)
 }
 
 /// Whether clients can be processes on this platform.

@@ -6,20 +6,22 @@ use super::deepening::Deepened;
 use super::evaluate::Conclusion;
 use super::{Finding, Reason};
 use crate::finding::replay::replay;
+use crate::plan::log::Log;
 
 const SAMPLES: u64 = 8;
 
 /// The result of a search, unless a server behaves differently in such a run.
-pub(super) fn audited(world: &World, deepened: Deepened, reductions: Reductions) -> Deepened {
-    if !world.view(world.initial()).servers().has_real() {
+pub(super) fn audited(world: &World, deepened: Deepened, reductions: Reductions, log: &Log) -> Deepened {
+    if !world.view(world.initial()).servers().has_real() || matches!(deepened.conclusion, Conclusion::Undecided(_)) {
         return deepened;
     }
+    log.enter("audit");
     let found_in = deepened.world_of_finding.as_ref().unwrap_or(world);
     match &deepened.conclusion {
-        Conclusion::Proved => world.audit_samples(SAMPLES, reductions),
         Conclusion::Falsified(findings) => findings.iter().for_each(|finding| audit(found_in, finding)),
-        Conclusion::Undecided(_) => return deepened,
+        _ => world.audit_samples(SAMPLES, reductions),
     }
+    log.leave(if found_in.error().is_some() { "failed" } else { "the server behaves the same without restores" });
     let Some(error) = found_in.error() else { return deepened };
     world.automaton().fail(error.clone());
     Deepened::new(deepened.seen, Conclusion::Undecided(Reason::Client(error.clone())))

@@ -9,7 +9,6 @@ mod other_instants;
 
 use std::time::Instant;
 
-use overtake_sim::program::ProgramError;
 use overtake_sim::world::{Cuts, Reductions, Ticks, World};
 
 use self::moving_clock::{Moved, MovingClock};
@@ -19,12 +18,13 @@ use super::coverage::{Coverage, FurtherRuns};
 use super::evaluate::{self, Conclusion, Objection};
 use super::inconclusive::Reason;
 use super::largest_factor::Factor;
-use super::levels::{DepthNeed, Level};
+use super::levels::{DepthNeed, Level, Spent};
 use super::random_runs::{self, Sampled};
 use super::rounds::Round;
 use super::scouts::Scouts;
 use super::warnings::{Suspects, Warning};
-use super::{Options, audit, timed_liveness};
+use super::{Options, audit, narration, timed_liveness};
+use crate::plan::log::{Log, StageBudget, counted};
 use crate::property::leniency::Leniency;
 use crate::scenario::Scenario;
 use crate::search::space::WorldSpace;
@@ -47,9 +47,29 @@ struct DefaultLevel<'w> {
 enum Outcome<'w> {
     Passed(Box<Passed<'w>>),
     /// The search must be repeated at this level.
-    Repeat(Box<Level<'w>>),
+    Repeat(Box<Level<'w>>, &'static str),
+    /// The search has reached the cost at which the random runs are due.
+    Interrupted(Seen),
     OverBudget(Seen),
     Decided(Seen, Conclusion),
+}
+
+impl<'w> Outcome<'w> {
+    fn again(level: &Level<'w>, reason: &'static str) -> Self {
+        let mut level = level.clone();
+        level.name = "repeat";
+        Self::Repeat(Box::new(level), reason)
+    }
+
+    fn describe(&self) -> String {
+        match self {
+            Self::Passed(passed) => narration::complete(passed.seen.states, &passed.cuts),
+            Self::Repeat(_, reason) => (*reason).into(),
+            Self::Interrupted(seen) => format!("interrupted for the random runs after {} states", seen.states),
+            Self::OverBudget(seen) => format!("over budget after {} states", seen.states),
+            Self::Decided(_, conclusion) => narration::conclusion(conclusion),
+        }
+    }
 }
 
 /// The result of all levels.
@@ -77,6 +97,7 @@ pub(super) struct Deepening<'a> {
     world: &'a World,
     options: &'a Options,
     alone: &'a Alone,
+    log: &'a Log,
     start: Instant,
     /// The cost of the states of all levels so far.
     states: u64,
@@ -103,6 +124,7 @@ impl<'a> Deepening<'a> {
         options: &'a Options,
         alone: &'a Alone,
         has_sampled: &'a mut bool,
+        log: &'a Log,
     ) -> Self {
         let streams = if scenario.draws_numbers() { scenario.streams().len() as u64 } else { 1 };
         let share = if scenario.has_processes() { scenario.policy().process_cost } else { streams };
@@ -111,6 +133,7 @@ impl<'a> Deepening<'a> {
             world,
             options,
             alone,
+            log,
             start: Instant::now(),
             states: 0,
             most_states: 0,
@@ -132,6 +155,7 @@ impl<'a> Deepening<'a> {
         if let Conclusion::Undecided(Reason::CutOff { factor, states, .. }) = &mut conclusion {
             (*factor, *states) = (Some(self.largest_factor()), self.most_states);
         }
+        self.log.leave(narration::conclusion(&conclusion));
         if let Conclusion::Falsified(findings) = &conclusion
             && self.is_due_to_frozen_clock(findings)
             && let Some(deepened) = self.run_with_ticks()
@@ -145,8 +169,14 @@ impl<'a> Deepening<'a> {
 
     fn is_due_to_frozen_clock(&self, findings: &[Finding]) -> bool {
         let (scenario, world) = self.sampled.as_ref().map_or((self.scenario, self.world), |(it, world)| (it, world));
-        !scenario.time().ticks.are_on()
-            && MovingClock::new(scenario, self.alone, &self.options.limits, self.start).refutes(world, findings)
+        if scenario.time().ticks.are_on() {
+            return false;
+        }
+        self.log.enter("frozen clock");
+        let clock = MovingClock::new(scenario, self.alone, &self.options.limits, self.start, self.log);
+        let is_refuted = clock.refutes(world, findings);
+        self.log.leave(if is_refuted { "the counterexample needs it" } else { "the counterexample stands" });
+        is_refuted
     }
 
     /// Searches again, without the shortcut of a frozen clock. Returns `None` if the setup fails at its new time.
@@ -154,13 +184,19 @@ impl<'a> Deepening<'a> {
         let scenario = self.scenario.clone().with_ticks(Ticks::AfterChanges);
         loop {
             let options = self.options.since(self.start);
-            let world = options.limits.around(|| scenario.try_world_until(Some(&options.limits.end()))).ok()?;
-            let mut deepened = Deepening::new(&scenario, &world, &options, self.alone, &mut false).run();
-            if matches!(world.error(), Some(ProgramError::LearntMore { .. })) {
+            self.log.enter("ticks");
+            self.log.describe("each change of a server takes 1 ms".into(), None);
+            let Ok(world) = options.limits.around(|| scenario.try_world_until(Some(&options.limits.end()))) else {
+                self.log.leave("the setup fails at its new time");
+                return None;
+            };
+            let mut deepened = Deepening::new(&scenario, &world, &options, self.alone, &mut false, self.log).run();
+            if let Some(reason) = narration::invalidation(&world) {
+                self.log.restart(reason);
                 continue;
             }
             if matches!(deepened.conclusion, Conclusion::Proved) {
-                deepened = audit::audited(&world, deepened, options.reductions);
+                deepened = audit::audited(&world, deepened, options.reductions, self.log);
             }
             deepened.world_of_finding.get_or_insert(world);
             deepened.scenario_of_finding.get_or_insert(scenario);
@@ -191,7 +227,8 @@ impl<'a> Deepening<'a> {
         loop {
             match self.search(&level) {
                 Outcome::Decided(seen, conclusion) => return (seen, conclusion, None),
-                Outcome::Repeat(again) => {
+                Outcome::Interrupted(_) => unreachable!("the random runs are part of the search"),
+                Outcome::Repeat(again, _) => {
                     level = *again;
                     continue;
                 }
@@ -209,9 +246,9 @@ impl<'a> Deepening<'a> {
                 Outcome::Passed(complete) => passed = Some(*complete),
             }
             let last = passed.as_ref().expect("the first level is required");
-            let (clients, spent) = (self.scenario.size(), self.share * self.spent());
+            let (clients, spent) = (self.scenario.size(), self.cost());
             if last.level.is_default() {
-                sides = last.level.side_searches(&last.cuts, clients, spent);
+                sides = last.level.side_searches(&last.cuts, clients, spent.cost, spent.share);
                 default.get_or_insert_with(|| DefaultLevel { level: last.level.clone(), cost: self.spent() });
             }
             let need = match () {
@@ -224,8 +261,10 @@ impl<'a> Deepening<'a> {
                 None => break,
             }
         }
-        while let Some(side) = sides.pop() {
-            if let Outcome::Decided(seen, conclusion) = self.search_until_settled(side) {
+        while let Some((side, gate)) = sides.pop() {
+            if gate.admits(side.name, self.log)
+                && let Outcome::Decided(seen, conclusion) = self.search_until_settled(side)
+            {
                 return (seen, conclusion, None);
             }
         }
@@ -238,7 +277,7 @@ impl<'a> Deepening<'a> {
     fn search_until_settled(&mut self, mut level: Level<'a>) -> Outcome<'a> {
         loop {
             match self.search(&level) {
-                Outcome::Repeat(again) => level = *again,
+                Outcome::Repeat(again, _) => level = *again,
                 outcome => return outcome,
             }
         }
@@ -254,7 +293,8 @@ impl<'a> Deepening<'a> {
         while let Some(level) = next.take() {
             match self.search(&level) {
                 Outcome::Decided(seen, conclusion) => return (seen, conclusion, None),
-                Outcome::Repeat(again) => next = Some(*again),
+                Outcome::Repeat(again, _) => next = Some(*again),
+                Outcome::Interrupted(_) => unreachable!("the random runs are part of the search"),
                 Outcome::OverBudget(seen) if level.is_required => return self.over_budget(seen, &level, true),
                 Outcome::OverBudget(_) => {}
                 Outcome::Passed(complete) => {
@@ -267,7 +307,9 @@ impl<'a> Deepening<'a> {
             && passed.level.selection.overtakes == Some(0)
             && self.scenario.time().overtakes.is_none()
         {
+            self.log.enter("sending order");
             self.suspects.add(Leniency::SendingOrder, &passed.level.selection);
+            self.log.leave("no search with an overtake is complete");
         }
         self.look_beyond(passed, default)
     }
@@ -280,16 +322,25 @@ impl<'a> Deepening<'a> {
             return (seen, conclusion, None);
         }
         self.world.automaton().unpark();
-        let clock = MovingClock::new(self.scenario, self.alone, &self.options.limits, self.start);
+        self.log.enter("moving clock");
+        let clock = MovingClock::new(self.scenario, self.alone, &self.options.limits, self.start, self.log);
         let moving_runs = match clock.after_pass(self.world) {
             Some(Moved::Violated(sampled)) => {
                 let (seen, conclusion) = self.falsified_by(*sampled, passed.seen);
+                self.log.leave(narration::conclusion(&conclusion));
                 return (seen, conclusion, None);
             }
             Some(Moved::Passed(runs)) => Some(runs),
             None => None,
         };
-        self.conclude(passed, FurtherRuns { has_tried_other_instants: *self.has_sampled, moving_runs })
+        self.log.leave(match moving_runs {
+            Some(runs) => format!("no violation in {}", counted(runs as u64, "run")),
+            None => "not needed".into(),
+        });
+        self.log.enter("conclusion");
+        let concluded = self.conclude(passed, FurtherRuns { has_tried_other_instants: *self.has_sampled, moving_runs });
+        self.log.leave(narration::conclusion(&concluded.1));
+        concluded
     }
 
     fn falsified_by(&mut self, Sampled { scenario, world, finding }: Sampled, seen: Seen) -> (Seen, Conclusion) {
@@ -305,7 +356,7 @@ impl<'a> Deepening<'a> {
             && !self.scenario.has_processes()
             && !has_peers
             && passed.cuts.overtakes_by_sessions.is_empty();
-        passed.level.with_more_overtakes(&passed.cuts, self.share * self.spent(), is_required)
+        passed.level.with_more_overtakes(&passed.cuts, self.cost(), is_required)
     }
 
     /// What the observations and the states of a search may cost before the random runs, if that is less than its
@@ -323,7 +374,14 @@ impl<'a> Deepening<'a> {
     }
 
     /// Interrupts the search of a level for the random runs, unless a probe of the clients restarts the check.
-    fn sample(&mut self, level: &Level<'a>, seen: Seen, budget: u64) -> Outcome<'a> {
+    fn sample(&mut self, stage: &'static str, level: &Level<'a>, seen: Seen, budget: StageBudget) -> Outcome<'a> {
+        self.log.enter(stage);
+        let outcome = self.sample_unlogged(level, seen, budget);
+        self.log.leave(outcome.describe());
+        outcome
+    }
+
+    fn sample_unlogged(&mut self, level: &Level<'a>, seen: Seen, budget: StageBudget) -> Outcome<'a> {
         self.world.automaton().probe_longest_histories();
         if let Some(error) = self.world.error() {
             return Outcome::Decided(seen, Conclusion::Undecided(Reason::Client(error.clone())));
@@ -333,8 +391,9 @@ impl<'a> Deepening<'a> {
         let limits = self.options.limits.since(self.start);
         let mut selection = level.selection.clone();
         other_instants::draw_start(&mut selection, &self.world.cuts(), 0);
-        let Some(sampled) = random_runs::sample(self.scenario, self.alone, &selection, budget, &limits) else {
-            return Outcome::Repeat(Box::new(level.clone()));
+        let Some(sampled) = random_runs::sample(self.scenario, self.alone, &selection, budget, &limits, self.log)
+        else {
+            return Outcome::again(level, "no violation");
         };
         let (seen, conclusion) = self.falsified_by(sampled, seen);
         Outcome::Decided(seen, conclusion)
@@ -344,10 +403,27 @@ impl<'a> Deepening<'a> {
         self.world.automaton().observed() + self.states
     }
 
+    fn cost(&self) -> Spent<'a> {
+        Spent { cost: self.spent(), share: self.share, log: self.log }
+    }
+
     fn search(&mut self, level: &Level<'a>) -> Outcome<'a> {
+        self.log.enter(level.name);
+        let before = self.spent();
+        let outcome = self.search_unlogged(level);
+        self.log.spend(self.spent() - before);
+        self.log.leave(outcome.describe());
+        let Outcome::Interrupted(seen) = outcome else { return outcome };
+        let budget = StageBudget::new("random_budget", self.scenario.policy().random_budget);
+        self.sample("random runs", level, seen, budget)
+    }
+
+    fn search_unlogged(&mut self, level: &Level<'a>) -> Outcome<'a> {
         let (world, automaton) = (self.world, self.world.automaton());
         let learnt = || (automaton.orders_of_lists(), automaton.names_return(), automaton.reordering_sites());
         let (before, budget) = (learnt(), level.budget(self.spent(), self.share));
+        self.log.describe(narration::bounds(&level.selection, self.scenario.size()), Some(budget));
+        let budget = budget.amount;
         let until_random_runs = self.budgets_before_random_runs(budget);
         let ([of_observations, of_states], mut selection) =
             (until_random_runs.unwrap_or([budget; 2]), level.selection.clone());
@@ -367,7 +443,7 @@ impl<'a> Deepening<'a> {
         drop(recall);
         if space.leaves_out(seen.reached) {
             self.reductions.deliver_first = false;
-            return Outcome::Repeat(Box::new(level.clone()));
+            return Outcome::again(level, "a property reads what the partial-order reduction hides");
         }
         self.most_states = self.most_states.max(seen.states);
         self.states += seen.states as u64 / states_per_observation;
@@ -375,11 +451,7 @@ impl<'a> Deepening<'a> {
         let is_over_budget =
             space.is_over_budget() || seen.stopped == Some(Stopped::States) && seen.states >= max_states;
         if is_over_budget && seen.violated == 0 && world.error().is_none() {
-            return if until_random_runs.is_some() {
-                self.sample(level, seen, self.scenario.policy().random_budget)
-            } else {
-                Outcome::OverBudget(seen)
-            };
+            return if until_random_runs.is_some() { Outcome::Interrupted(seen) } else { Outcome::OverBudget(seen) };
         }
 
         let cuts = world.cuts();
@@ -389,10 +461,12 @@ impl<'a> Deepening<'a> {
         match self.evaluate(level, &options, &Round { concrete: world, searched: world, seen: &seen, space: &space }) {
             Err(Objection::Violated(findings)) => Outcome::Decided(seen, Conclusion::Falsified(findings)),
             Err(Objection::Undecided(reason)) => Outcome::Decided(seen, Conclusion::Undecided(reason)),
-            _ if learnt() != before => Outcome::Repeat(Box::new(level.clone())),
+            _ if learnt() != before => {
+                Outcome::again(level, "a client is sensitive to something that the search did not vary")
+            }
             // A run that seemed to have stalled has not, or not at the time at which a replay says so.
             Err(Objection::Spurious) => match level.with_full_stall_test() {
-                Some(patient) => Outcome::Repeat(Box::new(patient)),
+                Some(patient) => Outcome::again(&patient, "a counterexample does not replay"),
                 None => Outcome::Decided(seen, Conclusion::Undecided(Reason::Irreproducible)),
             },
             Ok(()) => Outcome::Passed(Box::new(Passed { level: level.clone(), cuts, seen, space })),

@@ -18,6 +18,7 @@ mod help;
 mod inconclusive;
 mod largest_factor;
 mod levels;
+mod narration;
 mod random_runs;
 mod rounds;
 mod scouts;
@@ -31,7 +32,7 @@ use std::collections::BTreeSet;
 use std::time::Instant;
 
 use overtake_platform::{Refusal, panics};
-use overtake_sim::program::{NodeId, Output, ProgramError};
+use overtake_sim::program::{NodeId, Output};
 use overtake_sim::runner::{Profile, Shortcut, Shortcuts};
 use overtake_sim::world::{Reductions, World};
 
@@ -51,6 +52,9 @@ pub use self::verdict::{Checked, Options, Tested, Verdict};
 pub use self::warnings::Warning;
 // The released path; nothing in this module uses it.
 pub use crate::batch::check_all;
+use crate::plan::gate::Gate;
+pub use crate::plan::log::{LOG_TARGET, LogEntry, StageBudget};
+use crate::plan::log::{Log, counted};
 use crate::property::final_data::Judges;
 use crate::property::leniency::Leniency;
 use crate::property::{Property, everybody_is_done, no_program_fails, no_program_panics, no_writes};
@@ -81,26 +85,32 @@ pub fn check(scenario: &Scenario, options: &Options) -> Result<Checked, String> 
 
 pub(crate) fn try_check(scenario: &Scenario, options: &Options) -> Result<Checked, CheckError> {
     panics::catch(|| {
-        let start = Instant::now();
+        let (start, log) = (Instant::now(), Log::new(scenario.name()));
         let mut scenario = with_default_goal(scenario).with_shortcuts(Shortcuts::ALL);
         validate(&scenario)?;
-        let (alone, stated) = (follow_alone(&scenario, options)?, scenario.all_properties().len());
+        let (alone, stated) =
+            (follow_alone("clients alone", &scenario, options, &log)?, scenario.all_properties().len());
         if alone.has_effects && scenario.leaves_effects_open() {
             scenario = scenario.comparing_effects();
         }
         let checked = loop {
             validate(&scenario)?;
-            let checked = search_and_recheck_statistics(&scenario, &options.since(start), &alone)?;
+            let checked = search_and_recheck_statistics(&scenario, &options.since(start), &alone, &log)?;
             match with_implied_properties(&scenario, &checked) {
-                Some(extended) => scenario = extended,
+                Some(extended) => {
+                    log.enter("implied properties");
+                    log.leave("the clients declare results or effects, which are compared from now on");
+                    scenario = extended;
+                }
                 None => break checked,
             }
         };
-        let mut checked = recheck_small_proof(&scenario, checked, &options.since(start))?;
+        let mut checked = recheck_small_proof(&scenario, checked, &options.since(start), &log)?;
         if matches!(checked.verdict, Verdict::Proved) {
             checked.tested.implied = scenario.all_properties()[stated..].iter().map(|property| property.name).collect();
         }
         checked.seen.time = start.elapsed();
+        checked.log = log.into_entries();
         Ok(checked)
     })?
 }
@@ -123,14 +133,17 @@ fn validate(scenario: &Scenario) -> Result<(), CheckError> {
     Ok(())
 }
 
-fn follow_alone(scenario: &Scenario, options: &Options) -> Result<Alone, CheckError> {
+fn follow_alone(stage: &'static str, scenario: &Scenario, options: &Options, log: &Log) -> Result<Alone, CheckError> {
     if !scenario.has_clock() {
         return Ok(Alone::default());
     }
+    log.enter(stage);
     let end = options.limits.end();
     options.limits.around(|| {
         let setup = scenario.try_setup(Some(&end)).map_err(CheckError::InvalidScenario)?;
-        Ok(Alone::follow(scenario, &setup, end.clone()))
+        let alone = Alone::follow(scenario, &setup, end.clone());
+        log.leave(narration::lengths(&alone));
+        Ok(alone)
     })
 }
 
@@ -158,7 +171,12 @@ fn has_results(world: &World) -> bool {
     any_output(world, |output| !output.results.is_empty())
 }
 
-fn search_each_random_stream(scenario: &Scenario, options: &Options, alone: &Alone) -> Result<Checked, CheckError> {
+fn search_each_random_stream(
+    scenario: &Scenario,
+    options: &Options,
+    alone: &Alone,
+    log: &Log,
+) -> Result<Checked, CheckError> {
     let start = Instant::now();
     let (mut done, mut weakest, mut warnings) = (Vec::new(), None, Vec::<Warning>::new());
     let (mut stream, mut has_sampled) = (0, false);
@@ -169,15 +187,19 @@ fn search_each_random_stream(scenario: &Scenario, options: &Options, alone: &Alo
         scenario.select_stream(stream);
         // A client whose constant was renamed has taken another path than it really does.
         if remeasured.as_ref().unwrap_or(alone).corrected_ids != scenario.corrected_ids() && scenario.has_clock() {
-            remeasured = Some(follow_alone(scenario, &options.since(start))?);
+            remeasured = Some(follow_alone("clients alone again", scenario, &options.since(start), log)?);
         }
         let alone = remeasured.as_ref().unwrap_or(alone);
         let had_drawn = scenario.has_drawn();
-        let checked = search(scenario, &options.since(start), alone, Scope::Usual, &mut has_sampled)?;
+        log.enter("search");
+        log.describe(format!("stream {stream} of random numbers"), None);
+        let checked = search(scenario, &options.since(start), alone, Scope::Usual, &mut has_sampled, log)?;
+        log.leave(narration::verdict(&checked));
         // Random runs have fresh streams only once a program is known to draw from them.
         has_sampled &= had_drawn == scenario.has_drawn();
         // A program revealed a source of nondeterminism, and is run accordingly from now on.
-        if matches!(checked.world.error(), Some(ProgramError::LearntMore { .. })) {
+        if let Some(reason) = narration::invalidation(&checked.world) {
+            log.restart(reason);
             continue;
         }
         if !matches!(checked.verdict, Verdict::Proved) {
@@ -191,15 +213,19 @@ fn search_each_random_stream(scenario: &Scenario, options: &Options, alone: &Alo
         written.extend(checked.tested.written.iter().cloned());
         // The pass reports the bounds of the stream that has covered least.
         let strength = |checked: &Checked| checked.coverage.as_ref().map(Coverage::strength);
-        let is_expensive = scenario.has_processes() && is_too_expensive_to_repeat(scenario, &checked.world);
+        let gate = repetition_gate(scenario, &checked.world);
         let mut checked = weakest.take().filter(|other| strength(other) < strength(&checked)).unwrap_or(checked);
         (checked.notices, checked.warnings) = warnings.iter().cloned().partition(|warning| warning.is_notice);
         let next = scenario.streams().into_iter().find(|stream| !done.contains(stream));
         match next.filter(|_| scenario.draws_numbers()) {
-            Some(_) if is_expensive => {
+            Some(_) if scenario.has_processes() && !gate.admits("next stream", log) => {
+                log.enter("fewer streams");
+                log.leave(format!("the pass covers {}", counted(done.len() as u64, "stream")));
                 checked.coverage.iter_mut().for_each(|coverage| coverage.set_streams(done.len()));
             }
             Some(next) => {
+                log.enter("next stream");
+                log.leave("a client's behaviour depends on random numbers");
                 (stream, weakest) = (next, Some(checked));
                 continue;
             }
@@ -207,7 +233,10 @@ fn search_each_random_stream(scenario: &Scenario, options: &Options, alone: &Alo
         }
         checked.tested.written = written.into_iter().collect();
         if is_empty && !strict.is_read_only() {
-            let warned = search(strict, &options.since(start), alone, Scope::Usual, &mut has_sampled)?;
+            log.enter("no writes");
+            log.describe("the last stream again, for a run that shows that nothing is written".into(), None);
+            let warned = search(strict, &options.since(start), alone, Scope::Usual, &mut has_sampled, log)?;
+            log.leave(narration::verdict(&warned));
             if !matches!(warned.verdict, Verdict::Proved) {
                 return Ok(warned);
             }
@@ -219,38 +248,59 @@ fn search_each_random_stream(scenario: &Scenario, options: &Options, alone: &Alo
 
 /// Searches a pass again with `INFO` as a step, unless that is too expensive. The two sets of fixed counters do not
 /// expose a client that reacts only to a third.
-fn search_and_recheck_statistics(scenario: &Scenario, options: &Options, alone: &Alone) -> Result<Checked, CheckError> {
+fn search_and_recheck_statistics(
+    scenario: &Scenario,
+    options: &Options,
+    alone: &Alone,
+    log: &Log,
+) -> Result<Checked, CheckError> {
     let start = Instant::now();
-    let checked = search_each_random_stream(scenario, options, alone)?;
+    let checked = search_each_random_stream(scenario, options, alone, log)?;
     let has_guessed = matches!(checked.verdict, Verdict::Proved) && scenario.relies_on(Shortcut::Statistics);
-    if !has_guessed || is_too_expensive_to_repeat(scenario, &checked.world) {
+    if !has_guessed || !repetition_gate(scenario, &checked.world).admits("true statistics", log) {
         return Ok(checked);
     }
+    log.enter("true statistics");
+    log.leave("the searches are repeated with INFO as a step");
     let exact = scenario.detached(None).with_shortcuts(Shortcuts::WITH_TRUE_STATISTICS);
     let exact = exact.with_policy(scenario.policy().clone().for_recheck(scenario.has_processes()));
-    let again = search_each_random_stream(&exact, &options.since(start), alone)?;
+    let again = search_each_random_stream(&exact, &options.since(start), alone, log)?;
     // That warning would be due to the smaller budget.
     let is_violation = |finding: &Finding| finding.property != Leniency::SendingOrder.name();
     let has_violation = matches!(&again.verdict, Verdict::Falsified(findings) if findings.iter().any(is_violation));
+    log.enter("after true statistics");
+    log.leave(if has_violation { "the violation replaces the pass" } else { "the pass stands" });
     Ok(if has_violation { again } else { checked })
 }
 
-fn is_too_expensive_to_repeat(scenario: &Scenario, world: &World) -> bool {
-    let cost = if scenario.relies_on(Shortcut::JvmSeed) { scenario.policy().jvm_cost } else { 1 };
-    cost * world.automaton().observed() > scenario.policy().resample_budget
+fn repetition_gate(scenario: &Scenario, world: &World) -> Gate {
+    let weight = if scenario.relies_on(Shortcut::JvmSeed) { scenario.policy().jvm_cost } else { 1 };
+    let budget = StageBudget::new("resample_budget", scenario.policy().resample_budget);
+    Gate::at_most(budget, "the cost of the last search", world.automaton().observed()).weighted(weight)
 }
 
 /// Searches a small proof again in [`Scope::Recheck`], and with concrete sequence numbers. Renumbering preserves their
 /// order, but neither their values nor their distances across parents.
-fn recheck_small_proof(scenario: &Scenario, checked: Checked, options: &Options) -> Result<Checked, CheckError> {
-    let is_small = matches!(checked.verdict, Verdict::Proved) && checked.seen.states <= MAX_STATES_TO_RECHECK;
+fn recheck_small_proof(
+    scenario: &Scenario,
+    checked: Checked,
+    options: &Options,
+    log: &Log,
+) -> Result<Checked, CheckError> {
     let is_expensive = checked.world.automaton().any_runner(Profile::is_expensive) || checked.classes.is_some();
-    if !is_small || is_expensive || !options.reductions.renumber {
+    if !matches!(checked.verdict, Verdict::Proved) || is_expensive || !options.reductions.renumber {
         return Ok(checked);
     }
+    let budget = StageBudget::new("MAX_STATES_TO_RECHECK", MAX_STATES_TO_RECHECK as u64);
+    if !Gate::at_most(budget, "the number of states", checked.seen.states as u64).admits("small proof", log) {
+        return Ok(checked);
+    }
+    log.enter("small proof");
+    log.describe("all orders of lists and wake-ups, and concrete sequence numbers".into(), None);
     let limits = Limits { states: Some(8 * MAX_STATES_TO_RECHECK), ..options.limits.clone() };
     let reductions = Reductions { renumber: false, ..options.reductions };
-    let again = search(scenario, &Options { reductions, limits }, &Alone::default(), Scope::Recheck, &mut true)?;
+    let again = search(scenario, &Options { reductions, limits }, &Alone::default(), Scope::Recheck, &mut true, log)?;
+    log.leave(narration::verdict(&again));
     Ok(if matches!(again.verdict, Verdict::Falsified(_)) { again } else { checked })
 }
 
@@ -261,7 +311,10 @@ fn search(
     alone: &Alone,
     scope: Scope,
     has_sampled: &mut bool,
+    log: &Log,
 ) -> Result<Checked, CheckError> {
+    log.enter(if scenario.has_clock() { "levels" } else { "rounds" });
+    log.describe(if scenario.has_clock() { "iterative deepening" } else { "abstraction refinement" }.into(), None);
     let (start, end) = (Instant::now(), options.limits.end());
     let world = options.limits.around(|| scenario.try_world_until(Some(&end))).map_err(CheckError::InvalidScenario)?;
     world.automaton().ends(end);
@@ -271,22 +324,32 @@ fn search(
         world.automaton().list_in_any_order();
     }
     let (deepened, classes) = if world.has_clock() {
-        let mut deepened = Deepening::new(scenario, &world, &options.since(start), alone, has_sampled).run();
+        let mut deepened = Deepening::new(scenario, &world, &options.since(start), alone, has_sampled, log).run();
         let found_in = deepened.scenario_of_finding.take().unwrap_or_else(|| scenario.clone());
         if found_in.relies_on(Shortcut::Statistics) {
-            let Some(confirmed) = true_statistics::confirm(&found_in, deepened) else {
+            log.enter("exact traces");
+            let confirmed = true_statistics::confirm(&found_in, deepened);
+            log.leave(if confirmed.is_some() {
+                "the result stands"
+            } else {
+                "the result may be due to the fixed statistics"
+            });
+            let Some(confirmed) = confirmed else {
+                log.restart("INFO is a step from now on".into());
                 scenario.give_up(Shortcut::Statistics);
-                return search(scenario, &options.since(start), alone, scope, &mut false);
+                return search(scenario, &options.since(start), alone, scope, &mut false, log);
             };
             deepened = confirmed;
         }
         (deepened, None)
     } else {
         let rounds = Rounds::new(&world, scenario.all_properties(), options);
-        let (seen, conclusion, classes) = rounds.run(|round| evaluate(scenario, &options.since(start), round, scope));
+        let (seen, conclusion, classes) =
+            rounds.run(log, |round| evaluate(scenario, &options.since(start), round, scope));
+        log.leave(narration::conclusion(&conclusion));
         (Deepened::new(seen, conclusion), classes)
     };
-    let deepened = audit::audited(&world, deepened, options.reductions);
+    let deepened = audit::audited(&world, deepened, options.reductions, log);
     let Deepened { seen, conclusion, coverage, warnings, is_shortest, world_of_finding, .. } = deepened;
     let (program_runs, run_time) = (world.automaton().runs(), world.automaton().run_time());
     let world = world_of_finding.unwrap_or(world);
@@ -319,6 +382,7 @@ fn search(
         program_runs,
         run_time,
         is_shortest,
+        log: Vec::new(),
         taken_to_be_alike: searched.automaton().taken_to_be_alike(),
         seen,
         world,

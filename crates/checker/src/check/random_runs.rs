@@ -11,14 +11,15 @@ use std::time::Instant;
 
 use overtake_platform::panics::{self, Unwind};
 use overtake_platform::refusal::Cause;
-use overtake_sim::program::ProgramError;
 use overtake_sim::time::Rng;
 use overtake_sim::world::{Engine, Reductions, Selection, Step, World};
 
 use super::alone::Alone;
 use super::counterexample::{Finding, confirm};
+use super::narration;
 use crate::finding::replay::take;
 use crate::finding::stored::record_stream;
+use crate::plan::log::{Log, StageBudget, counted};
 use crate::property::Property;
 use crate::property::final_data::SERIALIZABLE;
 use crate::scenario::Scenario;
@@ -47,13 +48,16 @@ pub(super) fn sample(
     scenario: &Scenario,
     alone: &Alone,
     base: &Selection,
-    budget: u64,
+    budget: StageBudget,
     limits: &Limits,
+    log: &Log,
 ) -> Option<Sampled> {
     let (policy, start) = (scenario.policy(), Instant::now());
     let fresh = (FIRST_FRESH_STREAM..).take(policy.fresh_streams).filter(|_| scenario.has_drawn());
     let streams: Vec<_> = std::iter::once(None).chain(fresh.map(Some)).collect();
-    let [runs, budget] = [policy.random_runs, budget].map(|all| all / streams.len() as u64);
+    let of_streams = counted(streams.len() as u64, "stream");
+    log.describe(format!("up to {} runs in {of_streams} of random numbers", policy.random_runs), Some(budget));
+    let [runs, budget] = [policy.random_runs, budget.amount].map(|all| all / streams.len() as u64);
     streams.into_iter().zip(0..).find_map(|(stream, at)| {
         let (scenario, numbers) = (scenario.detached(stream), at * runs..(at + 1) * runs);
         let (mut limits, mut shrinks) = (limits.since(start), true);
@@ -65,8 +69,12 @@ pub(super) fn sample(
             let finding = found
                 .and_then(|(run, found)| if shrinks { within_limits(|| sampler.shrunk(run)) } else { Some(found) });
             world.automaton().unpark();
+            log.spend(world.automaton().observed());
+            if let Some(reason) = narration::invalidation(&world) {
+                log.restart(reason);
+                continue;
+            }
             match (finding, world.error()) {
-                (_, Some(ProgramError::LearntMore { .. })) => {}
                 (Some(mut finding), None) => {
                     stream.into_iter().for_each(|stream| record_stream(&mut finding.trace, stream));
                     return Some(Sampled { scenario, world, finding });

@@ -14,6 +14,7 @@ use overtake_sim::runner::Profile;
 use overtake_sim::world::{Reductions, World};
 
 use super::Options;
+use crate::plan::log::{Log, StageBudget, counted};
 use crate::property::Property;
 use crate::search::space::WorldSpace;
 use crate::search::{Limits, Seen, Stopped};
@@ -71,6 +72,18 @@ enum Outcome<T> {
     Doubted,
 }
 
+impl<T> Outcome<T> {
+    fn describe(&self) -> String {
+        match self {
+            Self::Decided(seen, _) => format!("decided with {}", counted(seen.states as u64, "state")),
+            Self::Repeat => "a client is sensitive to something that the round did not vary".into(),
+            Self::Capped(states) => format!("stopped to learn classes after {states} states"),
+            Self::Refine => "the classes must be refined".into(),
+            Self::Doubted => "a violation in classes that must be refined".into(),
+        }
+    }
+}
+
 /// What a round may spend.
 #[derive(Clone, Copy)]
 enum Allowance {
@@ -81,6 +94,16 @@ enum Allowance {
     /// The states of an opaque client are never merged, and its histories may never end. Reaching a cap is
     /// inconclusive.
     Final(Option<usize>),
+}
+
+impl Allowance {
+    fn cap(self) -> Option<usize> {
+        match self {
+            Self::Capped(cap) => Some(cap),
+            Self::Unlimited => None,
+            Self::Final(cap) => cap,
+        }
+    }
 }
 
 pub(super) struct Rounds<'a> {
@@ -120,10 +143,14 @@ impl<'a> Rounds<'a> {
     /// Searches until `evaluate` accepts a round. It returns `None` for a spurious counterexample.
     ///
     /// Also returns the quotient world, if that round searched one.
-    pub fn run<T>(mut self, evaluate: impl Fn(&Round<'_>) -> Option<T>) -> (Seen, T, Option<World>) {
+    pub fn run<T>(mut self, log: &Log, evaluate: impl Fn(&Round<'_>) -> Option<T>) -> (Seen, T, Option<World>) {
         let mut allowance = self.next_allowance(self.is_opaque());
         for number in 0..MAX_ROUNDS {
-            match self.round_on_partial_knowledge(allowance, &evaluate) {
+            log.enter("round");
+            log.describe(self.describe(), allowance.cap().map(|cap| StageBudget::new("states", cap as u64)));
+            let outcome = self.round_on_partial_knowledge(allowance, &evaluate);
+            log.leave(outcome.describe());
+            match outcome {
                 Outcome::Decided(seen, result) => return (seen, result, self.classes),
                 Outcome::Repeat => continue,
                 Outcome::Doubted => {
@@ -138,6 +165,14 @@ impl<'a> Rounds<'a> {
             allowance = self.next_allowance(self.is_opaque());
         }
         Refusal::internal("a violation was found that cannot be replayed").raise()
+    }
+
+    fn describe(&self) -> String {
+        match (&self.classes, self.phase) {
+            (None, _) => "concrete client states".into(),
+            (Some(_), Phase::Approximate) => "classes of client states, some of them assumed equivalent".into(),
+            (Some(_), _) => "classes of equivalent client states".into(),
+        }
     }
 
     fn is_opaque(&self) -> bool {

@@ -9,6 +9,7 @@ use super::counterexample::Finding;
 use super::coverage::Coverage;
 use super::inconclusive::Reason;
 use super::warnings::Warning;
+use crate::plan::log::LogEntry;
 use crate::search::{Limits, Seen};
 
 /// The options of a check.
@@ -124,6 +125,7 @@ pub struct Checked {
     pub(super) failure_alone: Option<String>,
     /// Advice, by the name of a violated property.
     pub(super) help: Vec<(&'static str, String)>,
+    pub(super) log: Vec<LogEntry>,
     /// The typed form of [`Verdict::why`].
     pub(crate) reason: Option<Reason>,
 }
@@ -169,6 +171,11 @@ impl Checked {
     /// What a pass on production code has tested. It is empty for other verdicts.
     pub fn tested(&self) -> &Tested {
         &self.tested
+    }
+
+    /// The stages of the check in the order in which they began, with their bounds, costs and budgets.
+    pub fn log(&self) -> &[LogEntry] {
+        &self.log
     }
 
     /// What to do about the violation of this property, if it is a denied warning or may be intended.

@@ -7,15 +7,17 @@
 
 use std::time::Instant;
 
-use overtake_sim::program::{Program, ProgramError};
+use overtake_sim::program::Program;
 use overtake_sim::simulation::{Preemption, preempted_walk};
 use overtake_sim::world::{Engine, Reductions, Selection, Solo, Ticks, World};
 
 use crate::check::Finding;
 use crate::check::alone::Alone;
 use crate::check::levels::Level;
+use crate::check::narration;
 use crate::check::random_runs::{Sampled, confirmed, monitored, within_limits};
 use crate::finding::shape::Shape;
+use crate::plan::log::{Log, StageBudget};
 use crate::property::final_data::{EFFECTS, SERIALIZABLE};
 use crate::property::leniency::Leniency;
 use crate::property::{Property, no_program_fails, no_program_panics};
@@ -35,12 +37,13 @@ pub(super) struct MovingClock<'a> {
     alone: &'a Alone,
     limits: &'a Limits,
     start: Instant,
+    log: &'a Log,
 }
 
 impl<'a> MovingClock<'a> {
     /// The limits count from `start`.
-    pub fn new(scenario: &'a Scenario, alone: &'a Alone, limits: &'a Limits, start: Instant) -> Self {
-        Self { scenario, alone, limits, start }
+    pub fn new(scenario: &'a Scenario, alone: &'a Alone, limits: &'a Limits, start: Instant, log: &'a Log) -> Self {
+        Self { scenario, alone, limits, start, log }
     }
 
     /// Whether one of these counterexamples of the frozen clock is none when the clock moves.
@@ -81,6 +84,9 @@ impl<'a> MovingClock<'a> {
         if self.scenario.policy().moving_runs == 0 || !self.can_tell_time(searched) {
             return None;
         }
+        let policy = self.scenario.policy();
+        let bounds = format!("up to {} runs with one preemption, in which each request takes 1 ms", policy.moving_runs);
+        self.log.describe(bounds, Some(StageBudget::new("moving_budget", policy.moving_budget)));
         // Processes pay for each stream of random numbers with new starts, and have the runs of one in their cache.
         let scenario = self.scenario.detached(self.scenario.has_processes().then_some(0));
         let screened = self.run_all(scenario.clone().with_ticks_after_same_setup(Ticks::AfterRequests));
@@ -118,8 +124,10 @@ impl<'a> MovingClock<'a> {
             world.select(selection.clone());
             let result = limits.around(|| within_limits(|| Some(code(&world))));
             world.automaton().unpark();
-            if !matches!(world.error(), Some(ProgramError::LearntMore { .. })) {
-                return Some((result?, world));
+            self.log.spend(world.automaton().observed());
+            match narration::invalidation(&world) {
+                Some(reason) => self.log.restart(reason),
+                None => return Some((result?, world)),
             }
         }
     }

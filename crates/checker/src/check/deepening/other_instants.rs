@@ -8,6 +8,8 @@ use overtake_sim::program::Program;
 use overtake_sim::world::{Cuts, Selection};
 
 use super::{Conclusion, Deepening, DefaultLevel, Outcome, Passed, Seen};
+use crate::plan::gate::Gate;
+use crate::plan::log::StageBudget;
 
 /// How many lengths one search adds to each pause and each `work()`.
 const LENGTHS: u32 = 4;
@@ -48,13 +50,15 @@ impl<'a> Deepening<'a> {
         if *self.has_sampled || budget == 0 {
             return None;
         }
-        let searched =
-            if default.cost < budget { self.search_drawn_instants(default, &passed.cuts, budget) } else { None };
+        let limit = StageBudget::new("instants_budget", budget);
+        let is_cheap =
+            Gate::below(limit, "the cost of the default bounds", default.cost).admits("drawn instants", self.log);
+        let searched = if is_cheap { self.search_drawn_instants(default, &passed.cuts, limit) } else { None };
         if searched.is_some() || !self.may_sample() {
             return searched;
         }
         // Single runs reach their ends, however large the search is.
-        match self.sample(&default.level, passed.seen.clone(), budget) {
+        match self.sample("random runs after a pass", &default.level, passed.seen.clone(), limit) {
             Outcome::Decided(seen, conclusion) => Some((seen, conclusion)),
             _ => None,
         }
@@ -64,16 +68,17 @@ impl<'a> Deepening<'a> {
         &mut self,
         default: &DefaultLevel<'a>,
         cuts: &Cuts,
-        budget: u64,
+        budget: StageBudget,
     ) -> Option<(Seen, Conclusion)> {
         let scenario = self.scenario;
         let has_lengths = scenario.budget().interrupts > 0 || cuts.has_work || scenario.time().start_window.is_some();
         // A process that reads the wall clock is started anew for each start time.
         let has_expensive_starts =
             scenario.has_processes() && self.world.setup().programs.iter().any(Program::reads_wall_clock);
-        let limit = self.spent() + budget;
-        for search in 0..if has_lengths { MAX_SEARCHES } else { MAX_SEARCHES_OF_STARTS } {
-            let level = default.level.with_drawn_instants(|selection| {
+        let (first, searches) = (self.spent(), if has_lengths { MAX_SEARCHES } else { MAX_SEARCHES_OF_STARTS });
+        for search in 0..searches {
+            let name = if search == 0 { "drawn instants" } else { "more drawn instants" };
+            let level = default.level.with_drawn_instants(name, |selection| {
                 draw_lengths(selection, search);
                 draw_start(selection, cuts, if has_expensive_starts { 0 } else { search });
             });
@@ -81,10 +86,12 @@ impl<'a> Deepening<'a> {
             match self.search_until_settled(level) {
                 Outcome::Decided(seen, conclusion) => return Some((seen, conclusion)),
                 Outcome::Passed(_) => *self.has_sampled = true,
-                Outcome::Repeat(_) | Outcome::OverBudget(_) => break,
+                _ => break,
             }
             // The next search would cost about as much as this one.
-            if 2 * self.spent() - before > limit {
+            let expected = 2 * self.spent() - before - first;
+            let gate = Gate::at_most(budget, "the expected cost of these searches", expected);
+            if search + 1 == searches || !gate.admits("more drawn instants", self.log) {
                 break;
             }
         }
