@@ -24,7 +24,17 @@ fn read(path: &Path) -> String {
 /// The pages that people read, the book's first.
 fn pages() -> Vec<(PathBuf, String)> {
     let docs = std::fs::read_dir(root().join("docs")).expect("docs/").flatten().map(|file| file.path());
-    let others = ["README.md", "REPORT.md", "ARCHITECTURE.md", "CONTRIBUTING.md", "examples/your-recipe/README.md"];
+    let others = [
+        "README.md",
+        "REPORT.md",
+        "ARCHITECTURE.md",
+        "CONTRIBUTING.md",
+        "CHANGELOG.md",
+        "bench/README.md",
+        "examples/redis-lock/README.md",
+        "examples/your-recipe/README.md",
+        "tests/checked-crates/findings/README.md",
+    ];
     let pages = docs.filter(|path| path.extension().is_some_and(|extension| extension == "md"));
     pages.chain(others.map(|page| root().join(page))).map(|path| (path.clone(), read(&path))).collect()
 }

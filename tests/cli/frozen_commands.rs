@@ -12,7 +12,7 @@ use super::command_line_common::{Folder, Ran, overtake};
 
 const COMMITS: [&str; 3] = ["c26280ee", "95dcd2ce", "9c957376"];
 
-/// Counts that are no longer kept; see docs/upgrading.md.
+/// Counts that are no longer kept; see "Upgrading" in CHANGELOG.md.
 const NOW_NULL: [&str; 2] = [".hunts.states", ".threads.redundant"];
 
 fn fixture(commit: &str, name: &str) -> String {

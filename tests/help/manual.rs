@@ -62,8 +62,11 @@ fn headlines() -> BTreeSet<String> {
 #[test]
 fn the_manual_has_exactly_the_headlines_of_the_source() {
     let page = fs::read_to_string(root().join("docs/messages.md")).unwrap();
-    let explained = page.lines().filter_map(|line| line.strip_prefix("### ")).map(String::from).collect();
-    let different: Vec<_> = headlines().symmetric_difference(&explained).cloned().collect();
+    let explained = page.lines().filter_map(|line| line.strip_prefix("### "));
+    let others = page.split("\n## ").find(|section| section.starts_with("Other headlines")).unwrap();
+    let listed = others.split('`').skip(1).step_by(2);
+    let documented: BTreeSet<String> = explained.chain(listed).map(String::from).collect();
+    let different: Vec<_> = headlines().symmetric_difference(&documented).cloned().collect();
     assert!(different.is_empty(), "only in the source, or only in docs/messages.md: {different:?}");
 }
 

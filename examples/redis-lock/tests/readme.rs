@@ -1,4 +1,4 @@
-//! The test that the README shows.
+//! The test that docs/production.md shows.
 #![cfg(all(target_os = "linux", target_env = "gnu"))]
 
 use overtake::{Context, property, scenario};

@@ -1,4 +1,4 @@
-"""The examples of docs/python.md."""
+"""The examples of docs/packages.md and docs/python.md."""
 
 import os
 import shutil
