@@ -1,4 +1,4 @@
-//! Deprecated names from release 0.1.0. See the upgrading guide in the book.
+//! Deprecated names from release 0.1.0. See "Upgrading" in `CHANGELOG.md`.
 //!
 //! Rust requires a method to be defined in the crate of its type, so the other crates have a private `compat` module
 //! too.

@@ -1,4 +1,4 @@
-//! Deprecated names from release 0.1.0. See the upgrading guide in the book.
+//! Deprecated names from release 0.1.0. See "Upgrading" in `CHANGELOG.md`.
 #![allow(deprecated, missing_docs, reason = "each deprecation note names the replacement")]
 
 #[doc(hidden)]

@@ -4,7 +4,7 @@
 //! that each socket ends at a simulated server that speaks the library's protocol. The search observes requests and
 //! replies, but not handshakes, heartbeats or TCP segments. [`Ports`] puts the same servers on real ports.
 //!
-//! `docs/production.md` lists what is not simulated.
+//! `docs/servers.md` lists what is not simulated.
 
 #[cfg(test)]
 mod proptests;

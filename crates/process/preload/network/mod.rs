@@ -1,6 +1,8 @@
 //! The client's network. Every socket is a Unix socket with an abstract name that is private to the run.
 //!
-//! No socket of the client is ever connected to anything outside its own processes.
+//! No socket of the client is ever connected to anything outside its own processes. A connection to a
+//! port that the client has bound but does not listen on fails with `ECONNREFUSED`, and the port of a simulated server
+//! is in use. The path of a Unix socket exists for calls such as `stat` and `unlink`, but not in a directory listing.
 
 mod address;
 pub mod bindings;

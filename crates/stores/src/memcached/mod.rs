@@ -2,6 +2,11 @@
 //!
 //! An item expires in a step of its own, which is indistinguishable from a real server's lazy expiry. A lost node does
 //! not reply and keeps its data. A restarted node is empty, and its versions restart.
+//!
+//! Keys are assigned to nodes by consistent hashing, and each call accesses one key. GET returns the data and a
+//! version, and UPDATE succeeds only if that version is current. SET, PUT (if absent), DEL, increment, append and touch
+//! are also supported. A client learns only the latest hash ring, never an intermediate one. On a table of several
+//! nodes, a key that contains a unique id must be `placed` on one.
 
 mod as_server;
 mod deadlines;

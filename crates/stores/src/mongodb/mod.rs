@@ -6,6 +6,17 @@
 //! continues after that document. It can thus miss an earlier document that has since started to match, and match
 //! nothing although some document matched at every moment. [`Documents::looks_first`] splits the step to include those
 //! outcomes.
+//!
+//! Unique indexes, `findAndModify`, retryable writes and transactions with three isolation levels are supported. A
+//! transaction has no time limit, so one that a live client abandons stays open. An optional replica lags, and takes
+//! over when the primary fails. That rolls back the writes that it lacks, unless they needed a majority.
+//!
+//! Real ids do not reveal the order of insertion. An `_id` that is generated for a model is therefore either above all
+//! earlier ones in its collection, or negative and below them, so a cursor must not start at 0.
+//!
+//! An update that changes nothing takes no lock and causes no write conflict. As in MongoDB 8, three such updates do
+//! count as writes: a replacement without `_id`, an `$unset` of an array element that is null, and a `$push` of at
+//! least one element whose `$slice` restores the array.
 
 mod as_server;
 mod catalog;

@@ -11,6 +11,18 @@
 //! settles it or its lock expires, which returns the message to its old position. An expiry is a fault while the
 //! receiver is alive, even right after a renewal, and always happens once it has crashed. A delivery's receipt is its
 //! number, counted from 1, and only the latest is valid. A message in a session is covered by the session's lock.
+//!
+//! A receiver may get any available session, and the search tries each of up to 256. Closing a session does not count
+//! towards [`Queues::most_deliveries`], but an expired lock does. A deferred message stays deferred when it is given
+//! back. A scheduled message joins the end of the queue when it is due, with a new number.
+//!
+//! The model is not tested against a real broker, and differs from one as follows:
+//!
+//! - Queues need no declaration. There are no exchanges, TTLs or prefetch limits, and dead letters cannot be received.
+//! - A receive that got no reply never takes a message later.
+//! - If a consumer finishes without settling a message, or never learns of its delivery, only a `redeliveries` fault
+//!   brings the message back.
+//! - The deduplication window is unlimited.
 
 mod as_server;
 
