@@ -10,7 +10,7 @@ use crate::names::{Id, OwnerId, PER_CLIENT, VisitIds, slot_of, who};
 use crate::program::{Operation, ProgramError};
 use crate::world::resource::Effect;
 use crate::zookeeper::ensemble::{LEADER, Sent, Taken};
-use crate::zookeeper::{Refused, Reply, Request, Response};
+use crate::zookeeper::{Effects, Refused, Reply, Request, Response};
 
 /// From here on positions of writes count those of a process that has died.
 pub(super) const LATE: u8 = 200;
@@ -20,8 +20,8 @@ pub(super) struct Served {
     pub services: ServerState,
     /// The client whose step it is.
     pub client: Option<ClientState>,
-    /// What goes to other sessions.
-    pub sent: Vec<Sent>,
+    /// The side effects, without the messages that `client` already has.
+    pub effects: Effects<Sent>,
 }
 
 impl World {
@@ -110,7 +110,7 @@ impl World {
     pub(super) fn serve(&self, before: &ServerState, client: &ClientState, slot: usize, at: u8) -> Served {
         let (server, session) = (self.server_of(client, slot, at), self.requesting(client, slot, at));
         let (mut services, mut client) = (before.clone(), client.clone());
-        let mut sent = Vec::new();
+        let mut effects = Effects::default();
         let mut request = client.connection_mut(at).out.remove(0);
         self.own_names(&mut request, slot, false);
         if request == Request::OpenSession {
@@ -118,37 +118,38 @@ impl World {
                 let program = self.automaton.program_name(self.setup.clients[slot].program).into();
                 self.automaton.fail(ProgramError::TooManySessions { program });
                 client.connection_mut(at).closed_by_server();
-                return Served { services, client: Some(client), sent };
+                return Served { services, client: Some(client), effects };
             }
             client.sessions += 1;
             (client.connection_mut(at).server, client.connection_mut(at).latest) = (server, client.sessions);
         }
         let connection = client.connection_mut(at);
-        let mut reply = match services.ensemble.serve(server, session, &request, &mut sent, self.setup.quirks) {
-            Taken::Answered(reply) => reply,
-            Taken::Forwarded => return Served { services, client: Some(client), sent },
-            Taken::Refused => {
-                connection.closed_by_server();
-                return Served { services, client: Some(client), sent };
-            }
-        };
+        let mut reply =
+            match services.ensemble.serve_request(server, session, &request, &mut effects, self.setup.quirks) {
+                Taken::Answered(reply) => reply,
+                Taken::Forwarded => return Served { services, client: Some(client), effects },
+                Taken::Refused => {
+                    connection.closed_by_server();
+                    return Served { services, client: Some(client), effects };
+                }
+            };
         if server == LEADER {
             services.note_decision(self, before, session, &request, &reply);
         }
         if !self.setup.calls_are_steps {
             // The event of a write of one's own comes before its reply.
             let own = |s: &Sent| matches!(s, Sent::Event(e) if e.session == session);
-            for event in sent.iter().filter(|s| own(s)) {
+            for event in effects.sent.iter().filter(|s| own(s)) {
                 connection.incoming.extend(self.frames(event));
             }
-            sent.retain(|s| !own(s));
+            effects.sent.retain(|s| !own(s));
             connection.incoming.extend(self.frames(&Sent::Reply(session, reply)));
-            return Served { services, client: Some(client), sent };
+            return Served { services, client: Some(client), effects };
         }
         self.hide_zxids(&mut reply);
         self.own_names(&mut reply, slot, true);
         client.receive_reply(&self.automaton, at, reply);
-        Served { services, client: Some(client), sent }
+        Served { services, client: Some(client), effects }
     }
 
     /// A connection reaches the server again, or the library learns that its session is over.
@@ -175,13 +176,13 @@ impl World {
                 connection.link = Link::Up;
                 connection.server = server;
                 connection.incoming.push(Frame::Session(SessionState::Connected));
-                for event in sent.drain(..) {
+                for event in sent {
                     connection.incoming.extend(self.frames(&event));
                 }
             }
             Err(_) => connection.loses_session(),
         }
-        Served { services, client: Some(client), sent }
+        Served { services, client: Some(client), effects: Effects::default() }
     }
 
     /// The servers that take a connection of the client at the slot back now. One of them tells it, if its session is

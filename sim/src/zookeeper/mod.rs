@@ -17,6 +17,7 @@
 //! - there are no quotas, TTL nodes, times or digests.
 
 mod display;
+mod effects;
 pub mod ensemble;
 mod handover;
 mod kind;
@@ -31,6 +32,7 @@ mod tree;
 mod watches;
 mod writes;
 
+pub(crate) use effects::Effects;
 #[doc(hidden)]
 pub use kind::KIND;
 pub use order::orders;
@@ -38,7 +40,6 @@ pub use protocol::{Failure, MultiResult, Notification, Reply, Request, Response,
 pub use reconnect::Refused;
 pub use seed::permissions;
 pub use watches::WatcherType;
-pub(crate) use writes::counter_was_deleted;
 
 use std::hash::{BuildHasher, Hash, Hasher};
 

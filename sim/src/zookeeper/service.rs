@@ -4,7 +4,7 @@ use overtake_recipes::ZkError;
 
 use super::protocol::{Failure, MultiResult, Notification, Reply, Request, Response, Write};
 use super::watches::{Mode, Table, WatcherType};
-use super::{ZooKeeper, order, permissions};
+use super::{Effects, ZooKeeper, order, permissions};
 use crate::names::{OwnerId, Text};
 
 impl ZooKeeper {
@@ -17,6 +17,11 @@ impl ZooKeeper {
     /// # Panics
     /// On [`Request::OpenSession`] for a session that already exists.
     pub fn apply(&mut self, session: OwnerId, request: &Request, out: &mut Vec<Notification>) -> Reply {
+        Effects::send_to(out, |out| self.execute(session, request, out))
+    }
+
+    /// Like [`apply`](Self::apply), with all side effects.
+    pub(super) fn execute(&mut self, session: OwnerId, request: &Request, out: &mut Effects) -> Reply {
         let result = if *request == Request::OpenSession {
             self.open_session(session);
             Ok(Response::Opened(session))
@@ -30,6 +35,11 @@ impl ZooKeeper {
 
     /// Like [`apply`](Self::apply), for a faulty server that has not noticed the session's end (ZOOKEEPER-1208).
     pub fn apply_unchecked(&mut self, session: OwnerId, request: &Request, out: &mut Vec<Notification>) -> Reply {
+        Effects::send_to(out, |out| self.execute_unchecked(session, request, out))
+    }
+
+    /// Like [`apply_unchecked`](Self::apply_unchecked), with all side effects.
+    pub(super) fn execute_unchecked(&mut self, session: OwnerId, request: &Request, out: &mut Effects) -> Reply {
         let result = self.serve(session, request, out);
         Reply { zxid: self.last_zxid, result }
     }
@@ -39,7 +49,7 @@ impl ZooKeeper {
         Reply { zxid: self.last_zxid, result: Err(single(ZkError::SessionMoved)) }
     }
 
-    fn serve(&mut self, session: OwnerId, request: &Request, out: &mut Vec<Notification>) -> Result<Response, Failure> {
+    fn serve(&mut self, session: OwnerId, request: &Request, out: &mut Effects) -> Result<Response, Failure> {
         match request {
             Request::Write(write) => {
                 // A write that fails costs a zxid too.
@@ -61,7 +71,7 @@ impl ZooKeeper {
             },
             Request::Multi(writes) => self.multi(session, writes, out),
             Request::CloseSession => {
-                self.close(session, out);
+                self.close(session, &mut out.sent);
                 Ok(Response::Done)
             }
             Request::OpenSession => unreachable!("served before the session is looked up"),
@@ -69,10 +79,10 @@ impl ZooKeeper {
         }
     }
 
-    /// All or none, with one zxid in either case.
-    fn multi(&mut self, session: OwnerId, writes: &[Write], out: &mut Vec<Notification>) -> Result<Response, Failure> {
+    /// Applies all writes or none, and uses one zxid in either case.
+    fn multi(&mut self, session: OwnerId, writes: &[Write], out: &mut Effects) -> Result<Response, Failure> {
         let zxid = self.next_zxid();
-        let (nodes, watches, events) = (self.nodes.clone(), self.watches.clone(), out.len());
+        let (nodes, watches, events) = (self.nodes.clone(), self.watches.clone(), out.sent.len());
         let mut wrapped = Vec::new();
         let mut results = Vec::with_capacity(writes.len());
         for write in writes {
@@ -80,7 +90,7 @@ impl ZooKeeper {
                 Ok(result) => results.push(result),
                 Err(error) => {
                     (self.nodes, self.watches) = (nodes, watches);
-                    out.truncate(events);
+                    out.sent.truncate(events);
                     let mut members = vec![None; results.len()];
                     members.push(Some(error));
                     members.resize(writes.len(), Some(ZkError::RuntimeInconsistency));
@@ -99,7 +109,7 @@ impl ZooKeeper {
                 if stat.is_none() && order::has_nul(path) {
                     return Err(ZkError::BadArguments);
                 }
-                // Also on a missing node.
+                // `exists` sets its watch on a missing node too.
                 if watch {
                     self.watch(session, path, Table::Data, Mode::OneShot);
                 }
@@ -146,7 +156,7 @@ impl ZooKeeper {
     }
 }
 
-/// The failure of a request that is no multi.
+/// The failure of a request other than a multi.
 fn single(error: ZkError) -> Failure {
     Failure { error, members: Vec::new() }
 }

@@ -4,7 +4,7 @@ use overtake_base::sort::Sort;
 
 use super::protocol::Notification;
 use super::tree::Kind;
-use super::{ZooKeeper, order};
+use super::{Effects, ZooKeeper, order};
 use crate::names::{OwnerId, Text, slot_of};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -92,7 +92,8 @@ impl ZooKeeper {
         order::arrange(&mut owned, self.order_of_ends.0);
         for path in owned {
             let at = self.find(path).expect("an ephemeral node has no children");
-            self.remove(at, zxid, out);
+            // An ephemeral node has no children, and thus no counter to report.
+            Effects::send_to(out, |out| self.remove(at, zxid, out));
         }
         self.forget_watches(session);
         self.sessions.retain(|s| s.id != session);

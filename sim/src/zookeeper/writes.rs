@@ -1,13 +1,11 @@
 //! Creates, deletes, changes of data and checks, alone and in a multi.
 
-use std::cell::Cell;
-
 use overtake_base::sort::Sort;
 use overtake_recipes::{CreateMode, ZkError};
 
 use super::protocol::{MultiResult, Notification, Write};
 use super::tree::{Kind, Node};
-use super::{ZooKeeper, order, permissions};
+use super::{Effects, ZooKeeper, order, permissions};
 use crate::names::{OwnerId, Text};
 
 /// Counters that went past 2147483647 within one multi. The tree only ever *raises* a
@@ -22,7 +20,7 @@ impl ZooKeeper {
         write: &Write,
         zxid: u32,
         wrapped: &mut Wrapped,
-        out: &mut Vec<Notification>,
+        out: &mut Effects,
     ) -> Result<MultiResult, ZkError> {
         match *write {
             Write::Create { path, data, mode } => {
@@ -38,11 +36,11 @@ impl ZooKeeper {
                 let at = self.writable(path, version, permissions::WRITE)?;
                 let node = &mut self.nodes[at];
                 node.set_data(data);
-                // 32 bits, and -1 is not left out in 3.8.
+                // The version has 32 bits, and ZooKeeper 3.8 does not skip -1 when it wraps.
                 node.version = node.version.wrapping_add(1);
                 node.mzxid = zxid;
                 let stat = node.stat();
-                self.fire_data(path, out);
+                self.fire_data(path, &mut out.sent);
                 Ok(MultiResult::Set(stat))
             }
             Write::Check { path, version } => {
@@ -52,7 +50,7 @@ impl ZooKeeper {
         }
     }
 
-    /// The checks that setData and check have in common, in their order.
+    /// The checks that setData and check have in common, in the real server's order.
     fn writable(&self, path: Text, version: Option<i32>, permission: u8) -> Result<usize, ZkError> {
         let Some(at) = self.find(path) else {
             return Err(if order::is_valid(path) { ZkError::NoNode } else { ZkError::BadArguments });
@@ -82,7 +80,7 @@ impl ZooKeeper {
         mode: CreateMode,
         zxid: u32,
         wrapped: &mut Wrapped,
-        out: &mut Vec<Notification>,
+        out: &mut Effects,
     ) -> Result<Text, ZkError> {
         let parent_path = parent_for_create(path)?;
         let Some(parent) = self.find(parent_path) else {
@@ -94,11 +92,11 @@ impl ZooKeeper {
         let ahead = wrapped.iter().position(|(p, _)| *p == parent_path);
         let number = ahead.map_or(self.nodes[parent].counter, |at| wrapped[at].1);
         let path = if mode.is_sequential() { path.with_seq(number) } else { path };
-        // A node that is there has a valid path, so this may come before the check of the path.
+        // An existing node has a valid path, so this check may precede that of the path.
         if self.find(path).is_some() || order::is_reserved(path) {
             return Err(ZkError::NodeExists);
         }
-        // Below the root there is room for an empty component, `//a`, where the parent is found all the same.
+        // Below the root, the parent is found even with an empty component, as in `//a`, so the whole path is checked.
         let valid = match parent_path == order::root() {
             true => order::is_valid(path),
             false => order::is_valid_component(&path.leaf().full()),
@@ -128,18 +126,12 @@ impl ZooKeeper {
             CreateMode::Container => Kind::Container,
         };
         self.insert(Node::new(path, data, kind, zxid));
-        self.fire_created(path, parent_path, out);
+        self.fire_created(path, parent_path, &mut out.sent);
         Ok(path)
     }
 
-    fn delete(
-        &mut self,
-        path: Text,
-        version: Option<i32>,
-        zxid: u32,
-        out: &mut Vec<Notification>,
-    ) -> Result<(), ZkError> {
-        // Without a slash, or `/` itself.
+    fn delete(&mut self, path: Text, version: Option<i32>, zxid: u32, out: &mut Effects) -> Result<(), ZkError> {
+        // A path without a slash has no parent, and neither has `/`.
         let Some(parent) = path.parent() else {
             return Err(ZkError::BadArguments);
         };
@@ -152,7 +144,7 @@ impl ZooKeeper {
             return Err(ZkError::NoAuth);
         }
         let at = found.ok_or(ZkError::NoNode)?;
-        // In this order.
+        // The real server checks the version before the children.
         self.check_version(at, version)?;
         if self.nodes[at].children > 0 {
             return Err(ZkError::NotEmpty);
@@ -161,18 +153,16 @@ impl ZooKeeper {
         Ok(())
     }
 
-    /// Takes a node without children out of the tree, whoever asks for it.
-    pub(super) fn remove(&mut self, at: usize, zxid: u32, out: &mut Vec<Notification>) {
+    /// Removes a node that has no children, without checking permissions.
+    pub(super) fn remove(&mut self, at: usize, zxid: u32, out: &mut Effects) {
         let Node { path, sequential, .. } = self.nodes.remove(at);
-        if sequential {
-            COUNTER_DELETED.set(true);
-        }
+        out.has_deleted_counter |= sequential;
         let parent_path = path.parent().expect("the root stays");
         let parent = self.find(parent_path).expect("a node has a parent");
         let parent = &mut self.nodes[parent];
         parent.children -= 1;
         parent.pzxid = zxid;
-        self.fire_deleted(path, parent_path, out);
+        self.fire_deleted(path, parent_path, &mut out.sent);
     }
 
     /// Returns the containers that can be swept, because their last child was deleted, in the order in which siblings
@@ -186,6 +176,11 @@ impl ZooKeeper {
     /// Sweeps a container, as an ordinary delete with its own zxid. Returns `false` and does nothing if the node cannot
     /// be swept.
     pub fn sweep_container(&mut self, path: Text, out: &mut Vec<Notification>) -> bool {
+        Effects::send_to(out, |out| self.sweep(path, out))
+    }
+
+    /// Like [`sweep_container`](Self::sweep_container), with all side effects.
+    pub(super) fn sweep(&mut self, path: Text, out: &mut Effects) -> bool {
         match self.find(path) {
             Some(at) if self.nodes[at].is_sweepable() => {
                 let zxid = self.next_zxid();
@@ -195,16 +190,6 @@ impl ZooKeeper {
             _ => false,
         }
     }
-}
-
-thread_local! {
-    static COUNTER_DELETED: Cell<bool> = const { Cell::new(false) };
-}
-
-/// Whether, since this thread asked last, a node was deleted under which there were sequential ones. If it is created
-/// again, its counter begins anew, and old names come again.
-pub(crate) fn counter_was_deleted() -> bool {
-    COUNTER_DELETED.take()
 }
 
 /// The parent of a path to create, which for a sequential create may end in a slash.

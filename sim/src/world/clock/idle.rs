@@ -131,7 +131,7 @@ impl World {
         } else if let Some((at, connection)) = sending.find(|(_, connection)| connection.link == Link::Up) {
             round.poll.get_or_insert_with(|| Poll::Request(connection.out[0].clone()));
             let served = (self.setup.followers == 0).then(|| self.serve(scene.services, client, slot, at))?;
-            (Some(served.services), served.client.filter(|_| served.sent.is_empty())?)
+            (Some(served.services), served.client.filter(|_| served.effects.sent.is_empty())?)
         } else if let Some((at, called)) = called() {
             round.poll.get_or_insert_with(|| Poll::Call(self.call_at(client, slot, at).0));
             (Some(called.services), called.client)

@@ -16,8 +16,8 @@ use crate::program::{Observation, Operation};
 use crate::world::state::{ClientId, Row, ServicesId, State};
 use crate::world::step::{Step, StepKind};
 use crate::world::zookeeper_effects::LATE;
-use crate::zookeeper::Reply;
 use crate::zookeeper::ensemble::{LEADER, Sent};
+use crate::zookeeper::{Effects, Reply};
 
 /// The result of a step that involves the service. Its numbers are valid in every engine of the world.
 #[derive(Clone, Copy, Debug, Default)]
@@ -216,24 +216,24 @@ impl Engine<'_> {
         let session = step.usual_way().arg;
         let outcome = self.memoised(Involves::End, services_id, step.arg.into(), |engine| {
             let mut services = engine.world.services.get(services_id).clone();
-            let mut sent = Vec::new();
+            let mut effects = Effects::default();
             services.ensemble.set_order_of_ends(step.way());
-            services.ensemble.end_session(session, &mut sent);
+            services.ensemble.end_session(session, &mut effects.sent);
             services.ensemble.set_order_of_ends(0);
             if engine.world.setup.calls_are_steps {
                 // There the client learns of it by a step of its own.
-                sent.retain(|s| !matches!(s, Sent::Closed(_)));
+                effects.sent.retain(|s| !matches!(s, Sent::Closed(_)));
             }
-            engine.keep(services_id, Served { services, client: None, sent })
+            engine.keep(services_id, Served { services, client: None, effects })
         });
         self.apply_outcome(outcome, next)
     }
 
     pub(super) fn swept(&mut self, services_id: ServicesId, at: u8, next: &mut State) -> u8 {
         let mut services = self.world.services.get(services_id).clone();
-        let mut sent = Vec::new();
-        services.ensemble.sweep(at as usize, &mut sent);
-        let outcome = self.keep(services_id, Served { services, client: None, sent });
+        let mut effects = Effects::default();
+        services.ensemble.sweep_container(at as usize, &mut effects);
+        let outcome = self.keep(services_id, Served { services, client: None, effects });
         self.apply_outcome(outcome, next)
     }
 
@@ -276,7 +276,7 @@ impl Engine<'_> {
             let served = match client.connection(at).link {
                 Link::Down => world.reconnect(services, &client, slot, at, server),
                 // The program has asked for another session instead.
-                _ => Served { services: services.clone(), client: Some(client), sent: Vec::new() },
+                _ => Served { services: services.clone(), client: Some(client), effects: Effects::default() },
             };
             return self.keep(services_id, served);
         }
@@ -333,31 +333,33 @@ impl Engine<'_> {
         let kind = if accepts { Involves::Accept } else { Involves::Commit };
         let outcome = self.memoised(kind, services_id, key, |engine| {
             let before = engine.world.services.get(services_id);
-            let (mut services, mut sent) = (before.clone(), Vec::new());
+            let (mut services, mut effects) = (before.clone(), Effects::default());
             services.ensemble.set_order_of_ends(step.way());
             if accepts && server == LEADER {
-                let (session, request, reply) = services.ensemble.accept_adrift(usize::from(step.arg), &mut sent);
+                let (session, request, reply) =
+                    services.ensemble.accept_adrift_write(usize::from(step.arg), &mut effects);
                 services.note_decision(engine.world, before, session, &request, &reply);
             } else if accepts {
-                let decided = services.ensemble.accept(server, &mut sent, engine.world.setup.quirks);
+                let decided = services.ensemble.accept_forwarded(server, &mut effects, engine.world.setup.quirks);
                 if let Some((session, request, reply)) = decided {
                     services.note_decision(engine.world, before, session, &request, &reply);
                 }
             } else {
-                services.ensemble.commit(server, &mut sent);
+                services.ensemble.commit(server, &mut effects.sent);
             }
             services.ensemble.set_order_of_ends(0);
-            engine.keep(services_id, Served { services, client: None, sent })
+            engine.keep(services_id, Served { services, client: None, effects })
         });
         self.apply_outcome(outcome, next)
     }
 
     fn keep(&mut self, before: u32, served: Served) -> Outcome {
-        let Served { mut services, client, sent } = served;
+        let Served { mut services, client, effects } = served;
+        self.has_deleted_counter |= effects.has_deleted_counter;
         self.stats.computed += 1;
         let world = self.world;
         let mut frames = Events::new();
-        for sent in &sent {
+        for sent in &effects.sent {
             let session = match sent {
                 Sent::Event(event) => event.session,
                 Sent::Reply(session, _) | Sent::Closed(session) => *session,

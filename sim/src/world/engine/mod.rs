@@ -37,7 +37,6 @@ use super::symmetry_and_renumbering::Masks;
 use super::{Fault, MOST_CLIENTS, Reductions, World};
 use crate::program::HOLDER_MARKS;
 use crate::world::state::{ClientId, Row, State};
-use crate::zookeeper::counter_was_deleted;
 
 const UNKNOWN: u32 = u32::MAX;
 /// Where a state counts what may befall processes.
@@ -103,6 +102,8 @@ pub struct Engine<'w> {
     advanced: Option<(State, Advance)>,
     /// Whether the bounds have cut the last expanded state.
     was_cut: bool,
+    /// Whether ZooKeeper has reported a deleted counter since the expansion of the last state began.
+    has_deleted_counter: bool,
     data_prints: FxHashMap<u32, u64>,
     visible_prints: FxHashMap<u32, u64>,
     push: Memo,
@@ -174,6 +175,7 @@ impl<'w> Engine<'w> {
             selection: world.selection(),
             advanced: None,
             was_cut: false,
+            has_deleted_counter: false,
             data_prints: FxHashMap::default(),
             visible_prints: FxHashMap::default(),
             push: Memo::default(),
@@ -300,7 +302,8 @@ impl<'w> Engine<'w> {
     /// Not generic, so that it is compiled once, and with the optimisation level of this crate.
     fn successors_dyn(&mut self, row: &[u32], emit: &mut dyn FnMut(&mut Self, StepFacts, &[u32])) -> usize {
         let (client_count, state) = (self.client_count, &State::new(row));
-        _ = counter_was_deleted();
+        // Only the steps of this expansion count. One that `take` has computed does not disable renumbering.
+        self.has_deleted_counter = false;
         let steps = if self.selection.is_some() {
             let timed = self.timed_steps(state);
             let mut settle_and_emit = |engine: &mut Self, facts, mut next| {
@@ -333,7 +336,7 @@ impl<'w> Engine<'w> {
                 },
             )
         };
-        if counter_was_deleted() {
+        if self.has_deleted_counter {
             self.world.automaton.disable_renumbering();
         }
         steps

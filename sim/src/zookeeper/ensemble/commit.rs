@@ -128,7 +128,7 @@ impl Commit {
 
 impl Ensemble {
     /// Makes the follower apply its oldest pending commit. This fires its clients' watches, and replies to the client
-    /// that waits there for the commit.
+    /// that waits there for the commit. Any other side effect was reported when the leader executed the request.
     pub fn commit(&mut self, server: u8, out: &mut Vec<Sent>) {
         let follower = &mut self.followers[server as usize - 1];
         let zookeeper = &mut follower.zookeeper;

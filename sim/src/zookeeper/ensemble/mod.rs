@@ -11,6 +11,7 @@
 //! - an election is one step, after which every server has all commits.
 
 mod commit;
+mod compat;
 mod follower;
 mod quirks;
 mod sessions;
@@ -23,7 +24,7 @@ use overtake_base::sort::Sort;
 use smallvec::SmallVec;
 
 use crate::names::{Id, OwnerId, Text, VisitIds};
-use crate::zookeeper::{Notification, Reply, Request, ZooKeeper};
+use crate::zookeeper::{Effects, Notification, Reply, Request, ZooKeeper};
 
 /// The index of the leader. Followers are numbered from 1.
 pub const LEADER: u8 = 0;
@@ -100,12 +101,12 @@ impl Ensemble {
     }
 
     /// Makes a server serve a request of a session that is connected to it.
-    pub fn serve(
+    pub(crate) fn serve_request(
         &mut self,
         server: u8,
         session: OwnerId,
         request: &Request,
-        out: &mut Vec<Sent>,
+        out: &mut Effects<Sent>,
         quirks: Quirks,
     ) -> Taken {
         if server == LEADER {
@@ -122,12 +123,10 @@ impl Ensemble {
                 return Taken::Answered(self.decide(LEADER, session, request, out));
             }
             if quirks.close_checked_late && !self.leader.is_known(session) {
-                let mut events = Vec::new();
-                let reply = self.leader.apply_unchecked(session, request, &mut events);
-                out.extend(events.into_iter().map(Sent::Event));
+                let reply = out.of_server(|out| self.leader.execute_unchecked(session, request, out));
                 return Taken::Answered(reply);
             }
-            // Of a closing or forgotten session the server takes nothing: it closes the connection.
+            // The server refuses every request of a closing or unknown session, and closes the connection.
             return Taken::Refused;
         }
         let follower = &mut self.followers[server as usize - 1];
@@ -139,20 +138,22 @@ impl Ensemble {
         if !follower.zookeeper.is_alive(session) {
             return Taken::Refused;
         }
-        let mut events = Vec::new();
-        let reply = follower.zookeeper.apply(session, request, &mut events);
-        out.extend(events.into_iter().map(Sent::Event));
-        Taken::Answered(reply)
+        Taken::Answered(out.of_server(|out| follower.zookeeper.execute(session, request, out)))
     }
 
     /// Makes the leader accept the follower's oldest forwarded request, and returns its decision, if any. The client's
     /// own server replies later.
-    pub fn accept(&mut self, server: u8, out: &mut Vec<Sent>, quirks: Quirks) -> Option<(OwnerId, Request, Reply)> {
+    pub(crate) fn accept_forwarded(
+        &mut self,
+        server: u8,
+        out: &mut Effects<Sent>,
+        quirks: Quirks,
+    ) -> Option<(OwnerId, Request, Reply)> {
         match self.followers[server as usize - 1].forwarded.remove(0) {
             Forwarded::Revalidation { session } => self.set_owner(session, server),
             Forwarded::Expiry { session } => {
                 if quirks.old_terms_are_taken {
-                    self.end_session(session, out);
+                    self.end_session(session, &mut out.sent);
                 }
             }
             Forwarded::Write { session, request: Request::Sync, connected } => {
@@ -169,7 +170,7 @@ impl Ensemble {
                             .push(Sending::aside(Commit::Moved { session, connected }));
                     } else if connected {
                         self.followers[server as usize - 1].disconnect(|other| other == session);
-                        out.push(Sent::Closed(session));
+                        out.sent.push(Sent::Closed(session));
                     }
                     return None;
                 }
@@ -192,22 +193,21 @@ impl Ensemble {
     }
 
     /// Makes the standalone server accept a write whose connection has closed. No reply is sent.
-    pub fn accept_adrift(&mut self, at: usize, out: &mut Vec<Sent>) -> (OwnerId, Request, Reply) {
+    pub(crate) fn accept_adrift_write(&mut self, at: usize, out: &mut Effects<Sent>) -> (OwnerId, Request, Reply) {
         let (session, request) = self.adrift.remove(at);
         let reply = self.decide(LEADER, session, &request, out);
         (session, request, reply)
     }
 
-    /// The leader judges and commits; `answers` is the server that will answer (the leader: at once, or nobody).
-    fn decide(&mut self, answers: u8, session: OwnerId, request: &Request, out: &mut Vec<Sent>) -> Reply {
-        let mut events = Vec::new();
+    /// Makes the leader execute and commit a request. `answers` is the follower that will reply once it has applied the
+    /// commit, or `LEADER` if no follower will.
+    fn decide(&mut self, answers: u8, session: OwnerId, request: &Request, out: &mut Effects<Sent>) -> Reply {
         let mut counters =
             if self.followers.is_empty() { SmallVec::new() } else { commit::counters(&self.leader, request) };
-        let reply = self.leader.apply(session, request, &mut events);
+        let reply = out.of_server(|out| self.leader.execute(session, request, out));
         if reply.result.is_err() {
             counters.clear();
         }
-        out.extend(events.into_iter().map(Sent::Event));
         if *request == Request::OpenSession && self.owner(session) != LEADER {
             self.leader.disconnect(session);
         }
@@ -229,11 +229,9 @@ impl Ensemble {
     }
 
     /// Deletes an empty container.
-    pub fn sweep(&mut self, at: usize, out: &mut Vec<Sent>) {
+    pub(crate) fn sweep_container(&mut self, at: usize, out: &mut Effects<Sent>) {
         let path = self.leader.sweepable()[at];
-        let mut events = Vec::new();
-        self.leader.sweep_container(path, &mut events);
-        out.extend(events.into_iter().map(Sent::Event));
+        out.of_server(|out| self.leader.sweep(path, out));
         self.commit_to_followers(LEADER, &[], |_| Commit::Sweep(path));
     }
 
@@ -255,7 +253,7 @@ impl Ensemble {
         let mut zookeeper = self.leader.replica();
         let follower = &mut self.followers[server as usize - 1];
         if quirks.resync_trusts_zxid {
-            // It has written down the last zxid before it had read what leads to it (ZOOKEEPER-2355).
+            // The follower has recorded the last zxid before receiving the transactions up to it (ZOOKEEPER-2355).
             zookeeper = std::mem::take(follower).zookeeper;
             zookeeper.restart();
             zookeeper.claim_zxid(self.leader.last_zxid());
