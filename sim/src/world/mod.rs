@@ -23,6 +23,7 @@ mod stable_hash;
 mod started_waits;
 pub(crate) mod state;
 mod step;
+mod step_details;
 mod store_effects;
 mod symmetry_and_renumbering;
 mod trace_line;

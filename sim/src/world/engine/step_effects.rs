@@ -10,8 +10,22 @@ use crate::world::state::{Row, State};
 use crate::world::step::{Step, StepKind};
 
 impl Engine<'_> {
+    /// Takes an enabled step; answers how many watch events it sent if it took nodes away.
     #[inline(always)]
-    pub(super) fn take_now(&mut self, next: &mut State, step: Step) -> u8 {
+    pub(super) fn take_step(&mut self, next: &mut State, step: Step) -> u8 {
+        if self.records {
+            self.record_calls(next, step);
+        }
+        let before = (self.stores && !step.kind.is_of_servers()).then(|| next.client(usize::from(step.slot)));
+        let notified = self.take_now(next, step);
+        if let Some(before) = before {
+            self.notice_end(next, step.slot.into(), before);
+        }
+        notified
+    }
+
+    #[inline(always)]
+    fn take_now(&mut self, next: &mut State, step: Step) -> u8 {
         let slot = step.slot as usize;
         match step.kind {
             StepKind::Deliver if step.arg == 0 => {

@@ -285,20 +285,6 @@ impl Engine<'_> {
         self.change(next, |services| services.stores.died(caller));
     }
 
-    /// Takes an enabled step; answers how many watch events it sent if it took nodes away.
-    #[inline(always)]
-    pub(super) fn take_step(&mut self, next: &mut State, step: Step) -> u8 {
-        if self.records {
-            self.record_calls(next, step);
-        }
-        let before = (self.stores && !step.kind.is_of_servers()).then(|| next.client(usize::from(step.slot)));
-        let notified = self.take_now(next, step);
-        if let Some(before) = before {
-            self.notice_end(next, step.slot.into(), before);
-        }
-        notified
-    }
-
     /// Tells the stores if a hosted client has exited since `before`.
     #[inline]
     pub(super) fn notice_end(&mut self, next: &mut State, slot: usize, before: u32) {
