@@ -79,9 +79,15 @@ impl Database {
         cluster.limits.set(overseer);
         let mut admin = Connection::admin(&cluster)?;
         admin.execute(GRANTS)?;
-        let (tables, live, backends, representatives) = Default::default();
-        let pool = Pool::new(cluster);
-        let mut database = Self { setup: setup.clone(), tables, admin, live, backends, representatives, pool };
+        let mut database = Self {
+            setup: setup.clone(),
+            tables: None,
+            admin,
+            live: None,
+            backends: Vec::new(),
+            representatives: Representatives::default(),
+            pool: Pool::new(cluster),
+        };
         database
             .replay(&State { image: Image { log: setup.clone(), ..Image::default() }.into(), sessions: Vec::new() })?;
         database.forget_closed();

@@ -18,16 +18,91 @@ use crate::wire::{self, Summary};
 #[derive(Default)]
 struct Effects {
     census: Census,
-    /// By the indices of sessions.
+    /// Each waiting session, with a session that blocks it.
     blockers: Vec<[usize; 2]>,
-    /// A transaction with an id has ended, or a sequence has moved.
+    /// Whether a transaction with an id has ended, or a sequence has advanced.
     has_marked: bool,
+    /// The tables to which the step has committed a write.
     written: Vec<usize>,
     /// The table and the hash of each committed row that the step has locked.
     locked: Vec<(usize, String)>,
 }
 
+/// The sessions that wait for locks.
+struct Waits {
+    /// Each waiting session, with a session that blocks it.
+    blockers: Vec<[usize; 2]>,
+    /// Whether a session waits for the guard, which locks the cold tables.
+    is_guarded: bool,
+}
+
+/// The facts about a step that decide which reductions apply to it.
+struct Transition<'a> {
+    /// The session that has taken the step, before and after it.
+    old: &'a Session,
+    new: &'a Session,
+    /// The image after the step, whose log does not have the step yet.
+    image: &'a Image,
+    effects: &'a Effects,
+    /// Whether the request has done more than change settings, or begin or end a transaction.
+    is_query: bool,
+    reads_clock: bool,
+    /// Whether the server has drawn random numbers.
+    has_drawn: bool,
+}
+
+impl Transition<'_> {
+    /// Whether the session's script rebuilds it both before and after the step, and the step has changed no data. That
+    /// is never assumed of the setup, whose steps are all replayed.
+    fn is_stateless(&self) -> bool {
+        !self.old.holds && !self.new.holds && !self.effects.has_marked && !self.image.is_in_setup
+    }
+
+    /// Whether the step commutes with every step of another session, so that the search need not interleave it.
+    fn is_local(&self) -> bool {
+        // Even a weak lock, which a script can take again, delays another session's `LOCK` or `TRUNCATE`.
+        let is_invisible = self.is_stateless() && self.old.is_inert() && self.new.is_inert();
+        // Other sessions change the data, the clock and the next seed, and they notify a listener.
+        let depends_on_others = self.is_query || self.reads_clock || self.has_drawn || self.new.script.listens;
+        is_invisible && !depends_on_others
+    }
+
+    /// Whether a restore reaches the same state without the step, so that it need not be logged.
+    fn is_traceless(&self) -> bool {
+        // Once a table lock conflicts with weak locks, the order in which those were requested decides who waits.
+        let is_lock_order_relevant = self.image.first_table_lock.is_some();
+        // Under SERIALIZABLE, even a finished read can make another transaction fail.
+        let may_conflict = self.is_query && self.effects.census.has_predicate_locks();
+        self.is_stateless() && !is_lock_order_relevant && !may_conflict
+    }
+
+    /// What the backend's step has done besides replying. Logs are merged only if these agree.
+    fn effect(&self, process: u32) -> Effect {
+        let Effects { census, has_marked, written, locked, .. } = self.effects;
+        let may_write = *has_marked || census.has_transaction_id(process);
+        // A write or an open snapshot depends on the committed data in ways that the reply does not show.
+        let seen = (may_write || census.has_snapshot(process)).then_some(&self.image.data);
+        Effect {
+            digest: digest(&(locked, seen, written)),
+            may_write,
+            commits: !written.is_empty(),
+            is_serializable: census.has_predicate_locks(),
+        }
+    }
+
+    /// The session's new [claims](Session::claims).
+    fn claims(&self, process: u32, effect: &Effect) -> u128 {
+        if !self.new.holds {
+            return 0;
+        }
+        // A further write can leave the same locks, so it is chained to the previous hash.
+        let previous = effect.may_write.then_some(self.old.claims);
+        digest(&(self.effects.census.digest(process), previous))
+    }
+}
+
 impl Database {
+    /// Makes the session at this index take one step from the state. No input closes the session.
     pub fn step(&mut self, state: &State, at: usize, input: Option<&Input>) -> Result<Outcome> {
         let mut input = input.map(|input| {
             let micros =
@@ -59,9 +134,10 @@ impl Database {
         input: &mut Option<Input>,
         image: &mut Image,
     ) -> Result<Option<(Sent, Effects)>> {
+        // During the setup, nothing is dumped and no table is guarded.
         let Some(tables) = &self.tables else {
             let sent = self.apply(at, input.as_ref(), &listeners(state))?;
-            let (blockers, _) = self.blockers()?;
+            let blockers = self.waits()?.blockers;
             return Ok(Some((sent, Effects { blockers, ..Effects::default() })));
         };
         let census = if image.first_table_lock.is_some() { Census::take(&mut self.admin)? } else { Census::default() };
@@ -70,10 +146,13 @@ impl Database {
 
         let sent = self.apply(at, input.as_ref(), &listeners(state))?;
         refuse_schema_change(&sent.output)?;
-        let (census, (blockers, is_guarded)) = (Census::take(&mut self.admin)?, self.blockers()?);
+        let census = Census::take(&mut self.admin)?;
+        let Waits { blockers, is_guarded } = self.waits()?;
         census.refuse_locked_sequence(&self.catalog())?;
         let guarded = self.guarded_tables(at, &census, is_guarded, &sent.output);
         let gap = self.report(at).and_then(|report| report.gap);
+        // The step is repeated if it needs a cold table, which must be heated first, or if the request has a gap at
+        // which it was not yet told to yield.
         if let Some(input) = input.as_mut().filter(|it| gap.is_some() && it.yields_at.is_none() || !guarded.is_empty())
         {
             // What the guard has held back may show an earlier gap.
@@ -88,10 +167,13 @@ impl Database {
         let marks = tables.marks(&mut self.admin)?;
         let mut effects = Effects { blockers, has_marked: marks != marks_before, ..Effects::default() };
         let is_writing = self.backends[at].as_ref().is_some_and(|backend| census.has_transaction_id(backend.process));
+        // The tables are compared only if the step may have written or locked rows, because that is expensive.
         if effects.has_marked || is_writing || image.first_table_lock.is_some() {
             let before = |table: usize| versions_before.iter().find(|version| version.table == table);
             for Version { table, rows, locks } in tables.versions(&mut self.admin, &tables.readable(&census))? {
-                effects.written.extend(before(table).is_none_or(|it| it.rows != rows).then_some(table));
+                if before(table).is_none_or(|it| it.rows != rows) {
+                    effects.written.push(table);
+                }
                 let new = locks.iter().filter(|lock| before(table).is_none_or(|it| !it.locks.contains(*lock)));
                 effects.locked.extend(new.filter_map(|lock| Some((table, lock.split_once('=')?.1.to_owned()))));
             }
@@ -104,8 +186,7 @@ impl Database {
         Ok(Some((sent, Effects { census, ..effects })))
     }
 
-    /// Who waits for whom, and whether somebody waits for the guard.
-    fn blockers(&mut self) -> Result<(Vec<[usize; 2]>, bool)> {
+    fn waits(&mut self) -> Result<Waits> {
         let sessions = 0..self.backends.len();
         let is_waiting = |at: &usize| self.report(*at).is_some_and(|report| report.wait == Wait::Lock);
         let waiting: Vec<_> = sessions.clone().filter(is_waiting).filter_map(|at| self.process(at)).collect();
@@ -113,7 +194,8 @@ impl Database {
         let session = |process| sessions.clone().find(|at| self.process(*at) == Some(process));
         let mut found: Vec<_> = pairs.iter().filter_map(|pair| Some([session(pair[0])?, session(pair[1])?])).collect();
         found.sort_unstable();
-        Ok((found, self.tables.iter().any(|tables| pairs.iter().any(|pair| pair[1] == tables.guard.process))))
+        let is_guarded = self.tables.iter().any(|tables| pairs.iter().any(|pair| pair[1] == tables.guard.process));
+        Ok(Waits { blockers: found, is_guarded })
     }
 
     /// The cold tables that the step needs.
@@ -127,6 +209,7 @@ impl Database {
         (0..tables.catalog.tables.len()).filter(|table| !tables.is_hot(*table)).filter(needed).collect()
     }
 
+    /// Derives the next state from a step that the server has taken, and forgets what no later step can depend on.
     fn conclude(
         &mut self,
         before: &State,
@@ -137,49 +220,47 @@ impl Database {
         effects: Effects,
     ) -> Outcome {
         let (old, output) = (&before.sessions[at], Bytes::from(output));
-        let mut sessions: Vec<_> = before.sessions.iter().map(|session| Session::clone(session)).collect();
         let has_drawn = self.report(at).is_some_and(|report| report.has_drawn);
         let has_skipped = self.report(at).is_some_and(|report| report.has_skipped);
+
+        // Only one session has run, but the locks that it has taken or released can affect all of them.
+        let mut sessions: Vec<_> = before.sessions.iter().map(|session| Session::clone(session)).collect();
         let (reply, summary) = self.follow_request(&mut sessions[at], at, input.as_ref(), &output, &effects);
         for (other, session) in sessions.iter_mut().enumerate() {
             self.follow_locks(session, other, input.as_ref(), &effects);
         }
+        // If a timer fires while no request is in progress, its output is not part of a reply.
         if input.as_ref().is_some_and(|it| it.action == Action::FireTimers) && old.waiting.is_none() {
             pushes.push((at, output.clone()));
         }
 
-        let new = &sessions[at];
-        let is_query = input.as_ref().is_some_and(|input| touches_data(input, &summary));
-        let is_free = !old.holds && !new.holds && !effects.has_marked && !image.is_in_setup;
-        // The start of a transaction is its `now()`, which depends on the committed timestamps.
-        let has_timestamps = self.tables.as_ref().is_some_and(|tables| tables.catalog.has_timestamps());
-        let reads_clock = has_timestamps && summary.has_tag(&["BEGIN", "START"]);
-        let is_local = is_free
-            && !reads_clock
-            && old.is_inert()
-            && new.is_inert()
-            && !is_query
-            && !has_drawn
-            && !new.script.listens;
         let has_table_locks = self.tables.as_ref().is_some_and(|it| effects.census.has_table_locks(&it.catalog));
         if has_table_locks || summary.has_tag(&["LOCK", "TRUNCATE"]) {
             image.first_table_lock.get_or_insert_with(|| image.log.items().len());
         }
         image.draws += u32::from(has_drawn);
-        let is_serializable = effects.census.has_predicate_locks();
-        let is_traceless = is_free && image.first_table_lock.is_none() && !(is_query && is_serializable);
 
-        let (process, census) = (self.process(at).unwrap_or(0), &effects.census);
-        let may_write = effects.has_marked || census.has_transaction_id(process);
-        let seen = (may_write || census.has_snapshot(process)).then_some(&image.data);
-        let writes = may_write.then_some(old.claims);
-        sessions[at].claims = if sessions[at].holds { digest(&(census.digest(process), writes)) } else { 0 };
-        let commits = !effects.written.is_empty();
-        let effect =
-            Effect { digest: digest(&(&effects.locked, seen, &effects.written)), may_write, commits, is_serializable };
+        // The start of a transaction is its `now()`, which depends on the committed timestamps.
+        let has_timestamps = self.tables.as_ref().is_some_and(|tables| tables.catalog.has_timestamps());
+        let transition = Transition {
+            old,
+            new: &sessions[at],
+            image: &image,
+            effects: &effects,
+            is_query: input.as_ref().is_some_and(|input| touches_data(input, &summary)),
+            reads_clock: has_timestamps && summary.has_tag(&["BEGIN", "START"]),
+            has_drawn,
+        };
+        let (is_local, is_traceless) = (transition.is_local(), transition.is_traceless());
+        let process = self.process(at).unwrap_or(0);
+        let effect = transition.effect(process);
+        sessions[at].claims = transition.claims(process, &effect);
+
+        // A session without a seat gets the next one. Its first entry records the script from which a restore opens it.
         let (seat, opens) = (old.seat.unwrap_or(image.seats), old.seat.is_none().then(|| old.script.clone()));
         let entry = Entry { seat, startup: old.startup.clone(), opens, input, output, effect };
 
+        // The next step can skip its restore only if the server is exactly as restoring the new state would leave it.
         let mut is_live = true;
         if !is_traceless {
             is_live = log(&mut image, &mut sessions, at, &entry);
@@ -189,28 +270,27 @@ impl Database {
             image.setup_bytes += entry.input.as_ref().map_or(0, |input| input.request.len());
             self.setup = image.log.clone();
         } else if !is_traceless {
-            let holder = |(at, session): (usize, &Session)| {
-                let process = self.process(at).filter(|_| session.seat.is_some())?;
-                Some(Holder { at, locks: census.digest(process), has_snapshot: census.has_snapshot(process) })
-            };
-            let holders: Vec<_> = sessions.iter().enumerate().filter_map(holder).collect();
+            // An equivalent log that was seen earlier replaces this one. The server has not run that log.
+            let holders = self.holders(&sessions, &effects.census);
             is_live &= !self.representatives.replace(&mut image, &mut sessions, &holders, &effects.blockers);
         }
+
         let state = State { image: image.into(), sessions: sessions.into_iter().map(Shared::from).collect() };
         self.live = is_live.then(|| state.clone());
         if state.image.is_in_setup {
             self.forget_closed();
         }
-        Outcome {
-            state,
-            entry,
-            reply,
-            pushes,
-            blockers: effects.blockers,
-            written: effects.written,
-            is_local,
-            has_skipped,
-        }
+        let Effects { blockers, written, .. } = effects;
+        Outcome { state, entry, reply, pushes, blockers, written, is_local, has_skipped }
+    }
+
+    /// The open sessions that have a seat in the log, with their locks and snapshots.
+    fn holders(&self, sessions: &[Session], census: &Census) -> Vec<Holder> {
+        let holder = |(at, session): (usize, &Session)| {
+            let process = self.process(at).filter(|_| session.seat.is_some())?;
+            Some(Holder { at, locks: census.digest(process), has_snapshot: census.has_snapshot(process) })
+        };
+        sessions.iter().enumerate().filter_map(holder).collect()
     }
 
     /// Updates the session that has taken the step. Returns the reply if that is complete, and what it has so far.
@@ -228,11 +308,13 @@ impl Database {
         let summary = Summary::of(&received);
         // Rounded up, because the clock counts milliseconds.
         session.deadline = report.and_then(|report| report.deadline).map(|micros| (micros + 999) / 1000);
+        // Without an input the client has closed the session, and without a report its backend has exited.
         let (Some(input), Some(report)) = (input, report) else {
             (session.is_over, session.script) = (true, Shared::default());
             return (has_request.then_some(received), summary);
         };
         let request = waiting.as_ref().map_or(input, |waiting| &waiting.request).clone();
+        // The backend has stopped within the request, so the reply is not complete yet.
         if report.wait != Wait::Request {
             let is_new_wait = report.wait == Wait::Lock && input.action != Action::CheckDeadlock;
             let time_of_check = is_new_wait.then_some(input.now + report.deadlock_timeout);
@@ -255,7 +337,7 @@ impl Database {
         (has_request.then_some(received), summary)
     }
 
-    /// Updates what a session holds, and how it can go on.
+    /// Updates whether a session holds anything that its script cannot rebuild, and whether it can resume a request.
     fn follow_locks(&self, session: &mut Session, at: usize, input: Option<&Input>, effects: &Effects) {
         let (Some(process), Some(report)) = (self.process(at), self.report(at)) else {
             session.holds = false;
@@ -278,6 +360,7 @@ impl Database {
 
 /// Adds the step to the log, or starts a new one. Returns whether the server is as a restore would leave it.
 fn log(image: &mut Image, sessions: &mut [Session], at: usize, entry: &Entry) -> bool {
+    // If every session can be rebuilt from its script, the dump alone describes the server, and the log starts again.
     if !image.is_in_setup && sessions.iter().all(|session| !session.holds) {
         *image = image.without_sessions();
         sessions.iter_mut().for_each(|session| session.seat = None);
@@ -286,14 +369,18 @@ fn log(image: &mut Image, sessions: &mut [Session], at: usize, entry: &Entry) ->
     image.log.push(entry.clone());
     image.seats = image.seats.max(entry.seat + 1);
     image.has_listeners |= sessions[at].script.listens;
+    // A session gives up its seat as soon as its script can rebuild it. After a table lock, it keeps the seat until it
+    // exits.
     let stays = |session: &Session| session.holds || image.first_table_lock.is_some() && !session.is_over;
     sessions[at].seat = Some(entry.seat);
     let mut is_live = true;
     let leaving: Vec<_> = (0..sessions.len()).filter(|other| !stays(&sessions[*other])).collect();
     for other in leaving {
         let Some(seat) = sessions[other].seat.take() else { continue };
-        let (startup, (opens, input, output, effect)) = (sessions[other].startup.clone(), Default::default());
-        image.log.push(Entry { seat, startup, opens, input, output, effect });
+        let startup = sessions[other].startup.clone();
+        let close =
+            Entry { seat, startup, opens: None, input: None, output: Bytes::default(), effect: Effect::default() };
+        image.log.push(close);
         is_live = false;
     }
     is_live
