@@ -7,8 +7,17 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use super::provenance::Provenance;
 use crate::runner::shortcuts::{SharedShortcuts, Shortcut, Shortcuts};
 
-/// See [`Learnt::setup`].
-pub(crate) type Setup = (bool, bool, bool, usize, Shortcuts);
+/// The facts that decide how a run is set up. Runs with different setups are not comparable.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Setup {
+    /// Whether the program runs as a process, which a closure may only do after it has started as hosted code.
+    pub is_process: bool,
+    draws: bool,
+    reads_wall_clock: bool,
+    shares_statics: bool,
+    constants: usize,
+    refuted: Shortcuts,
+}
 
 /// The facts known about one program.
 #[derive(Debug, Default)]
@@ -61,12 +70,20 @@ impl Learnt {
         self.has_drawn.load(Ordering::Relaxed)
     }
 
-    /// The facts that decide how a run is set up.
-    pub fn setup(&self) -> Setup {
-        (self.draws(), self.reads_wall_clock(), self.shares_statics(), self.constants(), self.refuted.get())
+    /// The setup of the next run.
+    pub fn setup(&self, is_process: bool) -> Setup {
+        Setup {
+            is_process,
+            draws: self.draws(),
+            reads_wall_clock: self.reads_wall_clock(),
+            shares_statics: self.shares_statics(),
+            constants: self.constants(),
+            refuted: self.refuted.get(),
+        }
     }
 
-    /// The same facts about how a run is set up, for runs whose discoveries must not reach these.
+    /// Returns a copy of the facts that decide how a run is set up. What later runs add to the copy does not affect the
+    /// original.
     pub fn detached(&self) -> Self {
         let copy = |flag: &AtomicBool| AtomicBool::new(flag.load(Ordering::Relaxed));
         let detached = Self {
@@ -85,7 +102,7 @@ impl Learnt {
         detached
     }
 
-    /// Only which ids are constants, which does not depend on how the program is run.
+    /// Returns a copy that only knows which ids are constants, which does not depend on how the program is run.
     pub fn constants_only(&self) -> Self {
         Self { provenance: self.provenance.detached(), ..Self::default() }
     }

@@ -133,8 +133,8 @@ impl Program {
     }
 
     /// The facts that decide how a run is set up. Runs from before a change are not comparable with later ones.
-    pub(crate) fn setup(&self) -> (Setup, bool) {
-        (self.learnt.setup(), self.profile().is_process)
+    pub(crate) fn setup(&self) -> Setup {
+        self.learnt.setup(self.profile().is_process)
     }
 
     /// A program whose clients the given runner runs.

@@ -39,7 +39,6 @@ pub use client::CRASHED;
 #[doc(hidden)]
 pub use client::{AbandonedCall, CallStatus};
 #[doc(hidden)]
-#[doc(hidden)]
 pub use clock::Ticks;
 pub use clock::{Cuts, Selection, TimeBounds, seconds};
 #[doc(hidden)]
@@ -237,17 +236,23 @@ impl World {
         let (mut stores, call_log) = (setup.stores.clone(), setup.records_calls.then(Box::default));
         let overseer = automaton.overseer();
         stores.iter_mut().for_each(|server| server.oversee(&overseer));
-        let (footprints, view) = Default::default();
-        let servers = ServerState { ensemble, resource, stores, faults, footprints, call_log, view };
+        let servers = ServerState {
+            ensemble,
+            resource,
+            stores,
+            faults,
+            footprints: Default::default(),
+            call_log,
+            view: Default::default(),
+        };
         let initial = new_row(budget, services.intern(servers), &client_ids, None);
-        let (frames, outcomes) = Default::default();
         Self {
             setup,
             automaton,
             services,
             clients,
-            frames,
-            outcomes,
+            frames: Interner::default(),
+            outcomes: engine::Outcomes::default(),
             initial,
             timekeeping: None,
             imagined_services: Mutex::default(),

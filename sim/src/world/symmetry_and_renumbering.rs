@@ -25,6 +25,16 @@ pub struct Masks {
     pub zxid: u64,
 }
 
+/// What the reductions need to know about the ids in a client's state.
+pub(super) struct ClientIds {
+    /// The numbers that occur.
+    pub masks: Masks,
+    /// The slots of the other clients that it refers to, as bits.
+    pub foreign: u16,
+    /// A hash of the state that does not depend on those slots.
+    pub sort_key: u64,
+}
+
 /// A mask that disables the renumbering of sequence numbers.
 pub const AS_THEY_ARE: u64 = u64::MAX;
 
@@ -114,11 +124,11 @@ impl Engine<'_> {
         FxBuildHasher.hash_one((node, client))
     }
 
-    pub(super) fn client_masks(&self, client: &ClientState) -> (Masks, u16, u64) {
+    pub(super) fn client_ids(&self, client: &ClientState) -> ClientIds {
         let numbers =
             if self.reductions.renumber { masks(&mut client.clone(), self.literal) } else { Masks::default() };
         if !self.reductions.symmetry {
-            return (numbers, 0, 0);
+            return ClientIds { masks: numbers, foreign: 0, sort_key: 0 };
         }
         let mut foreign = 0u16;
         let mut bare = client.clone();
@@ -130,7 +140,7 @@ impl Engine<'_> {
                 *w = who(OWN - 1, *w as usize % 16);
             }
         });
-        (numbers, foreign, self.content(bare))
+        ClientIds { masks: numbers, foreign, sort_key: self.content(bare) }
     }
 
     pub(super) fn service_masks(&self, service: &ServerState) -> Masks {

@@ -112,7 +112,7 @@ pub(in crate::automaton) struct Tree {
     /// Clients run one at a time, because they share the statics of the process.
     growth: Mutex<Growth>,
     sites: Mutex<FxHashSet<Site>>,
-    setups: Vec<(Setup, bool)>,
+    setups: Vec<Setup>,
     max_parked: usize,
     /// How many reorderings a run may have.
     pub max_reorderings: AtomicUsize,

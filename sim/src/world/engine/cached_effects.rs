@@ -11,7 +11,7 @@ use super::super::symmetry_and_renumbering::{Masks, highest_is_dense, is_dense};
 use super::super::zookeeper_effects::Served;
 use super::store_steps_and_faults::Called;
 use super::{Engine, UNKNOWN, client_key};
-use crate::names::{GONE, Id, OwnerId, VisitIds, slot_of, who};
+use crate::names::{GONE, Id, OwnerId, PER_CLIENT, VisitIds, slot_of, who};
 use crate::program::{Observation, Operation};
 use crate::world::state::{ClientId, Row, ServicesId, State};
 use crate::world::step::{Step, StepKind};
@@ -33,7 +33,7 @@ const NO_SIDE_EFFECTS: u32 = u32::MAX;
 /// What a step does to the other clients.
 #[derive(Debug, PartialEq, Eq, Hash)]
 struct SideEffects {
-    events: Events,
+    messages: SmallVec<[Message; 4]>,
     /// The number of the renaming that clients need because names have left the service, which is renamed already.
     renaming: Option<u32>,
 }
@@ -66,8 +66,25 @@ impl Involves {
 /// In place of a frame: the server closes the connection.
 pub(super) const CLOSED: u32 = u32::MAX;
 
-/// For each thing sent: the slot, the index of the session, whether it belongs to a reply, and the frame.
-type Events = SmallVec<[(u8, u8, bool, u32); 4]>;
+/// A message from ZooKeeper to a session's client.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+struct Message {
+    slot: u8,
+    /// The index of the session among those of its client.
+    session: u8,
+    /// Whether the frame is a reply or follows one, as opposed to a watch event.
+    is_reply: bool,
+    /// The id of the interned frame, or [`CLOSED`].
+    frame: u32,
+}
+
+/// The result of delivering a frame or a reply to a client.
+#[derive(Clone, Copy)]
+pub(super) struct Delivered {
+    pub client: ClientId,
+    /// Whether the delivery is invisible to properties.
+    pub is_silent: bool,
+}
 
 /// Changes of a client that depend on nothing else.
 #[derive(Clone, Copy)]
@@ -84,10 +101,10 @@ pub(super) enum Simple {
 impl Engine<'_> {
     /// The client after the delivery of its oldest frame, and whether nobody outside can tell.
     #[inline]
-    pub(super) fn delivered(&mut self, client_id: ClientId) -> (u32, bool) {
+    pub(super) fn delivered(&mut self, client_id: ClientId) -> Delivered {
         let info = self.client(client_id);
         if info.deliver != UNKNOWN {
-            return (info.deliver, info.deliver_silent);
+            return Delivered { client: info.deliver, is_silent: info.deliver_silent };
         }
         self.stats.computed += 1;
         let mut client = self.world.clients.get(client_id).clone();
@@ -95,7 +112,7 @@ impl Engine<'_> {
         let to = self.world.clients.intern(client);
         let info = self.client(client_id);
         (info.deliver, info.deliver_silent) = (to, moved.silent);
-        (to, moved.silent)
+        Delivered { client: to, is_silent: moved.silent }
     }
 
     /// The resource takes or refuses a write, or its answer reaches the client, or (as is usual) both at once.
@@ -358,35 +375,40 @@ impl Engine<'_> {
         self.has_deleted_counter |= effects.has_deleted_counter;
         self.stats.computed += 1;
         let world = self.world;
-        let mut frames = Events::new();
-        for sent in &effects.sent {
-            let session = match sent {
-                Sent::Event(event) => event.session,
-                Sent::Reply(session, _) | Sent::Closed(session) => *session,
-            };
-            let (slot, index, is_reply) =
-                (slot_of(session) as u8, (session % 16) as u8, matches!(sent, Sent::Reply(..)));
-            if let Sent::Closed(_) = sent {
-                frames.push((slot, index, false, CLOSED));
-            }
-            let own = world.frames(sent).into_iter();
-            frames.extend(own.map(|frame| (slot, index, is_reply, world.frames.intern(frame))));
-        }
+        let messages = self.messages(&effects.sent);
         // Most requests only read, and comparing is cheaper than renumbering and interning.
         let is_unchanged = services == *world.services.get(before);
         let may_rename = self.names_follow_service && !(is_unchanged && is_dense(self.hot_service(before).seq));
         let renaming = if may_rename { self.close_gaps(before, &mut services) } else { None };
-        let side_effects = if frames.is_empty() && renaming.is_none() {
+        let side_effects = if messages.is_empty() && renaming.is_none() {
             NO_SIDE_EFFECTS
         } else {
             let renaming = renaming.map(|keep| world.outcomes.renamings.intern(keep));
-            world.outcomes.side_effects.intern(SideEffects { events: frames, renaming })
+            world.outcomes.side_effects.intern(SideEffects { messages, renaming })
         };
         Outcome {
             service: if is_unchanged && renaming.is_none() { before } else { world.services.intern_compact(services) },
             client: client.map_or(UNKNOWN, |c| world.clients.intern(c)),
             side_effects,
         }
+    }
+
+    /// Interns the frames that the servers have sent.
+    fn messages(&self, sent: &[Sent]) -> SmallVec<[Message; 4]> {
+        let mut messages = SmallVec::new();
+        for sent in sent {
+            let owner = match sent {
+                Sent::Event(event) => event.session,
+                Sent::Reply(session, _) | Sent::Closed(session) => *session,
+            };
+            let (slot, session) = (slot_of(owner) as u8, (owner % PER_CLIENT) as u8);
+            let message = |frame| Message { slot, session, is_reply: matches!(sent, Sent::Reply(..)), frame };
+            if let Sent::Closed(_) = sent {
+                messages.push(message(CLOSED));
+            }
+            messages.extend(self.world.frames(sent).into_iter().map(|frame| message(self.world.frames.intern(frame))));
+        }
+        messages
     }
 
     /// Puts the service and the events of an outcome into the state; answers how many events there were if nodes went: whom a release
@@ -398,9 +420,9 @@ impl Engine<'_> {
         if outcome.side_effects == NO_SIDE_EFFECTS {
             return 0;
         }
-        let SideEffects { events, renaming } = self.world.outcomes.side_effects.get(outcome.side_effects);
+        let SideEffects { messages, renaming } = self.world.outcomes.side_effects.get(outcome.side_effects);
         let mut count = 0;
-        for &(slot, session, is_reply, frame) in events {
+        for &Message { slot, session, is_reply, frame } in messages {
             let slot = usize::from(slot);
             let hot = self.hot_client(next.client(slot));
             count += usize::from(!is_reply && frame != CLOSED);

@@ -15,9 +15,9 @@ impl Engine<'_> {
         while slot < self.client_count {
             let client_id = next.client(slot);
             if self.may_go_first(client_id, slot, next.services(), budget) {
-                next.set_client(slot, self.delivered(client_id).0);
+                next.set_client(slot, self.delivered(client_id).client);
             } else if self.stores && self.answer_may_go_first(client_id, budget) {
-                next.set_client(slot, self.answered(client_id, 0).0);
+                next.set_client(slot, self.answered(client_id, 0).client);
             } else {
                 slot += 1;
             }
@@ -47,11 +47,11 @@ impl Engine<'_> {
                 return false;
             }
         }
-        let (to, silent) = self.delivered(client_id);
-        if !silent {
+        let delivered = self.delivered(client_id);
+        if !delivered.is_silent {
             return false;
         }
-        let after = self.hot_client(to);
+        let after = self.hot_client(delivered.client);
         // The session of a finished client does not expire. Properties can read the end and the connection, and a
         // change of the connection affects the requests in flight.
         (Expiry.left_in(budget) == 0 || !after.over)
@@ -69,8 +69,8 @@ impl Engine<'_> {
         if key.is_none_or(|key| key.ops.len() != 1) {
             return false;
         }
-        let (to, silent) = self.answered(client_id, 0);
-        silent && self.stays_as_connected(client_id, to)
+        let delivered = self.answered(client_id, 0);
+        delivered.is_silent && self.stays_as_connected(client_id, delivered.client)
     }
 
     /// Whether the client still runs after an answer, with the same ZooKeeper connection. Properties can read both.

@@ -29,7 +29,7 @@ impl Engine<'_> {
         let slot = step.slot as usize;
         match step.kind {
             StepKind::Deliver if step.arg == 0 => {
-                next.set_client(slot, self.delivered(next.client(slot)).0);
+                next.set_client(slot, self.delivered(next.client(slot)).client);
                 0
             }
             StepKind::Serve => {

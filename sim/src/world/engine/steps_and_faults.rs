@@ -326,8 +326,8 @@ impl Engine<'_> {
         let mut forced = 0;
         if service.mixed {
             let sessions = self.service(state.services()).sessions.clone();
-            for (session, closing) in sessions {
-                forced += self.session_step(state, session, closing, visit);
+            for session in sessions {
+                forced += self.session_step(state, session.id, session.is_closing, visit);
             }
             return forced;
         }

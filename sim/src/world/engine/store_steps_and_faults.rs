@@ -1,6 +1,7 @@
 //! Steps of calls to stores, and of the stores themselves: which are enabled, and what each does.
 
-use super::summaries::{HotClient, HotService};
+use super::cached_effects::Delivered;
+use super::summaries::{HotClient, HotService, StoreEvent};
 use super::{Engine, UNKNOWN, client_key};
 use crate::names::{OwnerId, slot_of};
 use crate::world::Fault;
@@ -70,10 +71,10 @@ impl Engine<'_> {
     }
 
     /// The client after the answer to the call of that number has reached its program, and whether nobody outside can tell.
-    pub(super) fn answered(&mut self, client_id: ClientId, at: u8) -> (u32, bool) {
+    pub(super) fn answered(&mut self, client_id: ClientId, at: u8) -> Delivered {
         let key = u64::from(client_id) << 8 | u64::from(at);
         if let Some(known) = self.answers.get(key) {
-            return (known >> 1, known & 1 == 1);
+            return Delivered { client: known >> 1, is_silent: known & 1 == 1 };
         }
         let world = self.world;
         let mut client = world.clients.get(client_id).clone();
@@ -83,7 +84,7 @@ impl Engine<'_> {
         let moved = client.receive_answer(&world.automaton, at.into(), result);
         let to = world.clients.intern(client);
         self.answers.insert(key, to << 1 | u32::from(moved.silent));
-        (to, moved.silent)
+        Delivered { client: to, is_silent: moved.silent }
     }
 
     /// What may become of the calls of a client; answers how many of the steps are more than faults.
@@ -182,13 +183,13 @@ impl Engine<'_> {
         }
         let inner = self.service(state.services()).inner.clone();
         let mut forced = 0;
-        for (at, fault) in inner {
-            if fault && self.world.setup.stores.has_real() && self.spares_victim(state, at) {
+        for StoreEvent { index, is_fault } in inner {
+            if is_fault && self.world.setup.stores.has_real() && self.spares_victim(state, index) {
                 continue;
             }
-            let kind = if fault { StepKind::StoreFault } else { StepKind::Store };
-            forced += usize::from(!fault);
-            visit(self, Step::new(kind, 0, at));
+            let kind = if is_fault { StepKind::StoreFault } else { StepKind::Store };
+            forced += usize::from(!is_fault);
+            visit(self, Step::new(kind, 0, index));
         }
         forced
     }
@@ -245,7 +246,7 @@ impl Engine<'_> {
                 next.set_services(called.service);
                 next.set_client(slot, called.client);
             }
-            StepKind::Answer => next.set_client(slot, self.answered(next.client(slot), at).0),
+            StepKind::Answer => next.set_client(slot, self.answered(next.client(slot), at).client),
             StepKind::NoAnswer => {
                 let lost = step.arg >> 8 == LOST;
                 self.change_client(next, slot, |world, client| client.gives_up(&world.automaton, at.into(), lost));

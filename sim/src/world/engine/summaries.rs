@@ -12,6 +12,7 @@ use crate::names::{OwnerId, slot_of, who};
 use crate::program::{Operation, Outcome, ProgramState, local_operations};
 use crate::world::intern::prefetch;
 use crate::world::state::{ClientId, Row, ServicesId};
+use crate::world::symmetry_and_renumbering::ClientIds;
 use crate::world::zookeeper_effects::LATE;
 use crate::world::{FAILED, Fault, PANICKED, Step, StepKind};
 use crate::zookeeper::{Reply, Request, Response};
@@ -154,13 +155,27 @@ pub(super) enum End {
 #[derive(Clone, Debug)]
 pub(in crate::world) struct ServiceInfo {
     pub zxid: u64,
-    /// Known sessions, and whether they are closing.
-    pub(super) sessions: SmallVec<[(OwnerId, bool); 8]>,
+    /// The leader's sessions that are alive or closing.
+    pub(super) sessions: SmallVec<[KnownSession; 8]>,
     /// The ends that may happen in orders that somebody can tell apart, and in how many.
     pub(super) orders: SmallVec<[(End, u8); 1]>,
     pub views: SmallVec<[u64; 8]>,
-    /// Numbers of the inner steps of stores that may be taken, and whether each is a fault.
-    pub(super) inner: SmallVec<[(u16, bool); 2]>,
+    /// The internal events of the stores that the budget allows.
+    pub(super) inner: SmallVec<[StoreEvent; 2]>,
+}
+
+#[derive(Clone, Copy, Debug)]
+pub(super) struct KnownSession {
+    pub id: OwnerId,
+    pub is_closing: bool,
+}
+
+/// A step that a store can take without a call, such as an expiry or a failover.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct StoreEvent {
+    /// Its index among the events of all stores.
+    pub index: u16,
+    pub is_fault: bool,
 }
 
 /// In place of a number of choices: a piece of work is under way.
@@ -223,7 +238,7 @@ impl Engine<'_> {
     fn look_at_client(&mut self, client_id: ClientId) {
         let world = self.world;
         let client = world.clients.get(client_id);
-        let (masks, foreign, sort_key) = self.client_masks(client);
+        let ClientIds { masks, foreign, sort_key } = self.client_ids(client);
         let key = client.key(&world.automaton);
         let (mut local, mut effects) = (SmallVec::new(), SmallVec::new());
         let write = |pos: u8| Step::new(StepKind::Write, 0, pos.into());
@@ -321,16 +336,17 @@ impl Engine<'_> {
     fn look_at_service(&mut self, services_id: ServicesId) {
         let services = self.world.services.get(services_id);
         let service = services.zookeeper();
-        let sessions: SmallVec<[(OwnerId, bool); 8]> = service.sessions().map(|s| (s, service.is_closing(s))).collect();
+        let known = |id| KnownSession { id, is_closing: service.is_closing(id) };
+        let sessions: SmallVec<[KnownSession; 8]> = service.sessions().map(known).collect();
         let masks = self.service_masks(services);
         let (mut alive, mut slots, mut mixed) = (0u64, 0u16, false);
-        for (session, closing) in &sessions {
-            let slot = slot_of(*session);
-            mixed |= *closing || slots >> slot & 1 == 1;
+        for &KnownSession { id: session, is_closing } in &sessions {
+            let slot = slot_of(session);
+            mixed |= is_closing || slots >> slot & 1 == 1;
             slots |= 1 << slot;
             // Sessions come in order, so the newest of a slot is the last.
             alive &= !(15 << (4 * slot));
-            if !closing {
+            if !is_closing {
                 alive |= u64::from(session % 16) << (4 * slot);
             }
         }
@@ -340,18 +356,18 @@ impl Engine<'_> {
             forwarded |= u8::from(!follower.forwarded.is_empty()) << at;
             behind |= u8::from(!follower.behind.is_empty()) << at;
         }
-        let may = |(at, inner): (usize, AnyEvent)| match inner.fault() {
-            Some(fault) => (fault.left(services.faults) > 0).then_some((at as u16, true)),
-            None => Some((at as u16, false)),
+        let allowed = |(index, event): (usize, AnyEvent)| {
+            let is_allowed = event.fault().is_none_or(|fault| fault.left(services.faults) > 0);
+            is_allowed.then_some(StoreEvent { index: index as u16, is_fault: event.fault().is_some() })
         };
-        let inner: SmallVec<[(u16, bool); 2]> =
-            services.stores.events().into_iter().enumerate().filter_map(may).collect();
+        let inner: SmallVec<[StoreEvent; 2]> =
+            services.stores.events().into_iter().enumerate().filter_map(allowed).collect();
         let followers = 1..=services.ensemble.followers.len() as u8;
         let at_followers = followers.flat_map(|server| {
-            let ends = [(true, End::Accepted(server)), (false, End::Committed(server))];
-            ends.into_iter().map(move |end| (end.1, services.ensemble.orders_of_end(server, end.0)))
+            let orders = |accepts| services.ensemble.orders_of_end(server, accepts);
+            [(End::Accepted(server), orders(true)), (End::Committed(server), orders(false))]
         });
-        let at_leader = sessions.iter().map(|s| (End::Session(s.0), service.orders_of_end(s.0)));
+        let at_leader = sessions.iter().map(|s| (End::Session(s.id), service.orders_of_end(s.id)));
         let orders: SmallVec<[(End, u8); 1]> = at_leader.chain(at_followers).filter(|end| end.1 > 1).collect();
         let followers = services.ensemble.followers.iter().map(|follower| &follower.zookeeper);
         let nodes: usize = followers.chain([service]).map(|server| server.nodes().count()).sum();

@@ -23,7 +23,7 @@ impl Table {
     /// Whether a closure has moved into processes since this table was created.
     pub fn has_moved(&self) -> bool {
         let setups = self.tree.iter().flat_map(|tree| &tree.setups);
-        self.programs.iter().zip(setups).any(|(program, (_, was_process))| program.profile().is_process != *was_process)
+        self.programs.iter().zip(setups).any(|(program, setup)| program.profile().is_process != setup.is_process)
     }
 
     /// Replays all leaves with fresh statics, and varies nothing else.
