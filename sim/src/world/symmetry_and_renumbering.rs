@@ -36,7 +36,7 @@ pub(super) struct ClientIds {
 }
 
 /// A mask that disables the renumbering of sequence numbers.
-pub const AS_THEY_ARE: u64 = u64::MAX;
+pub const NO_RENUMBERING: u64 = u64::MAX;
 
 /// Whether the numbers are contiguous from 0.
 #[inline]
@@ -60,7 +60,7 @@ fn rank(keep: u64, bit: u32) -> Option<u32> {
 
 fn rename(value: &mut impl VisitIds, keep: Masks) {
     value.names(&mut |name| match name {
-        Id::Sequence(v) if *v != GONE && keep.seq != AS_THEY_ARE => {
+        Id::Sequence(v) if *v != GONE && keep.seq != NO_RENUMBERING => {
             *v = rank(keep.seq, *v as u32).map_or(GONE, |r| r as i32)
         }
         Id::Zxid(v) if *v != 0 => {
@@ -112,21 +112,24 @@ impl Engine<'_> {
                     *w = who(place, *w as usize % 16);
                 }
             });
-            self.content(client)
+            self.content_hash(client)
         };
         (0..MOST_CLIENTS).filter(|slot| foreign >> slot & 1 == 1).map(of).collect()
     }
 
     /// Hashes a client's state. Unlike its automaton node ID, the hash is stable across runs.
-    fn content(&self, mut client: ClientState) -> u64 {
+    fn content_hash(&self, mut client: ClientState) -> u64 {
         let node = if client.node == CRASHED { 0 } else { self.world.automaton.print(client.node) };
         client.node = 0;
         FxBuildHasher.hash_one((node, client))
     }
 
     pub(super) fn client_ids(&self, client: &ClientState) -> ClientIds {
-        let numbers =
-            if self.reductions.renumber { masks(&mut client.clone(), self.literal) } else { Masks::default() };
+        let numbers = if self.reductions.renumber {
+            masks(&mut client.clone(), self.keeps_sequence_numbers)
+        } else {
+            Masks::default()
+        };
         if !self.reductions.symmetry {
             return ClientIds { masks: numbers, foreign: 0, sort_key: 0 };
         }
@@ -140,11 +143,15 @@ impl Engine<'_> {
                 *w = who(OWN - 1, *w as usize % 16);
             }
         });
-        ClientIds { masks: numbers, foreign, sort_key: self.content(bare) }
+        ClientIds { masks: numbers, foreign, sort_key: self.content_hash(bare) }
     }
 
     pub(super) fn service_masks(&self, service: &ServerState) -> Masks {
-        if self.reductions.renumber { masks(&mut service.clone(), self.literal) } else { Masks::default() }
+        if self.reductions.renumber {
+            masks(&mut service.clone(), self.keeps_sequence_numbers)
+        } else {
+            Masks::default()
+        }
     }
 
     /// Hashes the service from each client's perspective.
@@ -183,7 +190,7 @@ impl Engine<'_> {
     /// Renumbers a service whose own sequence numbers are all that exist, and which was the service `before`. Returns
     /// the renaming that the clients need, if any.
     pub(super) fn close_gaps(&mut self, before: u32, service: &mut ServerState) -> Option<Masks> {
-        let keep = Masks { seq: masks(service, self.literal).seq, zxid: 0 };
+        let keep = Masks { seq: masks(service, self.keeps_sequence_numbers).seq, zxid: 0 };
         let has_vanished = self.hot_service(before).seq & !keep.seq != 0;
         (has_vanished || !is_dense(keep.seq)).then(|| {
             rename(service, keep);
@@ -350,7 +357,7 @@ impl Engine<'_> {
             }
         }
         let arrangements = open.iter().flat_map(|(from, to)| 1..=to - from).product::<usize>();
-        if open.is_empty() || arrangements > MOST_ARRANGEMENTS {
+        if open.is_empty() || arrangements > MAX_ARRANGEMENTS {
             return;
         }
         let base = *next;
@@ -390,7 +397,7 @@ fn sorted_slots(clients: usize, key: impl Fn(usize) -> (u8, u128)) -> ([u8; MOST
 
 /// The maximum number of permutations compared: six tied clients. Beyond it an orbit may have several representatives,
 /// which adds states but remains sound.
-const MOST_ARRANGEMENTS: usize = 720;
+const MAX_ARRANGEMENTS: usize = 720;
 
 /// A permutation of the slots.
 type Slots = SmallVec<[u8; MOST_CLIENTS]>;

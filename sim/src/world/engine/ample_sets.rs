@@ -66,7 +66,7 @@ impl Engine<'_> {
         let mut set = AmpleSet::new();
         for member in members {
             let next = self.after(state, member);
-            self.hides_nothing(state, &next, scene, slot, &rivals).then_some(())?;
+            self.preserves_violations(state, &next, scene, slot, &rivals).then_some(())?;
             set.push((member, next));
         }
         if let Some(crash) = rivals.crash.filter(|_| !self.may_crash_later(state, &set[0].1, slot)) {
@@ -110,7 +110,7 @@ impl Engine<'_> {
         };
         key.ops.iter().all(is_input)
             && !(may_break && client.first.link != Link::Off)
-            && (step.kind == StepKind::Deliver || hears_no_frame(scene, key, slot, is_left(Fault::Expiry)))
+            && (step.kind == StepKind::Deliver || expects_no_frame(scene, key, slot, is_left(Fault::Expiry)))
     }
 
     fn has_only_a_local_call(&self, scene: &Scene<'_>, slot: usize) -> bool {
@@ -122,7 +122,7 @@ impl Engine<'_> {
     }
 
     /// Whether every violation that needs the client as it was before its step also shows after it.
-    fn hides_nothing(
+    fn preserves_violations(
         &mut self,
         before: &State,
         after: &State,
@@ -153,7 +153,7 @@ impl Engine<'_> {
         sessions(before) == sessions(after)
             && self.stays_as_connected(before.client(slot), after.client(slot))
             && !self.hot_client(after.client(slot)).done
-            && self.may_be_hit(slot, after.client(slot))
+            && self.is_fault_target(slot, after.client(slot))
     }
 
     /// The client's marks with the ids that they stand for.
@@ -199,7 +199,7 @@ fn pause(scene: &Scene<'_>, state: &State, slot: usize) -> Option<Option<TimedSt
 }
 
 /// Whether ZooKeeper has no reason to send the client anything.
-fn hears_no_frame(scene: &Scene<'_>, key: &ProgramState, slot: usize, may_expire: bool) -> bool {
+fn expects_no_frame(scene: &Scene<'_>, key: &ProgramState, slot: usize, may_expire: bool) -> bool {
     let (connection, zookeeper) = (&scene.clients[slot].first, scene.services.zookeeper());
     let session = who(slot, connection.session_index().into());
     let is_lasting = || !may_expire && zookeeper.is_alive(session) && !zookeeper.is_closing(session);

@@ -51,7 +51,7 @@ pub(in crate::world) struct Outcomes {
 
 /// The kinds of steps whose outcomes are memoised.
 #[derive(Clone, Copy)]
-pub(super) enum Involves {
+pub(super) enum OutcomeKind {
     Serve,
     Reconnect,
     End,
@@ -59,7 +59,7 @@ pub(super) enum Involves {
     Commit,
 }
 
-impl Involves {
+impl OutcomeKind {
     pub const COUNT: usize = Self::Commit as usize + 1;
 }
 
@@ -88,7 +88,7 @@ pub(super) struct Delivered {
 
 /// Changes of a client that depend on nothing else.
 #[derive(Clone, Copy)]
-pub(super) enum Simple {
+pub(super) enum ClientChange {
     Cut,
     Crash,
     Restart,
@@ -116,7 +116,7 @@ impl Engine<'_> {
     }
 
     /// The resource takes or refuses a write, or its answer reaches the client, or (as is usual) both at once.
-    pub(super) fn written(&mut self, next: &mut State, step: Step) {
+    pub(super) fn take_write_step(&mut self, next: &mut State, step: Step) {
         let (world, slot, pos) = (self.world, usize::from(step.slot), step.arg as u8);
         let mut client = world.clients.get(next.client(slot)).clone();
         if step.kind == StepKind::Write {
@@ -137,7 +137,7 @@ impl Engine<'_> {
 
     pub(super) fn local_step(&mut self, client_id: ClientId, arg: u16) -> u32 {
         let key = u64::from(client_id) << 16 | u64::from(arg);
-        if let Some(to) = self.local.get(key) {
+        if let Some(to) = self.local_steps.get(key) {
             return to;
         }
         self.stats.computed += 1;
@@ -150,43 +150,43 @@ impl Engine<'_> {
         };
         client.observe(&self.world.automaton, obs);
         let to = self.world.clients.intern(client);
-        self.local.insert(key, to);
+        self.local_steps.insert(key, to);
         to
     }
 
     /// Changes the client at the slot, or its connection with the index `at`.
-    pub(super) fn simple(&mut self, kind: Simple, client_id: ClientId, (slot, at): (usize, u8)) -> u32 {
-        let place = if matches!(kind, Simple::Restart | Simple::Crash) { slot as u64 } else { at.into() };
+    pub(super) fn changed_client(&mut self, kind: ClientChange, client_id: ClientId, (slot, at): (usize, u8)) -> u32 {
+        let place = if matches!(kind, ClientChange::Restart | ClientChange::Crash) { slot as u64 } else { at.into() };
         let key = u64::from(client_id) << 16 | (kind as u64) << 8 | place;
-        if let Some(to) = self.simple.get(key) {
+        if let Some(to) = self.changed_clients.get(key) {
             return to;
         }
         self.stats.computed += 1;
         let world = self.world;
         let mut client = world.clients.get(client_id).clone();
         match kind {
-            Simple::Cut => client.connection_mut(at).cut(),
-            Simple::Closed => client.connection_mut(at).closed_by_server(),
-            Simple::Crash => client.dies(&world.automaton, world.setup.clients[slot].server),
-            Simple::Restart => {
+            ClientChange::Cut => client.connection_mut(at).cut(),
+            ClientChange::Closed => client.connection_mut(at).closed_by_server(),
+            ClientChange::Crash => client.dies(&world.automaton, world.setup.clients[slot].server),
+            ClientChange::Restart => {
                 let program = world.setup.clients[slot].program;
-                let lives = client.lives + u8::from(self.stores);
+                let lives = client.lives + u8::from(self.has_stores);
                 let restarted = ClientState::start(&world.automaton, program, slot, client.sessions + 1, lives, LEADER);
                 client = restarted.after(&client);
             }
-            Simple::Notice => {
+            ClientChange::Notice => {
                 client.connection_mut(at).incoming.clear();
                 client.receive_session(&world.automaton, at, SessionState::Expired);
             }
-            Simple::GiveUp => client.connection_mut(at).loses_session(),
-            Simple::ForgetNames => client.names(&mut |name| {
+            ClientChange::GiveUp => client.connection_mut(at).loses_session(),
+            ClientChange::ForgetNames => client.names(&mut |name| {
                 if let Id::Sequence(v) = name {
                     *v = GONE;
                 }
             }),
         }
         let to = world.clients.intern(client);
-        self.simple.insert(key, to);
+        self.changed_clients.insert(key, to);
         to
     }
 
@@ -195,13 +195,13 @@ impl Engine<'_> {
         let client = self.world.clients.get(client_id);
         let session = self.world.session_of(client.connection(at), slot);
         if self.world.setup.followers > 0 {
-            self.change(next, |services| match client.further.is_empty() {
+            self.update_services(next, |services| match client.further.is_empty() {
                 true => services.ensemble.disconnect_slot(slot),
                 false => services.ensemble.disconnect(who(slot, client.connection(at).latest.into())),
             });
         } else if session != 0 {
             let adrift = self.world.adrift(client, slot, at);
-            self.change(next, |services| {
+            self.update_services(next, |services| {
                 services.ensemble.leader.disconnect(session);
                 services.ensemble.adrift.extend(adrift.into_iter().map(|request| (session, request)));
             });
@@ -209,7 +209,7 @@ impl Engine<'_> {
     }
 
     /// Changes the servers in a way that is not worth a table.
-    pub(super) fn change(&mut self, next: &mut State, change: impl FnOnce(&mut ServerState)) {
+    pub(super) fn update_services(&mut self, next: &mut State, change: impl FnOnce(&mut ServerState)) {
         let mut services = self.world.services.get(next.services()).clone();
         change(&mut services);
         next.set_services(self.world.services.intern(services));
@@ -218,20 +218,20 @@ impl Engine<'_> {
     /// The service with the session closing.
     pub(super) fn closing(&mut self, services_id: ServicesId, session: OwnerId) -> u32 {
         let key = u64::from(services_id) << 32 | u64::from(session);
-        if let Some(services_id) = self.closing.get(key) {
+        if let Some(services_id) = self.closing_sessions.get(key) {
             return services_id;
         }
         let mut services = self.world.services.get(services_id).clone();
         services.ensemble.leader.begin_expiry(session);
         let services_id = self.world.services.intern(services);
-        self.closing.insert(key, services_id);
+        self.closing_sessions.insert(key, services_id);
         services_id
     }
 
     /// Applies the end of a session to `next`; the client that has it on an open connection is told.
-    pub(super) fn ended(&mut self, services_id: ServicesId, step: Step, next: &mut State) -> u8 {
+    pub(super) fn end_session(&mut self, services_id: ServicesId, step: Step, next: &mut State) -> u8 {
         let session = step.usual_way().arg;
-        let outcome = self.memoised(Involves::End, services_id, step.arg.into(), |engine| {
+        let outcome = self.memoised(OutcomeKind::End, services_id, step.arg.into(), |engine| {
             let mut services = engine.world.services.get(services_id).clone();
             let mut effects = Effects::default();
             services.ensemble.set_order_of_ends(step.way());
@@ -241,16 +241,16 @@ impl Engine<'_> {
                 // There the client learns of it by a step of its own.
                 effects.sent.retain(|s| !matches!(s, Sent::Closed(_)));
             }
-            engine.keep(services_id, Served { services, client: None, effects })
+            engine.intern_outcome(services_id, Served { services, client: None, effects })
         });
         self.apply_outcome(outcome, next)
     }
 
-    pub(super) fn swept(&mut self, services_id: ServicesId, at: u8, next: &mut State) -> u8 {
+    pub(super) fn sweep(&mut self, services_id: ServicesId, at: u8, next: &mut State) -> u8 {
         let mut services = self.world.services.get(services_id).clone();
         let mut effects = Effects::default();
         services.ensemble.sweep_container(at as usize, &mut effects);
-        let outcome = self.keep(services_id, Served { services, client: None, effects });
+        let outcome = self.intern_outcome(services_id, Served { services, client: None, effects });
         self.apply_outcome(outcome, next)
     }
 
@@ -260,9 +260,9 @@ impl Engine<'_> {
             return self.served_in_another_way(services_id, client_id, step);
         }
         let (world, slot) = (self.world, usize::from(step.slot));
-        self.memoised(Involves::Serve, services_id, client_key(client_id, slot), |engine| {
+        self.memoised(OutcomeKind::Serve, services_id, client_key(client_id, slot), |engine| {
             let served = world.serve(world.services.get(services_id), world.clients.get(client_id), slot, 0);
-            engine.keep(services_id, served)
+            engine.intern_outcome(services_id, served)
         })
     }
 
@@ -278,7 +278,7 @@ impl Engine<'_> {
         if let Some(Frame::Reply(Reply { result: Ok(response), .. })) = last {
             response.reorder_children(way);
         }
-        self.keep(services_id, served)
+        self.intern_outcome(services_id, served)
     }
 
     pub(super) fn reconnected(&mut self, services_id: ServicesId, client_id: ClientId, step: Step) -> Outcome {
@@ -295,12 +295,12 @@ impl Engine<'_> {
                 // The program has asked for another session instead.
                 _ => Served { services: services.clone(), client: Some(client), effects: Effects::default() },
             };
-            return self.keep(services_id, served);
+            return self.intern_outcome(services_id, served);
         }
-        self.memoised(Involves::Reconnect, services_id, client_key(client_id, slot), |engine| {
+        self.memoised(OutcomeKind::Reconnect, services_id, client_key(client_id, slot), |engine| {
             let served =
                 world.reconnect(world.services.get(services_id), world.clients.get(client_id), slot, 0, LEADER);
-            engine.keep(services_id, served)
+            engine.intern_outcome(services_id, served)
         })
     }
 
@@ -308,7 +308,7 @@ impl Engine<'_> {
     #[inline]
     fn memoised(
         &mut self,
-        kind: Involves,
+        kind: OutcomeKind,
         services_id: ServicesId,
         key: u32,
         compute: impl FnOnce(&mut Self) -> Outcome,
@@ -323,12 +323,12 @@ impl Engine<'_> {
     #[inline(never)]
     fn memoise(
         &mut self,
-        kind: Involves,
+        kind: OutcomeKind,
         services_id: ServicesId,
         key: u32,
         compute: impl FnOnce(&mut Self) -> Outcome,
     ) -> Outcome {
-        let outcome = if self.shares {
+        let outcome = if self.shares_outcomes {
             let known = &self.world.outcomes.known;
             let key = ((kind as u8) << 1 | u8::from(self.names_follow_service), services_id, key);
             known.get(key).unwrap_or_else(|| {
@@ -344,10 +344,10 @@ impl Engine<'_> {
     }
 
     /// The leader takes what a follower has forwarded or what is adrift, or a follower applies a commit.
-    pub(super) fn replicated(&mut self, services_id: ServicesId, step: Step, next: &mut State) -> u8 {
+    pub(super) fn take_replication_step(&mut self, services_id: ServicesId, step: Step, next: &mut State) -> u8 {
         let (server, accepts) = (step.slot, step.kind == StepKind::Accept);
         let key = u32::from(step.arg) << 8 | u32::from(server);
-        let kind = if accepts { Involves::Accept } else { Involves::Commit };
+        let kind = if accepts { OutcomeKind::Accept } else { OutcomeKind::Commit };
         let outcome = self.memoised(kind, services_id, key, |engine| {
             let before = engine.world.services.get(services_id);
             let (mut services, mut effects) = (before.clone(), Effects::default());
@@ -365,12 +365,12 @@ impl Engine<'_> {
                 services.ensemble.commit(server, &mut effects.sent);
             }
             services.ensemble.set_order_of_ends(0);
-            engine.keep(services_id, Served { services, client: None, effects })
+            engine.intern_outcome(services_id, Served { services, client: None, effects })
         });
         self.apply_outcome(outcome, next)
     }
 
-    fn keep(&mut self, before: u32, served: Served) -> Outcome {
+    fn intern_outcome(&mut self, before: u32, served: Served) -> Outcome {
         let Served { mut services, client, effects } = served;
         self.has_deleted_counter |= effects.has_deleted_counter;
         self.stats.computed += 1;
@@ -430,7 +430,7 @@ impl Engine<'_> {
                 next.set_client(slot, self.sent_to_session(next.client(slot), slot, session, frame));
             } else if frame == CLOSED {
                 if hot.link == Link::Up && hot.has(session.into()) {
-                    next.set_client(slot, self.simple(Simple::Closed, next.client(slot), (slot, 0)));
+                    next.set_client(slot, self.changed_client(ClientChange::Closed, next.client(slot), (slot, 0)));
                 }
             } else if hot.link == Link::Up && (is_reply || hot.session == session) {
                 // For a reply, the server knows whether the connection is still there.
@@ -471,13 +471,13 @@ impl Engine<'_> {
     #[inline]
     fn pushed(&mut self, client_id: ClientId, frame: u32) -> u32 {
         let key = u64::from(client_id) << 32 | u64::from(frame);
-        if let Some(to) = self.push.get(key) {
+        if let Some(to) = self.pushed_frames.get(key) {
             return to;
         }
         let mut client = self.world.clients.get(client_id).clone();
         client.first.incoming.push(self.world.frames.get(frame).clone());
         let to = self.world.clients.intern(client);
-        self.push.insert(key, to);
+        self.pushed_frames.insert(key, to);
         to
     }
 }

@@ -1,13 +1,13 @@
 //! Brings a successor into its canonical form, with `partial_order` and `symmetry_and_renumbering`.
 
-use super::super::symmetry_and_renumbering::{AS_THEY_ARE, Masks, highest_is_dense, is_dense};
+use super::super::symmetry_and_renumbering::{Masks, NO_RENUMBERING, highest_is_dense, is_dense};
 use super::Engine;
 use crate::world::state::{Row, State};
 
 impl Engine<'_> {
     /// Applies the enabled reductions in order: eager delivery, renumbering and symmetry.
     #[inline(always)]
-    pub(in crate::world) fn settle(&mut self, next: &mut State) {
+    pub(in crate::world) fn canonicalise(&mut self, next: &mut State) {
         if self.delivers_eagerly || self.reductions.symmetry || self.reductions.renumber && !self.names_follow_service {
             self.reduce(next);
         }
@@ -24,7 +24,7 @@ impl Engine<'_> {
                 all |= self.hot_client(client_id).seq;
             }
             let seq = match self.reductions.forget_gone {
-                _ if self.literal => AS_THEY_ARE,
+                _ if self.keeps_sequence_numbers => NO_RENUMBERING,
                 true => service,
                 false => all,
             };

@@ -2,7 +2,7 @@
 
 use smallvec::SmallVec;
 
-use super::cached_effects::{CLOSED, Simple};
+use super::cached_effects::{CLOSED, ClientChange};
 use super::{Engine, HotClient};
 use crate::world::state::{ClientId, Row, State};
 use crate::world::{Fault, Link, Step, StepKind};
@@ -18,7 +18,7 @@ impl Engine<'_> {
     pub(super) fn steps_on(&mut self, state: &State, slot: usize, at: u8) -> (SmallVec<[Step; 4]>, usize) {
         let (service, hot) = (self.hot_service(state.services()), self.hot_connection(state.client(slot), at));
         let mut steps = SmallVec::new();
-        let forced = self.wire_steps(state, (slot, at), service, hot, &mut |_, step| steps.push(step));
+        let forced = self.connection_steps(state, (slot, at), service, hot, &mut |_, step| steps.push(step));
         (steps, forced)
     }
 
@@ -32,8 +32,9 @@ impl Engine<'_> {
         visit: &mut impl FnMut(&mut Self, Step),
     ) -> usize {
         let (client_id, mut all_forced) = (state.client(slot), 0);
-        let may_break =
-            state.may_inject(Fault::Disconnect) && self.may_be_hit(slot, client_id) && !self.hot_client(client_id).over;
+        let may_break = state.may_inject(Fault::Disconnect)
+            && self.is_fault_target(slot, client_id)
+            && !self.hot_client(client_id).over;
         for (at, connection) in self.world.clients.get(client_id).connections().skip(1) {
             let (mut steps, forced) = self.steps_on(state, slot, at);
             steps.extend((may_break && connection.link == Link::Up).then(|| Step::new(StepKind::Cut, slot, 0).on(at)));
@@ -62,7 +63,7 @@ impl Engine<'_> {
             return client_id;
         };
         if frame == CLOSED {
-            return self.simple(Simple::Closed, client_id, (slot, at));
+            return self.changed_client(ClientChange::Closed, client_id, (slot, at));
         }
         let mut client = client.clone();
         client.connection_mut(at).incoming.push(world.frames.get(frame).clone());

@@ -26,7 +26,7 @@ use rustc_hash::FxHashMap;
 use smallvec::SmallVec;
 
 pub(in crate::world) use self::cached_effects::Outcomes;
-use self::cached_effects::{Involves, Outcome};
+use self::cached_effects::{Outcome, OutcomeKind};
 use self::service_memo::ServiceMemo;
 use self::store_steps_and_faults::Called;
 use self::summaries::{ClientInfo, HotClient, HotService, ServiceInfo};
@@ -40,7 +40,7 @@ use crate::world::state::{ClientId, Row, State};
 
 const UNKNOWN: u32 = u32::MAX;
 /// Where a state counts what may befall processes.
-const PROCESS_FAULTS: u32 = Fault::Disconnect.mask() | Fault::Crash.mask() | Fault::Restart.mask();
+const CLIENT_FAULTS: u32 = Fault::Disconnect.mask() | Fault::Crash.mask() | Fault::Restart.mask();
 /// Where a state counts what may befall servers.
 const SERVER_FAULTS: u32 = Fault::Election.mask() | Fault::Resync.mask();
 
@@ -77,8 +77,8 @@ pub struct Engine<'w> {
     clients: Vec<Option<ClientInfo>>,
     hot_services: Vec<HotService>,
     services: Vec<Option<ServiceInfo>>,
-    outcomes: [ServiceMemo<Outcome>; Involves::COUNT],
-    closing: Memo,
+    outcomes: [ServiceMemo<Outcome>; OutcomeKind::COUNT],
+    closing_sessions: Memo,
     /// For each renaming, what it makes of each client.
     renamed_clients: Vec<Vec<u32>>,
     /// The service alone decides which names there are, so that only steps that change it rename.
@@ -86,13 +86,13 @@ pub struct Engine<'w> {
     /// Invisible deliveries are part of the step that enables them.
     delivers_eagerly: bool,
     /// Sequence numbers stay what they are.
-    pub(super) literal: bool,
+    pub(super) keeps_sequence_numbers: bool,
     /// Other engines work on the world at the same time, so that outcomes are worth sharing.
-    shares: bool,
+    shares_outcomes: bool,
     /// There are stores.
-    stores: bool,
+    has_stores: bool,
     /// The stores record calls.
-    records: bool,
+    records_calls: bool,
     /// Some program goes on differently when it is polled only once for two things that have come.
     coalesces: bool,
     pub(super) client_count: usize,
@@ -106,12 +106,12 @@ pub struct Engine<'w> {
     has_deleted_counter: bool,
     data_prints: FxHashMap<u32, u64>,
     visible_prints: FxHashMap<u32, u64>,
-    push: Memo,
+    pushed_frames: Memo,
     calls: Memo<Called>,
     answers: Memo,
-    inner: Memo,
-    local: Memo,
-    simple: Memo,
+    store_events: Memo,
+    local_steps: Memo,
+    changed_clients: Memo,
     pub(super) renamed: FxHashMap<(u32, Masks), u32>,
     pub(super) renamed_services: FxHashMap<(u32, Masks), u32>,
     pub(super) permuted_services: Memo,
@@ -134,13 +134,13 @@ impl<'w> Engine<'w> {
         reductions.renumber &= !naming.literal_numbers;
         reductions.symmetry &= !naming.literal_owners;
         // A history names clients by slot and depends on when replies are delivered.
-        let records = world.setup.records_calls;
-        reductions.symmetry &= !records;
-        reductions.deliver_first &= !records;
+        let records_calls = world.setup.records_calls;
+        reductions.symmetry &= !records_calls;
+        reductions.deliver_first &= !records_calls;
         // With ticks, a reply that comes later shows its client another time.
         reductions.deliver_first &= !world.setup.ticks.are_on();
-        let literal = world.automaton.names_return();
-        reductions.forget_gone &= reductions.renumber && world.setup.calls_are_steps && !literal;
+        let keeps_sequence_numbers = world.automaton.names_return();
+        reductions.forget_gone &= reductions.renumber && world.setup.calls_are_steps && !keeps_sequence_numbers;
         let mut kinds = Vec::new();
         let groups = world.setup.clients.iter().map(|c| {
             let library = (c.resends_watches, c.server, c.roams, c.expires_locally, c.may_fail);
@@ -162,14 +162,14 @@ impl<'w> Engine<'w> {
             hot_services: Vec::new(),
             services: Vec::new(),
             outcomes: Default::default(),
-            closing: Memo::default(),
+            closing_sessions: Memo::default(),
             renamed_clients: Vec::new(),
             names_follow_service: reductions.forget_gone && !world.setup.zxids && !world.setup.has_stores(),
             delivers_eagerly: reductions.deliver_first && !world.has_clock(),
-            literal,
-            shares: false,
-            stores: world.setup.has_stores(),
-            records,
+            keeps_sequence_numbers,
+            shares_outcomes: false,
+            has_stores: world.setup.has_stores(),
+            records_calls,
             coalesces: world.automaton.coalesces_somewhere() && !world.has_clock(),
             client_count: world.client_count(),
             selection: world.selection(),
@@ -178,12 +178,12 @@ impl<'w> Engine<'w> {
             has_deleted_counter: false,
             data_prints: FxHashMap::default(),
             visible_prints: FxHashMap::default(),
-            push: Memo::default(),
+            pushed_frames: Memo::default(),
             calls: Memo::default(),
             answers: Memo::default(),
-            inner: Memo::default(),
-            local: Memo::default(),
-            simple: Memo::default(),
+            store_events: Memo::default(),
+            local_steps: Memo::default(),
+            changed_clients: Memo::default(),
             renamed: FxHashMap::default(),
             renamed_services: FxHashMap::default(),
             permuted_services: Memo::default(),
@@ -197,7 +197,7 @@ impl<'w> Engine<'w> {
 
     /// Makes the engine share its computed steps with the engines of other threads.
     pub fn sharing(mut self) -> Self {
-        self.shares = true;
+        self.shares_outcomes = true;
         self
     }
 
@@ -227,7 +227,14 @@ impl<'w> Engine<'w> {
 
     /// The statistics so far.
     pub fn stats(&self) -> EngineStats {
-        let small = [&self.answers, &self.inner, &self.push, &self.local, &self.simple, &self.closing];
+        let small = [
+            &self.answers,
+            &self.store_events,
+            &self.pushed_frames,
+            &self.local_steps,
+            &self.changed_clients,
+            &self.closing_sessions,
+        ];
         let client = size_of::<Option<ClientInfo>>() + size_of::<HotClient>();
         let service = size_of::<Option<ServiceInfo>>() + size_of::<HotService>();
         let bytes = small.iter().map(|m| m.bytes()).sum::<usize>()
@@ -247,7 +254,7 @@ impl<'w> Engine<'w> {
     /// Returns a state's canonical representative under the reductions in use.
     pub fn canonical(&mut self, state: &[u32]) -> Vec<u32> {
         let mut state = State::new(state);
-        self.settle(&mut state);
+        self.canonicalise(&mut state);
         self.row_of(&state).to_vec()
     }
 
@@ -307,7 +314,7 @@ impl<'w> Engine<'w> {
         let steps = if self.selection.is_some() {
             let timed = self.timed_steps(state);
             let mut settle_and_emit = |engine: &mut Self, facts, mut next| {
-                engine.settle(&mut next);
+                engine.canonicalise(&mut next);
                 emit(engine, facts, next.row(client_count, true));
             };
             if let Some(set) = self.ample_set(state, &timed) {
@@ -325,13 +332,13 @@ impl<'w> Engine<'w> {
             timed.forced()
         } else {
             // Each caller knows the kind of its step, so inlining removes the dispatch on it.
-            self.each_step(
+            self.for_each_step(
                 state,
                 #[inline(always)]
                 |engine, step| {
                     let mut next = *state;
                     let notified = engine.take_step(&mut next, step);
-                    engine.settle(&mut next);
+                    engine.canonicalise(&mut next);
                     emit(engine, StepFacts { step, notified }, next.row(client_count, false));
                 },
             )

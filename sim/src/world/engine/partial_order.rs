@@ -9,14 +9,14 @@ impl Engine<'_> {
     /// Delivers every reply and event that may go first.
     #[inline]
     pub(super) fn deliver_eagerly(&mut self, next: &mut State) {
-        let faults = if self.stores { self.world.services.get(next.services()).faults } else { 0 };
+        let faults = if self.has_stores { self.world.services.get(next.services()).faults } else { 0 };
         let budget = (next.budget(), faults);
         let mut slot = 0;
         while slot < self.client_count {
             let client_id = next.client(slot);
             if self.may_go_first(client_id, slot, next.services(), budget) {
                 next.set_client(slot, self.delivered(client_id).client);
-            } else if self.stores && self.answer_may_go_first(client_id, budget) {
+            } else if self.has_stores && self.answer_may_go_first(client_id, budget) {
                 next.set_client(slot, self.answered(client_id, 0).client);
             } else {
                 slot += 1;

@@ -2,7 +2,7 @@
 
 use overtake_base::fault::Fault;
 
-use super::cached_effects::Simple;
+use super::cached_effects::ClientChange;
 use super::{Engine, UNKNOWN};
 use crate::names::who;
 use crate::world::Link;
@@ -13,19 +13,19 @@ impl Engine<'_> {
     /// Takes an enabled step; answers how many watch events it sent if it took nodes away.
     #[inline(always)]
     pub(super) fn take_step(&mut self, next: &mut State, step: Step) -> u8 {
-        if self.records {
+        if self.records_calls {
             self.record_calls(next, step);
         }
-        let before = (self.stores && !step.kind.is_of_servers()).then(|| next.client(usize::from(step.slot)));
-        let notified = self.take_now(next, step);
+        let before = (self.has_stores && !step.kind.is_of_servers()).then(|| next.client(usize::from(step.slot)));
+        let notified = self.apply_step(next, step);
         if let Some(before) = before {
-            self.notice_end(next, step.slot.into(), before);
+            self.notify_exit(next, step.slot.into(), before);
         }
         notified
     }
 
     #[inline(always)]
-    fn take_now(&mut self, next: &mut State, step: Step) -> u8 {
+    fn apply_step(&mut self, next: &mut State, step: Step) -> u8 {
         let slot = step.slot as usize;
         match step.kind {
             StepKind::Deliver if step.arg == 0 => {
@@ -45,27 +45,27 @@ impl Engine<'_> {
                 self.take_call_step(next, step);
                 0
             }
-            _ => self.take_rare_step(next, step),
+            _ => self.apply_rare_step(next, step),
         }
     }
 
     /// A server goes (all of them, or that one), and with it its connections, and what is on its way to the clients in
     /// `lose`. A program that is over is left alone.
-    fn close(&mut self, next: &mut State, server: Option<u8>, lose: u16) {
+    fn close_connections(&mut self, next: &mut State, server: Option<u8>, lose: u16) {
         let world = self.world;
         for slot in 0..world.setup.clients.len() {
             let (client, is_over) = (world.clients.get(next.client(slot)), self.hot_client(next.client(slot)).over);
-            let how = if lose >> slot & 1 == 1 { Simple::Cut } else { Simple::Closed };
+            let how = if lose >> slot & 1 == 1 { ClientChange::Cut } else { ClientChange::Closed };
             for (at, connection) in client.connections() {
                 let is_here = server.is_none_or(|server| world.server_of(client, slot, at) == server);
                 if is_here && connection.link == Link::Up && !is_over {
-                    next.set_client(slot, self.simple(how, next.client(slot), (slot, at)));
+                    next.set_client(slot, self.changed_client(how, next.client(slot), (slot, at)));
                 }
             }
         }
     }
 
-    fn take_rare_step(&mut self, next: &mut State, step: Step) -> u8 {
+    fn apply_rare_step(&mut self, next: &mut State, step: Step) -> u8 {
         let slot = step.slot as usize;
         // The slot of a step that involves only servers is not that of a client, and no such step uses `client_id`.
         let client_id = step.client().map_or(UNKNOWN, |slot| next.client(slot));
@@ -92,29 +92,29 @@ impl Engine<'_> {
                 let (_, after) = deferred.find(|(input, _)| *input == step.arrives()).expect("the step is enabled");
                 next.set_client(slot, after);
             }
-            StepKind::Notice => next.set_client(slot, self.simple(Simple::Notice, client_id, (slot, at))),
+            StepKind::Notice => next.set_client(slot, self.changed_client(ClientChange::Notice, client_id, (slot, at))),
             StepKind::Cut => {
                 next.spend(Fault::Disconnect);
-                next.set_client(slot, self.simple(Simple::Cut, client_id, (slot, at)));
+                next.set_client(slot, self.changed_client(ClientChange::Cut, client_id, (slot, at)));
                 self.disconnect(next, client_id, (slot, at));
             }
             StepKind::Crash => {
                 next.spend(Fault::Crash);
-                next.set_client(slot, self.simple(Simple::Crash, client_id, (slot, at)));
+                next.set_client(slot, self.changed_client(ClientChange::Crash, client_id, (slot, at)));
                 for (at, _) in self.world.clients.get(client_id).connections() {
                     self.disconnect(next, client_id, (slot, at));
                 }
-                if self.stores {
-                    self.notice_death(next, slot);
+                if self.has_stores {
+                    self.notify_crash(next, slot);
                 }
             }
             StepKind::Restart => {
                 next.spend(Fault::Restart);
-                let started = self.simple(Simple::Restart, client_id, (slot, at));
+                let started = self.changed_client(ClientChange::Restart, client_id, (slot, at));
                 next.set_client(slot, started);
                 let session = self.hot_client(started).session as usize;
                 if session != 0 {
-                    self.change(next, |services| services.ensemble.open_session(who(slot, session)));
+                    self.update_services(next, |services| services.ensemble.open_session(who(slot, session)));
                 }
             }
             StepKind::Expire | StepKind::Lapse => {
@@ -122,45 +122,48 @@ impl Engine<'_> {
                     next.spend(Fault::Expiry);
                 }
                 if step.kind == StepKind::Expire && self.world.setup.quirks.deposed_leader {
-                    self.change(next, |services| services.ensemble.propose_expiry(step.arg));
+                    self.update_services(next, |services| services.ensemble.propose_expiry(step.arg));
                     return 0;
                 }
                 if !self.world.setup.calls_are_steps {
                     next.set_services(self.closing(next.services(), step.arg));
                     return 0;
                 }
-                let notified = self.ended(next.services(), step, next);
+                let notified = self.end_session(next.services(), step, next);
                 if self.reductions.forget_gone
                     && step.kind == StepKind::Expire
                     && !self.hot_client(client_id).has_further
                 {
-                    next.set_client(slot, self.simple(Simple::ForgetNames, next.client(slot), (slot, at)));
+                    next.set_client(
+                        slot,
+                        self.changed_client(ClientChange::ForgetNames, next.client(slot), (slot, at)),
+                    );
                 }
                 return notified;
             }
-            StepKind::Apply => return self.ended(next.services(), step, next),
-            StepKind::Write | StepKind::Receipt => self.written(next, step),
-            StepKind::GiveUp => next.set_client(slot, self.simple(Simple::GiveUp, client_id, (slot, at))),
+            StepKind::Apply => return self.end_session(next.services(), step, next),
+            StepKind::Write | StepKind::Receipt => self.take_write_step(next, step),
+            StepKind::GiveUp => next.set_client(slot, self.changed_client(ClientChange::GiveUp, client_id, (slot, at))),
             StepKind::Ask => {
                 next.spend(Fault::Disconnect);
                 let session = self.world.session_of(self.world.clients.get(client_id).connection(at), slot);
-                self.change(next, |services| services.ensemble.ask_and_leave(step.arg as u8, session));
+                self.update_services(next, |services| services.ensemble.ask_and_leave(step.arg as u8, session));
             }
-            StepKind::Accept | StepKind::Commit => return self.replicated(next.services(), step, next),
+            StepKind::Accept | StepKind::Commit => return self.take_replication_step(next.services(), step, next),
             StepKind::Elect => {
                 next.spend(Fault::Election);
-                self.change(next, |services| services.ensemble.elect());
-                self.close(next, None, step.arg);
+                self.update_services(next, |services| services.ensemble.elect());
+                self.close_connections(next, None, step.arg);
             }
             StepKind::Resync => {
                 next.spend(Fault::Resync);
                 let quirks = self.world.setup.quirks;
-                self.change(next, |services| services.ensemble.resync(step.slot, quirks));
-                self.close(next, Some(step.slot), step.arg);
+                self.update_services(next, |services| services.ensemble.resync(step.slot, quirks));
+                self.close_connections(next, Some(step.slot), step.arg);
             }
             StepKind::Sweep => {
                 next.spend(Fault::Sweep);
-                return self.swept(next.services(), step.slot, next);
+                return self.sweep(next.services(), step.slot, next);
             }
         }
         0

@@ -26,7 +26,7 @@ impl Engine<'_> {
 
     /// Appends the steps that would be enabled without a clock. Returns the number of those that are not faults.
     pub(super) fn untimed_steps(&mut self, state: &State, steps: &mut Vec<Step>) -> usize {
-        self.each_step(state, |_, step| steps.push(step))
+        self.for_each_step(state, |_, step| steps.push(step))
     }
 
     /// Applies an enabled step to the state. Returns the number of watch events that it sent, if it deleted nodes.
@@ -36,16 +36,16 @@ impl Engine<'_> {
             Some(_) => self.take_timed(&mut state, step.into()),
             None => self.take_step(&mut state, step),
         };
-        self.settle(&mut state);
+        self.canonicalise(&mut state);
         row.copy_from_slice(self.row_of(&state));
         notified
     }
 
     /// Calls `visit` with each step that is enabled; answers how many of them are more than faults.
     #[inline]
-    pub(super) fn each_step(&mut self, state: &State, mut visit: impl FnMut(&mut Self, Step)) -> usize {
+    pub(super) fn for_each_step(&mut self, state: &State, mut visit: impl FnMut(&mut Self, Step)) -> usize {
         let (service, visit) = (self.hot_service(state.services()), &mut visit);
-        let stores = self.stores;
+        let stores = self.has_stores;
         if self.coalesces {
             for slot in 0..self.client_count {
                 if self.hot_client(state.client(slot)).unpolled {
@@ -57,7 +57,7 @@ impl Engine<'_> {
         let mut forced = of_stores;
         for slot in 0..self.client_count {
             let hot = self.hot_client(state.client(slot));
-            forced += self.wire_steps(state, (slot, 0), service, hot, visit);
+            forced += self.connection_steps(state, (slot, 0), service, hot, visit);
             if hot.has_further {
                 forced += self.further_steps(state, slot, visit);
             }
@@ -70,8 +70,8 @@ impl Engine<'_> {
             if self.coalesces {
                 self.unpolled_steps(state.client(slot), slot, visit);
             }
-            if state.budget() & super::PROCESS_FAULTS != 0 && self.may_be_hit(slot, state.client(slot)) {
-                self.process_faults(state.budget(), slot, hot, visit);
+            if state.budget() & super::CLIENT_FAULTS != 0 && self.is_fault_target(slot, state.client(slot)) {
+                self.client_faults(state.budget(), slot, hot, visit);
             }
         }
         forced += self.session_steps(state, service, visit);
@@ -83,12 +83,12 @@ impl Engine<'_> {
                 visit(self, Step::new(StepKind::Sweep, at as usize, 0));
             }
         }
-        if of_stores > 0 && forced == of_stores && self.has_come_to_its_end(state) { 0 } else { forced }
+        if of_stores > 0 && forced == of_stores && self.only_expiries_remain(state) { 0 } else { forced }
     }
 
     /// Whether faults may hit the client as it is now. (A silent delivery changes no mark, so it changes no answer.)
     #[inline]
-    pub(super) fn may_be_hit(&self, slot: usize, client_id: ClientId) -> bool {
+    pub(super) fn is_fault_target(&self, slot: usize, client_id: ClientId) -> bool {
         let client = &self.world.setup.clients[slot];
         let key = || self.world.clients.get(client_id).key(&self.world.automaton);
         client.victim && client.hit_while.is_none_or(|mark| key().is_none_or(|key| key.mark(mark).is_some()))
@@ -96,7 +96,7 @@ impl Engine<'_> {
 
     /// What may happen between the server and the client's connection with the index `at`, which `hot` describes.
     #[inline]
-    pub(super) fn wire_steps(
+    pub(super) fn connection_steps(
         &mut self,
         state: &State,
         (slot, at): (usize, u8),
@@ -114,16 +114,16 @@ impl Engine<'_> {
         }
         let can_serve =
             hot.outgoing && hot.link == Link::Up && (!calls_are_steps || !hot.incoming && (hot.opens || alive));
-        if can_serve && (self.world.setup.followers == 0 || self.takes(state, slot, at)) {
+        if can_serve && (self.world.setup.followers == 0 || self.can_serve(state, slot, at)) {
             forced += 1;
             let step = Step::new(StepKind::Serve, slot, 0).on(at);
-            match service.orders.then(|| self.closes(state, slot, at)).flatten() {
-                Some(session) => self.each_order(state, step, End::Session(session), visit),
+            match service.orders.then(|| self.closed_session(state, slot, at)).flatten() {
+                Some(session) => self.for_each_order(state, step, End::Session(session), visit),
                 None => {
                     visit(self, step);
                     let most = self.world.automaton.orders_of_lists();
                     if most > 1 {
-                        let orders = orders(self.listed(state, slot, at)).min(most);
+                        let orders = orders(self.listed_children(state, slot, at)).min(most);
                         (1..orders).for_each(|order| visit(self, step.in_way(order)));
                     }
                 }
@@ -146,14 +146,14 @@ impl Engine<'_> {
     }
 
     /// The session that the connection's oldest request closes, if the leader takes it.
-    fn closes(&self, state: &State, slot: usize, at: u8) -> Option<OwnerId> {
+    fn closed_session(&self, state: &State, slot: usize, at: u8) -> Option<OwnerId> {
         let connection = self.world.clients.get(state.client(slot)).connection(at);
         let closes = connection.server == LEADER && connection.out[0] == Request::CloseSession;
         closes.then(|| self.world.session_of(connection, slot))
     }
 
     /// How many children the connection's oldest request asks for, where they may come in more than one order.
-    fn listed(&self, state: &State, slot: usize, at: u8) -> usize {
+    fn listed_children(&self, state: &State, slot: usize, at: u8) -> usize {
         let connection = self.world.clients.get(state.client(slot)).connection(at);
         let (Request::GetChildren { path, .. } | Request::GetChildren2 { path, .. }) = &connection.out[0] else {
             return 0;
@@ -165,7 +165,7 @@ impl Engine<'_> {
     }
 
     /// Visits a step with which a session ends, and where somebody can tell in which order its nodes go, the other orders.
-    fn each_order(&mut self, state: &State, step: Step, end: End, visit: &mut impl FnMut(&mut Self, Step)) {
+    fn for_each_order(&mut self, state: &State, step: Step, end: End, visit: &mut impl FnMut(&mut Self, Step)) {
         visit(self, step);
         if self.hot_service(state.services()).orders {
             let orders =
@@ -175,7 +175,7 @@ impl Engine<'_> {
     }
 
     /// Whether the connection's server takes its oldest request now.
-    fn takes(&self, state: &State, slot: usize, at: u8) -> bool {
+    fn can_serve(&self, state: &State, slot: usize, at: u8) -> bool {
         let client = self.world.clients.get(state.client(slot));
         let (server, session) = (self.world.server_of(client, slot, at), self.world.requesting(client, slot, at));
         self.world.services.get(state.services()).ensemble.takes(server, session, &client.connection(at).out[0])
@@ -194,7 +194,7 @@ impl Engine<'_> {
         let connection = world.clients.get(state.client(slot)).connection(at);
         let fails = !connection.out.is_empty()
             && world.setup.budget.disconnects > 0
-            && self.may_be_hit(slot, state.client(slot));
+            && self.is_fault_target(slot, state.client(slot));
         let mut reconnect = |engine: &mut Self, server: u8| {
             let step = Step::new(StepKind::Reconnect, slot, server.into()).on(at);
             visit(engine, step);
@@ -211,7 +211,7 @@ impl Engine<'_> {
             // Asking and going away is a connection that breaks before it serves.
             if world.setup.quirks.asks_and_leaves
                 && state.may_inject(Fault::Disconnect)
-                && self.may_be_hit(slot, state.client(slot))
+                && self.is_fault_target(slot, state.client(slot))
             {
                 for server in servers.into_iter().filter(|s| *s != LEADER) {
                     visit(self, Step::new(StepKind::Ask, slot, server.into()).on(at));
@@ -236,27 +236,27 @@ impl Engine<'_> {
             let bit = 1 << (server - 1);
             if service.forwarded & bit != 0 {
                 forced += 1;
-                self.each_order(state, Step::new(StepKind::Accept, server, 0), End::Accepted(server as u8), visit);
+                self.for_each_order(state, Step::new(StepKind::Accept, server, 0), End::Accepted(server as u8), visit);
             }
             if service.behind & bit != 0 {
                 forced += 1;
-                self.each_order(state, Step::new(StepKind::Commit, server, 0), End::Committed(server as u8), visit);
+                self.for_each_order(state, Step::new(StepKind::Commit, server, 0), End::Committed(server as u8), visit);
             }
             if Fault::Resync.left(budget) > 0 {
-                self.each_loss(state, Some(server as u8), &mut |engine, lost| {
+                self.for_each_loss(state, Some(server as u8), &mut |engine, lost| {
                     visit(engine, Step::new(StepKind::Resync, server, lost));
                 });
             }
         }
         if Fault::Election.left(budget) > 0 {
-            self.each_loss(state, None, &mut |engine, lost| visit(engine, Step::new(StepKind::Elect, 0, lost)));
+            self.for_each_loss(state, None, &mut |engine, lost| visit(engine, Step::new(StepKind::Elect, 0, lost)));
         }
         forced
     }
 
     /// Calls `visit` for each choice, as bits by slot, of the clients that lose what a dying server (all of them, or that one)
     /// has on its way to them.
-    fn each_loss(&mut self, state: &State, server: Option<u8>, visit: &mut impl FnMut(&mut Self, u16)) {
+    fn for_each_loss(&mut self, state: &State, server: Option<u8>, visit: &mut impl FnMut(&mut Self, u16)) {
         let mut may = 0u16;
         for slot in 0..self.client_count {
             let client = self.world.clients.get(state.client(slot));
@@ -309,7 +309,7 @@ impl Engine<'_> {
         forced
     }
 
-    fn process_faults(&mut self, budget: u32, slot: usize, hot: HotClient, visit: &mut impl FnMut(&mut Self, Step)) {
+    fn client_faults(&mut self, budget: u32, slot: usize, hot: HotClient, visit: &mut impl FnMut(&mut Self, Step)) {
         if Fault::Disconnect.left(budget) > 0 && hot.link == Link::Up && !hot.over {
             visit(self, Step::new(StepKind::Cut, slot, 0));
         }
@@ -355,7 +355,7 @@ impl Engine<'_> {
         let mut ends = |engine: &mut Self, kind: StepKind| {
             let step = Step::new(kind, slot, session);
             match kind == StepKind::Apply || engine.world.setup.calls_are_steps {
-                true => engine.each_order(state, step, End::Session(session), visit),
+                true => engine.for_each_order(state, step, End::Session(session), visit),
                 false => visit(engine, step),
             }
         };
@@ -368,7 +368,7 @@ impl Engine<'_> {
             ends(self, StepKind::Lapse);
             return 1;
         }
-        let spared = hot.over || !self.may_be_hit(slot, state.client(slot));
+        let spared = hot.over || !self.is_fault_target(slot, state.client(slot));
         if state.may_inject(Fault::Expiry) && !spared {
             ends(self, StepKind::Expire);
         }

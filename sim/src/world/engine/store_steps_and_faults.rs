@@ -25,7 +25,7 @@ const LOST: u16 = 0;
 const LATER: u16 = 1;
 
 /// Calls of that number and the first late one have a place in the table.
-const IN_TABLE: u64 = 7;
+const MEMOISED_CALLS: u64 = 7;
 
 impl Engine<'_> {
     /// The call of that number taken one step further.
@@ -37,8 +37,8 @@ impl Engine<'_> {
         slot: usize,
         at: u8,
     ) -> Option<Called> {
-        let place = if at < LATE { u64::from(at) } else { u64::from(at - LATE) + IN_TABLE - 1 };
-        let table = place < IN_TABLE && (place < IN_TABLE - 1 || at >= LATE);
+        let place = if at < LATE { u64::from(at) } else { u64::from(at - LATE) + MEMOISED_CALLS - 1 };
+        let table = place < MEMOISED_CALLS && (place < MEMOISED_CALLS - 1 || at >= LATE);
         let key = (u64::from(services_id) << 32 | u64::from(client_key(client_id, slot))) ^ place << 61;
         let known = if table { self.calls.get(key) } else { None };
         let called = known.unwrap_or_else(|| {
@@ -105,7 +105,7 @@ impl Engine<'_> {
         let (flights, late) = (info.flights.clone(), info.late_calls);
         let faults = self.world.services.get(state.services()).faults;
         let may = |fault: Fault| fault.left(faults) > 0;
-        let hit = (may(Fault::Timeout) || may(Fault::Duplicate)) && self.may_be_hit(slot, client_id);
+        let hit = (may(Fault::Timeout) || may(Fault::Duplicate)) && self.is_fault_target(slot, client_id);
         for (at, flight) in flights.into_iter().enumerate() {
             let number = at as u16;
             match flight {
@@ -178,12 +178,12 @@ impl Engine<'_> {
         service: HotService,
         visit: &mut impl FnMut(&mut Self, Step),
     ) -> usize {
-        if !service.inner {
+        if !service.has_store_events {
             return 0;
         }
-        let inner = self.service(state.services()).inner.clone();
+        let events = self.service(state.services()).store_events.clone();
         let mut forced = 0;
-        for StoreEvent { index, is_fault } in inner {
+        for StoreEvent { index, is_fault } in events {
             if is_fault && self.world.setup.stores.has_real() && self.spares_victim(state, index) {
                 continue;
             }
@@ -202,13 +202,13 @@ impl Engine<'_> {
             .at(event.kind())
             .victim(&event)
             .map(slot_of)
-            .is_some_and(|slot| !self.may_be_hit(slot, state.client(slot)))
+            .is_some_and(|slot| !self.is_fault_target(slot, state.client(slot)))
     }
 
     /// Whether all clients have ended, and only expiries of their keys remain. A run waits only for the keys of a
     /// client that has crashed.
     #[cold]
-    pub(super) fn has_come_to_its_end(&mut self, state: &State) -> bool {
+    pub(super) fn only_expiries_remain(&mut self, state: &State) -> bool {
         if !(0..self.client_count)
             .all(|slot| self.hot_client(state.client(slot)).over || self.hot_client(state.client(slot)).crashed)
         {
@@ -249,22 +249,22 @@ impl Engine<'_> {
             StepKind::Answer => next.set_client(slot, self.answered(next.client(slot), at).client),
             StepKind::NoAnswer => {
                 let lost = step.arg >> 8 == LOST;
-                self.change_client(next, slot, |world, client| client.gives_up(&world.automaton, at.into(), lost));
-                self.change(next, |services| Fault::Timeout.spend(&mut services.faults));
+                self.update_client(next, slot, |world, client| client.gives_up(&world.automaton, at.into(), lost));
+                self.update_services(next, |services| Fault::Timeout.spend(&mut services.faults));
             }
             StepKind::Duplicate => {
-                self.change_client(next, slot, |world, client| client.duplicates(&world.automaton, at.into()));
-                self.change(next, |services| Fault::Duplicate.spend(&mut services.faults));
+                self.update_client(next, slot, |world, client| client.duplicates(&world.automaton, at.into()));
+                self.update_services(next, |services| Fault::Duplicate.spend(&mut services.faults));
             }
             StepKind::Ring => {
                 let obs = crate::program::Observation::Ring(step.arg);
-                self.change_client(next, slot, |world, client| {
+                self.update_client(next, slot, |world, client| {
                     client.observe(&world.automaton, obs);
                 });
             }
             StepKind::Store | StepKind::StoreFault => {
                 let key = u64::from(next.services()) << 16 | u64::from(step.arg);
-                next.set_services(self.inner.get(key).unwrap_or_else(|| {
+                next.set_services(self.store_events.get(key).unwrap_or_else(|| {
                     let mut services = self.world.services.get(next.services()).clone();
                     let event = services.stores.events().swap_remove(step.arg.into());
                     if let Some(fault) = event.fault() {
@@ -272,7 +272,7 @@ impl Engine<'_> {
                     }
                     services.stores.at_mut(event.kind()).take(&event);
                     let services_id = self.world.services.intern(services);
-                    self.inner.insert(key, services_id);
+                    self.store_events.insert(key, services_id);
                     services_id
                 }));
             }
@@ -281,14 +281,14 @@ impl Engine<'_> {
     }
 
     /// The stores notice that the process is dead.
-    pub(super) fn notice_death(&mut self, next: &mut State, slot: usize) {
+    pub(super) fn notify_crash(&mut self, next: &mut State, slot: usize) {
         let caller = caller(slot, self.world.clients.get(next.client(slot)).lives);
-        self.change(next, |services| services.stores.died(caller));
+        self.update_services(next, |services| services.stores.died(caller));
     }
 
     /// Tells the stores if a hosted client has exited since `before`.
     #[inline]
-    pub(super) fn notice_end(&mut self, next: &mut State, slot: usize, before: u32) {
+    pub(super) fn notify_exit(&mut self, next: &mut State, slot: usize, before: u32) {
         let client = next.client(slot);
         let has_ended = |engine: &mut Self, client| {
             let hot = engine.hot_client(client);
@@ -296,11 +296,11 @@ impl Engine<'_> {
         };
         if client != before && has_ended(self, client) && !has_ended(self, before) {
             let caller = caller(slot, self.world.clients.get(client).lives);
-            self.change(next, |services| services.stores.ended(caller));
+            self.update_services(next, |services| services.stores.ended(caller));
         }
     }
 
-    fn change_client(&mut self, next: &mut State, slot: usize, change: impl FnOnce(&super::World, &mut ClientState)) {
+    fn update_client(&mut self, next: &mut State, slot: usize, change: impl FnOnce(&super::World, &mut ClientState)) {
         let world = self.world;
         let mut client = world.clients.get(next.client(slot)).clone();
         change(world, &mut client);

@@ -5,7 +5,7 @@ use smallvec::SmallVec;
 use super::super::arrival::Arrival;
 use super::super::client::{CRASHED, CallStatus, ClientState};
 use super::super::connection::{Frame, Link};
-use super::cached_effects::Involves;
+use super::cached_effects::OutcomeKind;
 use super::store_steps_and_faults::FlightKind;
 use super::{Engine, UNKNOWN, client_key};
 use crate::names::{OwnerId, slot_of, who};
@@ -133,7 +133,7 @@ pub(in crate::world) struct HotService {
     /// Sessions may end in orders that somebody can tell apart.
     pub(super) orders: bool,
     /// Stores may do something by themselves.
-    pub(super) inner: bool,
+    pub(super) has_store_events: bool,
     /// The newest ring of the hash table.
     pub(super) ring: u16,
     /// Nodes at all servers together.
@@ -161,7 +161,7 @@ pub(in crate::world) struct ServiceInfo {
     pub(super) orders: SmallVec<[(End, u8); 1]>,
     pub views: SmallVec<[u64; 8]>,
     /// The internal events of the stores that the budget allows.
-    pub(super) inner: SmallVec<[StoreEvent; 2]>,
+    pub(super) store_events: SmallVec<[StoreEvent; 2]>,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -213,7 +213,7 @@ const COLD_SERVICE: HotService = HotService {
     adrift: false,
     behind: 0,
     orders: false,
-    inner: false,
+    has_store_events: false,
     ring: 0,
     nodes: 0,
 };
@@ -223,7 +223,7 @@ impl Engine<'_> {
     pub(in crate::world) fn hot_client(&mut self, client_id: ClientId) -> HotClient {
         // A value returned by the cold path would make the hot one copy through the stack as well.
         if !self.hot_clients.get(client_id as usize).is_some_and(|hot| hot.known) {
-            self.look_at_client(client_id);
+            self.summarise_client(client_id);
         }
         self.hot_clients[client_id as usize]
     }
@@ -235,7 +235,7 @@ impl Engine<'_> {
     }
 
     #[cold]
-    fn look_at_client(&mut self, client_id: ClientId) {
+    fn summarise_client(&mut self, client_id: ClientId) {
         let world = self.world;
         let client = world.clients.get(client_id);
         let ClientIds { masks, foreign, sort_key } = self.client_ids(client);
@@ -321,7 +321,7 @@ impl Engine<'_> {
     #[inline]
     pub(in crate::world) fn hot_service(&mut self, services_id: ServicesId) -> HotService {
         if !self.hot_services.get(services_id as usize).is_some_and(|hot| hot.known) {
-            self.look_at_service(services_id);
+            self.summarise_service(services_id);
         }
         self.hot_services[services_id as usize]
     }
@@ -333,7 +333,7 @@ impl Engine<'_> {
     }
 
     #[cold]
-    fn look_at_service(&mut self, services_id: ServicesId) {
+    fn summarise_service(&mut self, services_id: ServicesId) {
         let services = self.world.services.get(services_id);
         let service = services.zookeeper();
         let known = |id| KnownSession { id, is_closing: service.is_closing(id) };
@@ -360,7 +360,7 @@ impl Engine<'_> {
             let is_allowed = event.fault().is_none_or(|fault| fault.left(services.faults) > 0);
             is_allowed.then_some(StoreEvent { index: index as u16, is_fault: event.fault().is_some() })
         };
-        let inner: SmallVec<[StoreEvent; 2]> =
+        let store_events: SmallVec<[StoreEvent; 2]> =
             services.stores.events().into_iter().enumerate().filter_map(allowed).collect();
         let followers = 1..=services.ensemble.followers.len() as u8;
         let at_followers = followers.flat_map(|server| {
@@ -381,11 +381,12 @@ impl Engine<'_> {
             forwarded,
             adrift: !services.ensemble.adrift.is_empty(),
             behind,
-            inner: !inner.is_empty(),
+            has_store_events: !store_events.is_empty(),
             ring: services.stores.iter().map(|server| server.ring_version()).max().unwrap_or(0),
             nodes: nodes as u16,
         };
-        let info = ServiceInfo { zxid: masks.zxid, sessions, orders, views: self.service_views(services), inner };
+        let info =
+            ServiceInfo { zxid: masks.zxid, sessions, orders, views: self.service_views(services), store_events };
         if self.services.len() <= services_id as usize {
             self.services.resize(services_id as usize + 1, None);
             self.hot_services.resize(services_id as usize + 1, COLD_SERVICE);
@@ -400,17 +401,17 @@ impl Engine<'_> {
             if let Some(hot) = self.hot_services.get(row.services() as usize) {
                 prefetch(hot);
             }
-            self.outcomes[Involves::Serve as usize].prefetch_group(row.services());
-            self.outcomes[Involves::End as usize].prefetch_group(row.services());
+            self.outcomes[OutcomeKind::Serve as usize].prefetch_group(row.services());
+            self.outcomes[OutcomeKind::End as usize].prefetch_group(row.services());
         }
         // A prefetch costs less than the mispredicted branch that would avoid it.
         for row in rows.chunks_exact(width) {
             let requests =
                 row.clients(self.client_count).iter().enumerate().map(|(slot, &client_id)| client_key(client_id, slot));
-            self.outcomes[Involves::Serve as usize].prefetch(row.services(), requests);
+            self.outcomes[OutcomeKind::Serve as usize].prefetch(row.services(), requests);
             if row.may_inject(Fault::Expiry) {
                 let first_sessions = (0..self.client_count).map(|slot| who(slot, 1).into());
-                self.outcomes[Involves::End as usize].prefetch(row.services(), first_sessions);
+                self.outcomes[OutcomeKind::End as usize].prefetch(row.services(), first_sessions);
             }
         }
     }

@@ -76,7 +76,7 @@ impl Engine<'_> {
 
     fn set_time(&mut self, next: &mut State, clock: &mut Clock, now: u64) {
         clock.now = now;
-        self.change(next, |services| services.stores.set_time(START + now as i64));
+        self.update_services(next, |services| services.stores.set_time(START + now as i64));
     }
 
     /// The initial state, with every client starting at this time.
@@ -121,7 +121,7 @@ impl Engine<'_> {
             ClockEvent::Advance => unreachable!("taken before"),
             ClockEvent::Expire(index) => {
                 let deadline = scene.due().swap_remove(index.into());
-                self.change(next, |services| services.stores.expire(&deadline.what));
+                self.update_services(next, |services| services.stores.expire(&deadline.what));
             }
             ClockEvent::Hold => {
                 let client = scene.clients[slot];
@@ -175,7 +175,7 @@ impl Engine<'_> {
         });
         let before = next.client(slot);
         next.set_client(slot, world.clients.intern(client.after(old)));
-        self.notice_end(next, slot, before);
+        self.notify_exit(next, slot, before);
     }
 
     fn take_untimed(&mut self, next: &mut State, scene: &Scene<'_>, clock: &mut Clock, step: Step) -> u8 {
