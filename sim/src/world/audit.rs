@@ -1,4 +1,4 @@
-//! Repeats runs on the real servers of a world. A search restores their states, which loses what it does not know of.
+//! Repeats runs on the real servers of a world, without the restores of a search, which could lose hidden state.
 
 use overtake_base::time::Rng;
 
@@ -18,7 +18,7 @@ impl World {
         self.audit_state(&state);
     }
 
-    /// Audits so many random runs. With the reductions of a search, clients only have histories that it has seen.
+    /// Audits this many random runs. With the reductions of a search, clients only have histories that it has seen.
     pub fn audit_samples(&self, count: u64, reductions: Reductions) {
         let mut engine = Engine::new(self, Reductions { symmetry: false, ..reductions });
         for seed in (0..count).take_while(|_| self.error().is_none()) {

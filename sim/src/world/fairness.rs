@@ -43,7 +43,8 @@ impl World {
         if step.kind != StepKind::Call {
             return false;
         }
-        // The clock stands still. What the call does a moment later tells whether it sets the end anew.
+        // The clock is frozen, so a renewal would leave the deadline unchanged. Repeating the call a millisecond later
+        // shows whether it sets a new one.
         let mut services = self.services.get(before.services()).clone();
         services.stores.iter_mut().for_each(|server| server.advance_own_clock(1));
         let slot = usize::from(step.slot);

@@ -1,7 +1,39 @@
 //! The transition system: servers, clients, the messages in flight between them, and the remaining fault budget.
 //!
-//! A state is a short row of integers: the budget, the servers, and one integer per client. The servers and the clients
-//! are interned values, so the effect of a step on a value is computed once and then cached.
+//! A state is a short row of integers. The servers and each client are interned *values*, so the effect of a step on a
+//! value is computed once and then cached. The files here define the values and what a step does to them. `engine/`
+//! decides which steps and faults are enabled, applies them to rows, and has its own map. The rules of the servers are
+//! in [`zookeeper`](crate::zookeeper) and in the crate `overtake-stores`.
+//!
+//! | subject | file |
+//! |---|---|
+//! | **States** | |
+//! | the layout of a row, and its accessors | `state.rs` |
+//! | the value of a client: its program's state and its calls in flight | `client.rs` |
+//! | a client's connection to ZooKeeper, and its messages in flight | `connection.rs` |
+//! | the value of all servers | `server_state.rs` |
+//! | the fenced resource, and the history of calls, which are parts of that value | `resource.rs`, `call_log.rs` |
+//! | the configuration; the initial state and [`Reductions`] | `config.rs`; this file |
+//! | the interners, and the hash tables of the engine's caches | `intern.rs` |
+//! | **Steps** | |
+//! | the kinds of step, their arguments, which are faults, and their fairness classes | `step.rs` |
+//! | how a request to ZooKeeper, a reconnect or a write to the resource changes the values | `zookeeper_effects.rs` |
+//! | how a call to a store, its timeout or its duplicate changes the values | `store_effects.rs` |
+//! | the inputs that can reach a client before it is polled | `arrival.rs` |
+//! | the clock's value, its events, and how far time advances | `clock/` |
+//! | the canonical order of clients, and the renumbering of ids | `symmetry_and_renumbering.rs` |
+//! | whether a cycle satisfies a fairness class or renews a lease | `fairness.rs` |
+//! | the waits that a step starts, for simulations in virtual time | `started_waits.rs` |
+//! | **Reading states and steps** | |
+//! | what a property can read | `view.rs`, `view/` |
+//! | the text of a step in a trace | `trace_line.rs`; for the clock's steps, `clock/describe.rs` |
+//! | the facts in that text, which are read from the state | `step_details.rs` |
+//! | hashes that are the same in every run | `stable_hash.rs` |
+//! | the servers' data without connections; the data that any step has changed | `server_data.rs`; `changes.rs` |
+//! | **Runs outside a search** | |
+//! | one client alone: setups, final checks and serial orders | `solo/` |
+//! | repeating a run on a real server | `audit.rs` |
+//! | randomised states, to detect vacuous properties | `random_states.rs` |
 
 pub(crate) mod arrival;
 mod audit;
@@ -114,11 +146,11 @@ pub struct World {
     initial: Vec<u32>,
     /// Set if clients and servers share a clock.
     timekeeping: Option<clock::Timekeeping>,
-    /// The numbers of the `services` that no search has reached, because they are [`Imagined`].
+    /// The ids of the `services` that no search has reached, because they are [`Imagined`].
     imagined_services: Mutex<Vec<u32>>,
     /// What the properties keep for as long as this world exists.
     attachment: Option<Arc<dyn Any + Send + Sync>>,
-    /// Set if they are collected.
+    /// The data that clients have changed, if that is collected.
     changes: Option<Box<changes::Changes>>,
 }
 
@@ -286,7 +318,7 @@ impl World {
         &self.setup
     }
 
-    /// The same, with every kind of server.
+    /// Like [`setup`](Self::setup), with every kind of server.
     #[doc(hidden)]
     pub fn config(&self) -> &Config {
         &self.setup
@@ -313,8 +345,8 @@ impl World {
     }
 
     /// Returns a view of a state.
-    pub fn view<'a>(&'a self, words: &'a [u32]) -> View<'a> {
-        View::new(self, words)
+    pub fn view<'a>(&'a self, row: &'a [u32]) -> View<'a> {
+        View::new(self, row)
     }
 
     /// The approximate size in bytes of the tables that all searches share.

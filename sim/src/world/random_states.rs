@@ -22,12 +22,13 @@ use crate::time::rng::Rng;
 #[derive(Clone, Debug)]
 pub struct Imagined<'w> {
     world: &'w World,
-    /// What the client at each slot may be.
+    /// For each slot, the visited states of its client.
     clients: Vec<Vec<u32>>,
     services: u64,
-    /// Data that was somewhere.
+    /// A sample of the values that the stores have held.
     values: Vec<Value>,
-    /// Fields that are the same wherever they are: a property that only they could break asks for one that nobody writes.
+    /// The fields with the same value everywhere. They are not mutated, because a property that only they could violate
+    /// reads a field that no client writes.
     same: Vec<Field>,
     rng: Rng,
 }
@@ -82,7 +83,7 @@ fn same_fields(world: &World) -> Vec<Field> {
     seen.into_iter().filter_map(|(name, same)| same.map(|_| name)).collect()
 }
 
-/// The parts of a value that are not there yet.
+/// Adds the value and its parts to `known`, without duplicates.
 fn parts(value: &Value, known: &mut Vec<Value>) {
     match value {
         Value::List(list) => list.iter().for_each(|value| parts(value, known)),
@@ -117,14 +118,14 @@ impl Iterator for Imagined<'_> {
     }
 }
 
-/// Some of the parts become others, and some are gone. What is known by its `_id` stays known.
+/// Replaces some parts of a value and removes others. A document keeps its `_id`.
 fn changed_some(value: Value, others: &[Value], same: &[Field], rng: &mut Rng) -> Value {
     let other = |rng: &mut Rng| others[rng.below(others.len() as u64) as usize].clone();
     match value {
         Value::List(_) if rng.chance(0.1) => Value::List(Vec::new()),
         Value::List(list) => {
             let mut list: Vec<Value> = list.into_iter().map(|value| changed_some(value, others, same, rng)).collect();
-            // Not changed itself: it may hold lists, to which more would be added without end.
+            // The new element is not mutated, because nested lists could then grow without bound.
             if rng.chance(0.25) {
                 list.push(other(rng));
             }

@@ -11,7 +11,7 @@ use super::{CRASHED, World};
 use crate::names::{Id, VisitIds};
 use crate::program::{Bind, Operation, ProgramState};
 
-/// A value without its names: which they are depends on what a program remembers, and shows in what comes later.
+/// Erases the ids in a value. They depend on what a program remembers, and any difference shows in later steps.
 fn without_names<T: VisitIds>(mut value: T) -> T {
     value.names(&mut |name| match name {
         Id::Sequence(v) => *v = 0,

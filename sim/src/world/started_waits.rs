@@ -7,7 +7,7 @@ use super::zookeeper_effects::LATE;
 use super::{CallStatus, Step, StepKind, World};
 use crate::program::{Observation, Operation};
 
-/// Position of the operation, or number of the call.
+/// The position of the operation, or the index of the call.
 fn pos_of(step: Step) -> u8 {
     (step.arg & 0xFF) as u8
 }

@@ -11,7 +11,7 @@
 //!
 //! | word | contents |
 //! |---|---|
-//! | budget | the remaining faults of clients and of ZooKeeper, four bits each; `ServerState::faults` has those of stores |
+//! | budget | the remaining faults of clients and of ZooKeeper; `ServerState::faults` has those of the stores |
 //! | services | the id of an interned `ServerState`, which holds all servers |
 //! | client | the id of an interned `ClientState`; a client's index among these words is its *slot* |
 //! | clock | the id of an interned `Clock`; only a world with a clock has this word |

@@ -83,31 +83,31 @@ pub struct Step {
     pub arg: u16,
 }
 
-/// In the argument of a step that may happen in several ways: which, from its lowest bit on.
+/// Bits of `arg` that select the variant, or *way*, of a step.
 const WAY: u16 = 3 << FIRST_OF_WAY;
 const FIRST_OF_WAY: u32 = 14;
 
-/// In the argument of a step on a connection to ZooKeeper: the connection's index, from its lowest bit on.
+/// Bits of `arg` that hold the index of a connection to ZooKeeper.
 const CONNECTION: u16 = 15 << FIRST_OF_CONNECTION;
 const FIRST_OF_CONNECTION: u32 = 8;
 
-/// In the argument of a step of a client's own: a piece of work is done.
+/// Bit of `arg` that marks a `Local` step as the end of a `work()`.
 const WORK: u16 = 1 << 15;
-/// The class of such steps, in which a client's slot is the high byte.
+/// The low byte of the fairness class of those steps. The high byte of a class is the slot.
 pub(super) const OF_WORK: u16 = 12;
-/// The same of calls to stores, and of their answers, with the number of the call.
+/// The first classes of calls to stores and of their replies, to which the index of the call is added.
 const OF_CALLS: u16 = 32;
 const OF_ANSWERS: u16 = 64;
-/// The same for the resource, with the position of the write.
+/// The first classes of writes to the resource and of their replies, to which the position of the write is added.
 const OF_WRITES: u16 = 96;
 const OF_RECEIPTS: u16 = 128;
-/// The same for further connections to ZooKeeper, with the index of the connection.
+/// The first classes of further connections to ZooKeeper, to which the index of the connection is added.
 const OF_FURTHER_DELIVERIES: u16 = 160;
 const OF_FURTHER_REQUESTS: u16 = 176;
 const OF_FURTHER_RECONNECTS: u16 = 192;
 
 impl Step {
-    /// The work at the position is done.
+    /// The step in which the `work()` at this position ends.
     pub(super) fn work(slot: usize, pos: u8) -> Self {
         Self::new(StepKind::Local, slot, u16::from(pos) | WORK)
     }
@@ -117,7 +117,7 @@ impl Step {
         Self { kind, slot: slot as u8, arg }
     }
 
-    /// The same on the client's connection to ZooKeeper with this index.
+    /// Returns this step on the client's connection to ZooKeeper with this index.
     #[inline]
     pub(super) fn on(self, connection: u8) -> Self {
         Self { arg: self.arg | u16::from(connection) << FIRST_OF_CONNECTION, ..self }
@@ -136,9 +136,12 @@ impl Step {
         if self.is_on_connection() { ((self.arg & CONNECTION) >> FIRST_OF_CONNECTION) as u8 } else { 0 }
     }
 
-    /// The same in another way: a list of children, or the nodes of a session that ends, come in the order of that number; or the client
-    /// reaches a server only at its second attempt, and what it has called while it was disconnected fails with the first; or the
-    /// resource's answer is delayed; or a new document gets a low id; or Redis lists a set in reverse.
+    /// Returns another variant of this step. Its meaning depends on the kind:
+    ///
+    /// - a list of children, or the nodes of an ending session, are in another order;
+    /// - a reconnect succeeds only at the second attempt, and the queued requests fail with the first;
+    /// - the resource's reply is delayed;
+    /// - a store makes another choice, such as a low id for a new document, or listing a set in reverse.
     pub(super) fn in_way(self, way: u8) -> Self {
         Self { arg: self.arg | u16::from(way) << self.way_shift(), ..self }
     }
@@ -148,7 +151,7 @@ impl Step {
         if self.kind == StepKind::Call { u8::BITS } else { FIRST_OF_WAY }
     }
 
-    /// In which way it happens; 0 is the usual one.
+    /// The variant of the step. The usual one is 0.
     #[inline]
     pub(super) fn way(self) -> u8 {
         use StepKind::{Accept, Apply, Call, Commit, Expire, Lapse, Reconnect, Serve, Write};
@@ -162,7 +165,7 @@ impl Step {
         self.kind == StepKind::Unpolled || self.way() > 0
     }
 
-    /// The step by which that arrives while the tasks of the client are not polled yet.
+    /// The step that delivers this input and defers the poll.
     pub(super) fn unpolled(slot: usize, what: Arrival) -> Self {
         let arg = match what {
             Arrival::End(at) => at.into(),
@@ -173,7 +176,7 @@ impl Step {
         Self::new(StepKind::Unpolled, slot, arg)
     }
 
-    /// The step by which that arrives.
+    /// The step that delivers this input and polls the client.
     pub(super) fn arrival(slot: usize, what: Arrival) -> Self {
         match what {
             Arrival::End(at) => Self::new(StepKind::Local, slot, at.into()),
@@ -183,7 +186,7 @@ impl Step {
         }
     }
 
-    /// What arrives while the tasks of the client are not polled yet.
+    /// The input that an `Unpolled` step delivers.
     pub(super) fn arrives(self) -> Arrival {
         let at = (self.arg & 0xFF) as u8;
         match self.arg >> 8 {
@@ -194,7 +197,7 @@ impl Step {
         }
     }
 
-    /// The step in its usual way.
+    /// The usual variant of the step.
     #[inline]
     pub(super) fn usual_way(self) -> Self {
         if self.kind == StepKind::Unpolled {
@@ -255,17 +258,17 @@ impl Step {
             StepKind::Reconnect | StepKind::Notice if is_further => OF_FURTHER_RECONNECTS | connection,
             StepKind::Deliver => 0,
             StepKind::Serve => 1,
-            // Timers that run out again and again do not keep work from ending; see also `World::takes`.
+            // Work has its own class, so that a recurring timer cannot starve it. See also `World::takes`.
             StepKind::Local if self.arg & WORK != 0 => OF_WORK,
             StepKind::Local => 2,
             StepKind::Reconnect | StepKind::Notice => 3,
             StepKind::Apply | StepKind::Lapse => 4,
             StepKind::Write => OF_WRITES | (self.arg & !WAY).min(31),
             StepKind::Receipt => OF_RECEIPTS | self.arg.min(31),
-            // What a standalone server takes of gone connections it may as well never read.
+            // A standalone server may never read a write whose connection has closed, so that step has no class.
             StepKind::Accept if self.slot != LEADER => 6,
             StepKind::Commit => 7,
-            // Each call by itself: others of the client, again and again, do not keep one from being served.
+            // Each call has its own class, so that the client's other calls cannot starve it.
             StepKind::Call if (self.arg as u8) < LATE => OF_CALLS | (self.arg & 0xFF).min(31),
             StepKind::Answer => OF_ANSWERS | self.arg.min(31),
             StepKind::Ring => 10,

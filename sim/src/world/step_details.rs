@@ -151,13 +151,13 @@ impl World {
         let at = (step.arg & 0xFF) as u8;
         let text = |at: u8| self.call_at(client, slot, at).0.to_string();
         let mut call = text(at);
-        // Calls of one client that read the same are told apart by their number.
+        // Calls of one client with the same text are told apart by a number.
         let others = if at < LATE { 0..at } else { LATE..at };
         let before = others.filter(|other| text(*other) == call).count();
         if before > 0 {
             call += &format!(" ({})", before + 1);
         }
-        let told = |answer: &Result<AnyReply, StoreError>| match answer {
+        let reply_text = |answer: &Result<AnyReply, StoreError>| match answer {
             Ok(answer) => answer.to_string(),
             Err(error) => error.to_string(),
         };
@@ -165,7 +165,7 @@ impl World {
         match step.kind {
             StepKind::Call => {
                 let outcome = self.call_in_way(services, client, slot, at, step.way()).and_then(|called| called.answer);
-                Action::Call { call, late: at >= LATE, outcome: outcome.as_ref().map(told) }
+                Action::Call { call, late: at >= LATE, outcome: outcome.as_ref().map(reply_text) }
             }
             StepKind::Answer => {
                 let CallStatus::Answered(result) = flight() else { unreachable!("not answered") };
@@ -173,7 +173,7 @@ impl World {
                 if let Ok(answer) = &mut result {
                     self.own_names(answer, slot, false);
                 }
-                Action::Answer { call, answer: told(&result) }
+                Action::Answer { call, answer: reply_text(&result) }
             }
             StepKind::NoAnswer => {
                 let why = match flight() {
@@ -228,14 +228,14 @@ impl World {
         }
     }
 
-    /// Whose answers are lost with a server.
+    /// The names of the clients whose frames in flight are lost with a server.
     fn losers(&self, lost: u16) -> Vec<String> {
         let clients = self.setup.clients.iter().enumerate();
         clients.filter(|(slot, _)| lost >> slot & 1 == 1).map(|(_, client)| client.name.clone()).collect()
     }
 }
 
-/// What an answer is about, so that `[n-0]` says of which node. Without the details in brackets.
+/// The request without its parenthesised details, so that a reply such as `[n-0]` says which node it is about.
 fn subject(request: &Request) -> String {
     let text = match request {
         Request::Write(write) | Request::Create2(write) => write.to_string(),

@@ -1,4 +1,4 @@
-//! What a store does with a client's call, worked out on values.
+//! The effects of a client's calls to stores, computed on values. The engine caches the results.
 
 use overtake_platform::panics::{self, Unwind};
 use overtake_recipes::StoreError;
@@ -11,17 +11,17 @@ use crate::names::{OwnerId, who};
 use crate::program::{Automaton, Observation, ProgramError};
 use overtake_stores::server::{AnyProgress, AnyReply, AnyRequest, Served};
 
-/// What one step of a store with a call gives.
+/// The result of one step of a call.
 pub(super) struct Called {
     pub services: ServerState,
     pub client: ClientState,
-    /// The answer, in the world's names; `None` while there is more to do.
+    /// The reply, with the world's ids, or `None` if the call needs further steps.
     pub answer: Option<Result<AnyReply, StoreError>>,
     /// How many [other ways](World::call_in_way) the call can go.
     pub other_ways: u8,
 }
 
-/// The name under which stores know that life of the client at the slot.
+/// The id under which stores know this incarnation of the client in this slot.
 pub(super) fn caller(slot: usize, life: u8) -> OwnerId {
     who(slot, life.into())
 }
@@ -167,7 +167,7 @@ impl ClientState {
         automaton.state(self.node).calls().nth(at).expect("each flight is an open call")
     }
 
-    /// The open call as one that nobody waits for; `None` when it does nothing by itself, or is done.
+    /// Converts the pending call to an abandoned one. Returns `None` if it has been executed, or ends with its caller.
     pub(super) fn late_call(&self, automaton: &Automaton, at: usize) -> Option<AbandonedCall> {
         let progress = match &self.flights[at] {
             CallStatus::Sent => None,

@@ -1,4 +1,5 @@
-//! What a server does with a client, worked out on values.
+//! The effects of requests to ZooKeeper, of reconnects and of writes to the resource, computed on values. The engine
+//! caches the results.
 
 use overtake_platform::Refusal;
 use overtake_recipes::SessionState;
@@ -12,19 +13,21 @@ use crate::world::resource::Effect;
 use crate::zookeeper::ensemble::{LEADER, Sent, Taken};
 use crate::zookeeper::{Effects, Refused, Reply, Request, Response};
 
-/// From here on positions of writes count those of a process that has died.
+/// Indices from this one on refer to the writes and calls that their client no longer waits for, as after a crash.
 pub(super) const LATE: u8 = 200;
 
-/// What a step of a server gives.
+/// The result of a step of ZooKeeper.
 pub(super) struct Served {
     pub services: ServerState,
-    /// The client whose step it is.
+    /// The client that has taken the step, if any.
     pub client: Option<ClientState>,
     /// The side effects, without the messages that `client` already has.
     pub effects: Effects<Sent>,
 }
 
 impl World {
+    /// Converts the owners in a value to the client's relative form if `inside` is set, and to the world's ids
+    /// otherwise.
     pub(super) fn own_names<T: VisitIds>(&self, value: &mut T, slot: usize, inside: bool) {
         if !self.setup.naming.literal_owners {
             if inside {
@@ -51,7 +54,7 @@ impl World {
         if is_new { (setup.server + at) % (self.setup.followers as u8 + 1) } else { connection.server }
     }
 
-    /// The frames that something sent puts on a client's wire; none where the connection is closed.
+    /// The frames that a message puts in flight to its client. Closing a connection has none.
     pub(super) fn frames(&self, sent: &Sent) -> Vec<Frame> {
         let (session, mut frames) = match sent {
             Sent::Event(event) => (event.session, vec![Frame::Event(event.kind, event.path)]),
@@ -68,7 +71,7 @@ impl World {
         frames
     }
 
-    /// Transaction ids go to those who may look at them only.
+    /// Clears the zxids that the client must not observe.
     fn hide_zxids(&self, reply: &mut Reply) {
         if !self.setup.zxids {
             reply.zxid = 0;
@@ -82,7 +85,7 @@ impl World {
         }
     }
 
-    /// The session under which the oldest request of a connection goes, in the world's names.
+    /// The session that a connection's oldest request uses or opens, with the world's ids.
     pub(super) fn requesting(&self, client: &ClientState, slot: usize, at: u8) -> OwnerId {
         match client.connection(at).out.first() {
             Some(Request::OpenSession) => who(slot, usize::from(client.sessions + 1).min(PER_CLIENT as usize - 1)),
@@ -90,8 +93,8 @@ impl World {
         }
     }
 
-    /// The writes that the server may still take after a connection of the client at the slot is gone, if it does so at
-    /// all. (The end of a session comes by itself, and nothing behind it is taken.)
+    /// The writes in flight that the server may still apply after this connection has closed. A `CloseSession` and
+    /// everything after it are left out, because the session expires anyway.
     pub(super) fn adrift(&self, client: &ClientState, slot: usize, at: u8) -> Vec<Request> {
         // Another session of a living client can see whether they have arrived.
         let is_seen = !client.further.is_empty() && self.setup.budget.disconnects > 0 && !self.setup.calls_are_steps;
@@ -105,8 +108,8 @@ impl World {
         requests
     }
 
-    /// The server takes the oldest request of a connection. The answer is on the wire afterwards, or with the program
-    /// at once where calls are steps, or still to come where the leader has to be asked.
+    /// Makes the server serve a connection's oldest request. The reply is then in flight, or already delivered if calls
+    /// are atomic, or still pending if the request was forwarded to the leader.
     pub(super) fn serve(&self, before: &ServerState, client: &ClientState, slot: usize, at: u8) -> Served {
         let (server, session) = (self.server_of(client, slot, at), self.requesting(client, slot, at));
         let (mut services, mut client) = (before.clone(), client.clone());
@@ -137,7 +140,7 @@ impl World {
             services.note_decision(self, before, session, &request, &reply);
         }
         if !self.setup.calls_are_steps {
-            // The event of a write of one's own comes before its reply.
+            // The watch events for the client's own session precede the reply to its write.
             let own = |s: &Sent| matches!(s, Sent::Event(e) if e.session == session);
             for event in effects.sent.iter().filter(|s| own(s)) {
                 connection.incoming.extend(self.frames(event));
@@ -152,7 +155,7 @@ impl World {
         Served { services, client: Some(client), effects }
     }
 
-    /// A connection reaches the server again, or the library learns that its session is over.
+    /// Reconnects a connection to this server, or makes the library learn that its session has ended.
     pub(super) fn reconnect(
         &self,
         services: &ServerState,
@@ -185,8 +188,7 @@ impl World {
         Served { services, client: Some(client), effects: Effects::default() }
     }
 
-    /// The servers that take a connection of the client at the slot back now. One of them tells it, if its session is
-    /// over.
+    /// The servers that would accept a reconnect now. If the session has ended, one server is enough to report that.
     pub(super) fn reachable(&self, services: &ServerState, connection: &Connection, slot: usize) -> Vec<u8> {
         let setup = &self.setup.clients[slot];
         let ensemble = &services.ensemble;
@@ -200,7 +202,7 @@ impl World {
         if ensemble.leader.is_alive(session) { can.collect() } else { can.next().into_iter().collect() }
     }
 
-    /// The resource takes the write at the position, or refuses it.
+    /// Sends the write at this position to the resource. Returns the new services, and whether the write was accepted.
     pub(super) fn write(
         &self,
         services: &ServerState,
@@ -221,7 +223,7 @@ impl World {
         (services, taken)
     }
 
-    /// The write at the position, in the world's names.
+    /// The write at this position, with the world's ids.
     pub(super) fn effect(&self, client: &ClientState, slot: usize, pos: u8) -> Effect {
         let mut effect = match pos.checked_sub(LATE) {
             Some(at) => client.late[at as usize],

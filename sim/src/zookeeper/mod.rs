@@ -80,8 +80,8 @@ pub struct ZooKeeper {
     order_of_ends: OrderOfEnds,
 }
 
-/// In which order the nodes of a session that ends go. Set only while a step is worked out, so that it tells no two
-/// servers apart.
+/// The order in which an ending session's nodes are deleted. It is set only while a step is computed, so it never
+/// distinguishes two states.
 #[derive(Clone, Copy, PartialEq, Eq, Default, Debug)]
 struct OrderOfEnds(u8);
 
@@ -151,8 +151,8 @@ impl ZooKeeper {
     /// Restores the canonical order of the contents. Call it after renaming ids through [`VisitIds`], unless the
     /// renaming kept the order of the sequence numbers and did not change owners.
     pub fn normalise(&mut self) {
-        // Where names were made one (all that are gone, all but one's own), several nodes, watches or sessions can have the same
-        // key: what else they are decides then, so that the order never depends on the names that they had.
+        // After ids have been merged, several nodes, watches or sessions can have the same key. Their contents then
+        // break the tie, so that the order never depends on their earlier ids.
         self.nodes.order_by(|a, b| order::stored(a.path, b.path).then_with(|| print(a).cmp(&print(b))));
         self.watches.order_by(|a, b| Watch::order(a, b).then_with(|| print(a).cmp(&print(b))));
         self.watches.dedup();

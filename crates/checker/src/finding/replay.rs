@@ -46,7 +46,7 @@ pub fn enabled(engine: &mut Engine<'_>, state: &[u32]) -> Enabled {
     let forced = engine.successors(state, |_, facts, next| {
         let detail = world.detail(state, facts.step);
         let mut text = detail.to_string();
-        // Two pieces of work may bear one name.
+        // Two `work()` steps can have the same label, so equal texts are numbered.
         let mut number = 1;
         while !texts.insert(text.clone()) {
             number += 1;
@@ -76,14 +76,14 @@ pub fn follow(world: &World, reductions: Reductions, path: &Path<Step>, property
         taken.push(step);
     }
     if !matches!(property.kind, Kind::Eventually(_)) {
-        strike_late(&mut plain, &mut taken);
+        postpone_faults(&mut plain, &mut taken);
     }
     Some(taken)
 }
 
-/// Moves each fault behind the steps that it has nothing to do with, so that a reader meets it where it matters: a lock
-/// expires when it is held, and not when it is asked for. The last step stays the last.
-fn strike_late(plain: &mut Engine<'_>, taken: &mut [Taken]) {
+/// Postpones each fault past the steps that are independent of it, so that it appears where it matters: a lock expires
+/// while it is held, and not when it is requested. The last step stays the last.
+fn postpone_faults(plain: &mut Engine<'_>, taken: &mut [Taken]) {
     let initial = plain.initial();
     for fault in (0..taken.len()).rev() {
         if !taken[fault].step.is_fault() {
@@ -208,7 +208,7 @@ pub fn judge(world: &World, taken: &[Taken], cycle: usize, property: &Property) 
         });
     }
     let notified = taken.last().map_or(0, |t| usize::from(t.notified));
-    // A property may have told an id as the program knows it; everything else calls it by its short name.
+    // A property may print an id in the program's long form, whereas the rest of the output uses the short one.
     let because = property.violation(&world.view(state), now.at_rest, notified)?;
     Some(Data::from(&*because).short())
 }
@@ -216,23 +216,22 @@ pub fn judge(world: &World, taken: &[Taken], cycle: usize, property: &Property) 
 /// Rounds after which a program's memory must have been seen before.
 const MOST_ROUNDS: usize = 8;
 
-/// Whether the steps come back to a state in which they began, but for the numbers that went up meanwhile. Not always
-/// after the first round: what a program leaves in its memory may differ then.
+/// Whether repeating the steps returns to an earlier state, up to renumbering. That can take several rounds, because a
+/// program's memory may differ after the first.
 fn closes(world: &World, start: &[u32], steps: &[Taken]) -> bool {
     let (mut plain, mut engine) = (Engine::new(world, Reductions::NONE), Engine::new(world, LASSO));
-    // A write-only counter never repeats. If no state recurs, it is enough that every round ends with the same hashes.
-    let look = |row: &[u32]| world.state_prints(row);
     let mut seen = vec![engine.canonical(start)];
+    // A write-only counter never repeats. If no state recurs, it is enough that every round ends with the same hashes.
     let mut alike = true;
     let mut state = steps.last().expect("a round has steps").state.clone();
     for _ in 0..MOST_ROUNDS {
-        // Each round goes on from small numbers: only so many are told apart.
+        // Each round starts from a renumbered state, because only a limited range of numbers can be represented.
         state = engine.canonical(&state);
         let now = state.clone();
         if seen.contains(&now) {
             return true;
         }
-        alike &= look(&now) == look(&seen[0]);
+        alike &= world.state_prints(&now) == world.state_prints(&seen[0]);
         seen.push(now);
         let Some(round) = take(&mut plain, &state, steps.iter().map(|taken| taken.step)) else { return false };
         state = round.last().expect("a round has steps").state.clone();
@@ -246,7 +245,7 @@ const REPEATED_STEPS: usize = 4096;
 /// Whether production code keeps taking the steps, round after round, without reaching the goal.
 fn keeps_repeating(world: &World, start: &[u32], steps: &[Taken], goal: &dyn Fn(&View<'_>) -> bool) -> bool {
     let moving: Vec<usize> = steps.iter().filter_map(|taken| taken.step.client()).collect();
-    // A loop in which no time passes is no reason for what is due later never to happen.
+    // A loop in which no time passes does not prove that a later deadline is never reached.
     if !steps.iter().any(|taken| taken.step.passes_time()) && world.waits_for_time(start, &moving) {
         return false;
     }
@@ -265,7 +264,7 @@ fn keeps_repeating(world: &World, start: &[u32], steps: &[Taken], goal: &dyn Fn(
     })
 }
 
-/// Whether every class of steps that is enabled all the way round is taken on it.
+/// Whether the cycle takes a step of every fairness class that is enabled in all its states.
 fn is_fair(engine: &mut Engine<'_>, round: &[&[u32]], taken: &[Taken]) -> bool {
     let mut open: Option<Vec<u16>> = None;
     for state in round {

@@ -1,4 +1,4 @@
-//! What a scenario comes to: its bounds in words, and the world that is searched.
+//! Builds the world that is searched from a scenario, and describes the scenario's bounds.
 
 use overtake_sim::names::Text;
 use overtake_sim::program::{End, Naming, Program};
@@ -33,7 +33,7 @@ impl Scenario {
         parts.join(", ")
     }
 
-    /// Whether a program was seen to draw random numbers that are no ids.
+    /// Whether a program was seen to draw random numbers other than ids.
     pub(crate) fn draws_numbers(&self) -> bool {
         self.groups.iter().any(|group| group.program.draws_numbers())
     }
@@ -135,11 +135,11 @@ impl Scenario {
         let budget = self.budget();
         let breaks = budget.disconnects + budget.elections > 0;
         let zxids = self.zxids || breaks || self.servers > 1 || self.resource;
-        // A machine never forgets a number that it was told, and each pair of them would be tried in either order.
         let only_stores = !self.stores.has_zookeeper();
         let naming = Naming {
+            // Hosted clients keep every id in their history, so each pair of zxids would be tried in both orders.
             hides_zxids: self.any_runner(|profile| profile.is_opaque()) && !self.zxids,
-            // Without ZooKeeper a number in a text is nobody's name.
+            // Without ZooKeeper, a number in a text is never a sequence number.
             literal_numbers: self.naming.literal_numbers || only_stores,
             ..self.naming
         };

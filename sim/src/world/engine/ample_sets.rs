@@ -34,7 +34,7 @@ type AmpleSet = SmallVec<[(TimedStep, State); 1]>;
 struct Rivals {
     lost_reply: Option<Step>,
     crash: Option<Step>,
-    /// Its session can expire, or is about to end.
+    /// Whether its session can expire, or is about to end.
     may_lose_session: bool,
 }
 
@@ -53,27 +53,38 @@ impl Engine<'_> {
         urgent.filter_map(|(step, _)| step.untimed()).find_map(|step| self.ample_set_of(state, &scene, timed, step))
     }
 
+    /// The ample set around one urgent step, or `None` if one of the conditions in the header fails.
     fn ample_set_of(&mut self, state: &State, scene: &Scene<'_>, timed: &TimedSteps, step: Step) -> Option<AmpleSet> {
         let slot = step.client()?;
-        self.comes_next(state, scene, step).then_some(())?;
+        if !self.comes_next(state, scene, step) {
+            return None;
+        }
         let rivals = rivals(timed, step)?;
         let mut members = SmallVec::<[TimedStep; 4]>::from_slice(&[TimedStep::Untimed(step)]);
         members.extend(rivals.lost_reply.map(TimedStep::Untimed));
         members.extend(pause(scene, state, slot)?);
-        // A property may read the budget of faults.
-        (members.len() == 1 || scene.selection.is_monotone).then_some(())?;
+        // A fault in the set is injected earlier than it otherwise could be, and a property may read the budget.
+        if members.len() > 1 && !scene.selection.is_monotone {
+            return None;
+        }
 
         let mut set = AmpleSet::new();
         for member in members {
             let next = self.after(state, member);
-            self.preserves_violations(state, &next, scene, slot, &rivals).then_some(())?;
+            if !self.preserves_violations(state, &next, scene, slot, &rivals) {
+                return None;
+            }
             set.push((member, next));
         }
+        // A crash that cannot be postponed until after the step joins the set, provided that nothing can tell when it
+        // happens.
         if let Some(crash) = rivals.crash.filter(|_| !self.may_crash_later(state, &set[0].1, slot)) {
             let client = scene.clients[slot];
             let is_independent = client.first.out.is_empty() && self.world.setup.followers == 0;
-            (scene.selection.is_monotone && is_independent && is_unmarked(scene, slot) && is_unobserved(scene, slot))
-                .then_some(())?;
+            let is_invisible = scene.selection.is_monotone && is_unmarked(scene, slot) && is_unobserved(scene, slot);
+            if !is_independent || !is_invisible {
+                return None;
+            }
             set.push((TimedStep::Untimed(crash), self.after(state, TimedStep::Untimed(crash))));
         }
         Some(set)
@@ -108,6 +119,8 @@ impl Engine<'_> {
         let is_input = |op: &Operation| {
             matches!(op, Operation::Call(..) | Operation::Timer(_) | Operation::Request(..) | Operation::Watch(..))
         };
+        // The step has no competitor if the client waits for no `work()` or choice, no fault can break its connection
+        // to ZooKeeper, and ZooKeeper cannot send it a frame first.
         key.ops.iter().all(is_input)
             && !(may_break && client.first.link != Link::Off)
             && (step.kind == StepKind::Deliver || expects_no_frame(scene, key, slot, is_left(Fault::Expiry)))
@@ -135,12 +148,16 @@ impl Engine<'_> {
         let keeps_connection = (was.session, was.link) == (is.session, is.link);
         let keeps_marks = self.marks(world.clients.get(old)) == self.marks(world.clients.get(new));
         if keeps_connection && keeps_marks && !is.done && !is.has_further {
+            // The step is invisible, so every property judges both states alike.
             if self.visible_print(old) == self.visible_print(new) {
                 return true;
             }
         } else if rivals.may_lose_session && (is.done || !keeps_connection) || is.has_further {
+            // The step could disable a rival expiry of the session, or adds a connection with steps of its own.
             return false;
         }
+        // The step is visible. A monotone property stays violated if an unmarked client sets a mark or ends earlier,
+        // but clearing a mark could hide an overlap, and an exit must not be observable through a store.
         scene.selection.is_monotone
             && !scene.is_over(slot)
             && (is_unmarked(scene, slot) || keeps_marks && keeps_connection)
@@ -165,7 +182,8 @@ impl Engine<'_> {
     }
 }
 
-/// `None` if the client has a step that depends on this one and is no member of its set.
+/// The client's faults that compete with its urgent step. Returns `None` if it has another dependent step, which cannot
+/// be a member of the set.
 fn rivals(timed: &TimedSteps, urgent: Step) -> Option<Rivals> {
     let mut rivals = Rivals::default();
     let own = timed.steps.iter().map(|(step, _)| *step).filter(|step| step.client() == urgent.client());
@@ -177,7 +195,7 @@ fn rivals(timed: &TimedSteps, urgent: Step) -> Option<Rivals> {
             StepKind::NoAnswer if call == 0 => rivals.lost_reply = Some(step),
             // These concern a late call, or another connection that is closed.
             StepKind::Call | StepKind::Answer | StepKind::NoAnswer if call >= LATE || call > 0 && !is_frame => {}
-            // What the server sends goes behind the oldest frame.
+            // Whatever the server sends is queued behind the oldest frame.
             StepKind::Serve if is_frame => {}
             StepKind::Expire | StepKind::Apply if is_frame => rivals.may_lose_session = true,
             _ => return None,

@@ -1,4 +1,5 @@
-//! What steps do to values: worked out once, then looked up.
+//! Memoises the effects of the steps of clients and of ZooKeeper on interned values, and routes ZooKeeper's messages to
+//! the clients. `../zookeeper_effects.rs` and `../client.rs` compute the new values.
 
 use overtake_recipes::SessionState;
 use smallvec::SmallVec;
@@ -19,12 +20,12 @@ use crate::world::zookeeper_effects::LATE;
 use crate::zookeeper::ensemble::{LEADER, Sent};
 use crate::zookeeper::{Effects, Reply};
 
-/// The result of a step that involves the service. Its numbers are valid in every engine of the world.
+/// The result of a step of ZooKeeper. Its ids are valid in every engine of the world.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Outcome {
     pub service: u32,
     pub client: u32,
-    /// The number of its [`SideEffects`], or [`NO_SIDE_EFFECTS`].
+    /// The id of its [`SideEffects`], or [`NO_SIDE_EFFECTS`].
     side_effects: u32,
 }
 
@@ -34,7 +35,7 @@ const NO_SIDE_EFFECTS: u32 = u32::MAX;
 #[derive(Debug, PartialEq, Eq, Hash)]
 struct SideEffects {
     messages: SmallVec<[Message; 4]>,
-    /// The number of the renaming that clients need because names have left the service, which is renamed already.
+    /// The id of the renaming that the clients need because nodes were deleted. The service is already renamed.
     renaming: Option<u32>,
 }
 
@@ -86,7 +87,7 @@ pub(super) struct Delivered {
     pub is_silent: bool,
 }
 
-/// Changes of a client that depend on nothing else.
+/// A change of a client that does not depend on the servers.
 #[derive(Clone, Copy)]
 pub(super) enum ClientChange {
     Cut,
@@ -99,7 +100,7 @@ pub(super) enum ClientChange {
 }
 
 impl Engine<'_> {
-    /// The client after the delivery of its oldest frame, and whether nobody outside can tell.
+    /// Delivers the oldest frame of the client's first connection.
     #[inline]
     pub(super) fn delivered(&mut self, client_id: ClientId) -> Delivered {
         let info = self.client(client_id);
@@ -115,7 +116,8 @@ impl Engine<'_> {
         Delivered { client: to, is_silent: moved.silent }
     }
 
-    /// The resource takes or refuses a write, or its answer reaches the client, or (as is usual) both at once.
+    /// Applies a step in which the resource accepts or rejects a write, or its reply reaches the client. The usual
+    /// variant of a write does both.
     pub(super) fn take_write_step(&mut self, next: &mut State, step: Step) {
         let (world, slot, pos) = (self.world, usize::from(step.slot), step.arg as u8);
         let mut client = world.clients.get(next.client(slot)).clone();
@@ -123,7 +125,7 @@ impl Engine<'_> {
             let (services, taken) = world.write(world.services.get(next.services()), &client, slot, pos);
             next.set_services(world.services.intern(services));
             match pos.checked_sub(LATE) {
-                // Nobody is there to be answered.
+                // The writer has crashed, so there is no reply.
                 Some(at) => drop(client.late.remove(at.into())),
                 None => client.send_receipt(&world.automaton, pos, taken),
             }
@@ -135,6 +137,7 @@ impl Engine<'_> {
         next.set_client(slot, world.clients.intern(client));
     }
 
+    /// The client after the timer, work, choice or interrupt that a step's argument selects.
     pub(super) fn local_step(&mut self, client_id: ClientId, arg: u16) -> u32 {
         let key = u64::from(client_id) << 16 | u64::from(arg);
         if let Some(to) = self.local_steps.get(key) {
@@ -154,7 +157,7 @@ impl Engine<'_> {
         to
     }
 
-    /// Changes the client at the slot, or its connection with the index `at`.
+    /// Applies the change to the client in this slot, or to its connection with the index `at`.
     pub(super) fn changed_client(&mut self, kind: ClientChange, client_id: ClientId, (slot, at): (usize, u8)) -> u32 {
         let place = if matches!(kind, ClientChange::Restart | ClientChange::Crash) { slot as u64 } else { at.into() };
         let key = u64::from(client_id) << 16 | (kind as u64) << 8 | place;
@@ -190,7 +193,7 @@ impl Engine<'_> {
         to
     }
 
-    /// The server forgets what a connection of the client watched.
+    /// Tells the servers that one of the client's connections is gone, which removes its watches.
     pub(super) fn disconnect(&mut self, next: &mut State, client_id: ClientId, (slot, at): (usize, u8)) {
         let client = self.world.clients.get(client_id);
         let session = self.world.session_of(client.connection(at), slot);
@@ -200,6 +203,7 @@ impl Engine<'_> {
                 false => services.ensemble.disconnect(who(slot, client.connection(at).latest.into())),
             });
         } else if session != 0 {
+            // A standalone server may still apply the writes that were in flight.
             let adrift = self.world.adrift(client, slot, at);
             self.update_services(next, |services| {
                 services.ensemble.leader.disconnect(session);
@@ -208,14 +212,14 @@ impl Engine<'_> {
         }
     }
 
-    /// Changes the servers in a way that is not worth a table.
+    /// Updates the servers without a cache, for steps that are too rare to need one.
     pub(super) fn update_services(&mut self, next: &mut State, change: impl FnOnce(&mut ServerState)) {
         let mut services = self.world.services.get(next.services()).clone();
         change(&mut services);
         next.set_services(self.world.services.intern(services));
     }
 
-    /// The service with the session closing.
+    /// The service after the session is marked as closing.
     pub(super) fn closing(&mut self, services_id: ServicesId, session: OwnerId) -> u32 {
         let key = u64::from(services_id) << 32 | u64::from(session);
         if let Some(services_id) = self.closing_sessions.get(key) {
@@ -228,7 +232,7 @@ impl Engine<'_> {
         services_id
     }
 
-    /// Applies the end of a session to `next`; the client that has it on an open connection is told.
+    /// Applies the end of a session, and closes the connection that uses it.
     pub(super) fn end_session(&mut self, services_id: ServicesId, step: Step, next: &mut State) -> u8 {
         let session = step.usual_way().arg;
         let outcome = self.memoised(OutcomeKind::End, services_id, step.arg.into(), |engine| {
@@ -238,7 +242,7 @@ impl Engine<'_> {
             services.ensemble.end_session(session, &mut effects.sent);
             services.ensemble.set_order_of_ends(0);
             if engine.world.setup.calls_are_steps {
-                // There the client learns of it by a step of its own.
+                // With atomic calls, the client learns of the expiry in a `Notice` step.
                 effects.sent.retain(|s| !matches!(s, Sent::Closed(_)));
             }
             engine.intern_outcome(services_id, Served { services, client: None, effects })
@@ -266,7 +270,7 @@ impl Engine<'_> {
         })
     }
 
-    /// In an unusual order, or on a further connection.
+    /// Serves a request in an unusual variant, or on a further connection. Neither is memoised.
     #[inline(never)]
     fn served_in_another_way(&mut self, services_id: ServicesId, client_id: ClientId, step: Step) -> Outcome {
         let (at, way) = (step.connection(), step.way());
@@ -292,7 +296,7 @@ impl Engine<'_> {
             let services = world.services.get(services_id);
             let served = match client.connection(at).link {
                 Link::Down => world.reconnect(services, &client, slot, at, server),
-                // The program has asked for another session instead.
+                // After the failed first attempt, the program has asked for a new session instead.
                 _ => Served { services: services.clone(), client: Some(client), effects: Effects::default() },
             };
             return self.intern_outcome(services_id, served);
@@ -319,7 +323,7 @@ impl Engine<'_> {
         }
     }
 
-    /// Takes the outcome from another thread, or computes it for all.
+    /// Takes the outcome from the world's cache if engines share one, and computes it otherwise.
     #[inline(never)]
     fn memoise(
         &mut self,
@@ -343,7 +347,8 @@ impl Engine<'_> {
         outcome
     }
 
-    /// The leader takes what a follower has forwarded or what is adrift, or a follower applies a commit.
+    /// Applies a step in which the leader accepts a forwarded request or a write whose connection has closed, or in
+    /// which a follower applies a commit.
     pub(super) fn take_replication_step(&mut self, services_id: ServicesId, step: Step, next: &mut State) -> u8 {
         let (server, accepts) = (step.slot, step.kind == StepKind::Accept);
         let key = u32::from(step.arg) << 8 | u32::from(server);
@@ -370,6 +375,7 @@ impl Engine<'_> {
         self.apply_outcome(outcome, next)
     }
 
+    /// Interns the values that a step has produced from the service `before`.
     fn intern_outcome(&mut self, before: u32, served: Served) -> Outcome {
         let Served { mut services, client, effects } = served;
         self.has_deleted_counter |= effects.has_deleted_counter;
@@ -411,8 +417,8 @@ impl Engine<'_> {
         messages
     }
 
-    /// Puts the service and the events of an outcome into the state; answers how many events there were if nodes went: whom a release
-    /// wakes, or the end of a session.
+    /// Writes an outcome's service into the state, and puts its messages in flight to their clients. Returns the number
+    /// of watch events if the step deleted nodes, which is the size of the herd that a release wakes.
     #[inline]
     pub(super) fn apply_outcome(&mut self, outcome: Outcome, next: &mut State) -> u8 {
         let before = next.services();
@@ -421,11 +427,12 @@ impl Engine<'_> {
             return 0;
         }
         let SideEffects { messages, renaming } = self.world.outcomes.side_effects.get(outcome.side_effects);
-        let mut count = 0;
+        let mut watch_events = 0;
         for &Message { slot, session, is_reply, frame } in messages {
             let slot = usize::from(slot);
             let hot = self.hot_client(next.client(slot));
-            count += usize::from(!is_reply && frame != CLOSED);
+            watch_events += usize::from(!is_reply && frame != CLOSED);
+            // The summary only describes the first connection, so the session's own must be looked up.
             if hot.has_further {
                 next.set_client(slot, self.sent_to_session(next.client(slot), slot, session, frame));
             } else if frame == CLOSED {
@@ -433,18 +440,20 @@ impl Engine<'_> {
                     next.set_client(slot, self.changed_client(ClientChange::Closed, next.client(slot), (slot, 0)));
                 }
             } else if hot.link == Link::Up && (is_reply || hot.session == session) {
-                // For a reply, the server knows whether the connection is still there.
+                // A watch event is dropped if the client has moved on to another session. The server only sends a reply
+                // on a connection that is still open.
                 next.set_client(slot, self.pushed(next.client(slot), frame));
             }
         }
         if let Some(renaming) = *renaming {
             self.rename_clients(renaming as usize, next);
         }
-        let releases = count > 0 && self.hot_service(outcome.service).nodes < self.hot_service(before).nodes;
-        if releases { count as u8 } else { 0 }
+        let releases = watch_events > 0 && self.hot_service(outcome.service).nodes < self.hot_service(before).nodes;
+        if releases { watch_events as u8 } else { 0 }
     }
 
-    /// Names that have left the service become one, the others move up.
+    /// Renumbers the clients after nodes were deleted: the numbers of those nodes become one constant, and the others
+    /// close the gaps.
     fn rename_clients(&mut self, at: usize, next: &mut State) {
         if self.renamed_clients.len() <= at {
             self.renamed_clients.resize(at + 1, Vec::new());
@@ -468,6 +477,7 @@ impl Engine<'_> {
         to
     }
 
+    /// The client with this frame in flight on its first connection.
     #[inline]
     fn pushed(&mut self, client_id: ClientId, frame: u32) -> u32 {
         let key = u64::from(client_id) << 32 | u64::from(frame);

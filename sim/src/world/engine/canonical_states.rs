@@ -1,4 +1,5 @@
-//! Brings a successor into its canonical form, with `partial_order` and `symmetry_and_renumbering`.
+//! Applies the reductions that map a successor to its canonical form. `partial_order.rs` and
+//! `../symmetry_and_renumbering.rs` implement them.
 
 use super::super::symmetry_and_renumbering::{Masks, NO_RENUMBERING, highest_is_dense, is_dense};
 use super::Engine;
@@ -23,12 +24,14 @@ impl Engine<'_> {
             for &client_id in next.clients(self.client_count) {
                 all |= self.hot_client(client_id).seq;
             }
+            // These sequence numbers keep a rank. With `forget_gone`, one that only clients remember loses it.
             let seq = match self.reductions.forget_gone {
                 _ if self.keeps_sequence_numbers => NO_RENUMBERING,
                 true => service,
                 false => all,
             };
             let zxid = if self.world.setup.zxids { self.zxids(next) } else { 0 };
+            // Most successors are already canonical: the numbers have no gaps, and none is to be forgotten.
             if !(is_dense(seq) && is_dense(zxid) && all & !seq == 0) {
                 self.renumber(next, Masks { seq, zxid });
             }
@@ -38,12 +41,14 @@ impl Engine<'_> {
         }
     }
 
+    /// The zxids that occur in the state, as bits.
     fn zxids(&mut self, next: &State) -> u64 {
         let service = self.service(next.services()).zxid;
         let clients = next.clients(self.client_count);
         clients.iter().fold(service, |all, &client_id| all | self.client(client_id).zxid)
     }
 
+    /// Replaces each number with its rank in `keep`. A value whose numbers are all their own ranks is skipped.
     fn renumber(&mut self, next: &mut State, keep: Masks) {
         let zxids = keep.zxid != 0;
         let seq = self.hot_service(next.services()).seq;

@@ -8,13 +8,13 @@ use crate::world::state::{ClientId, Row, State};
 use crate::world::{Fault, Link, Step, StepKind};
 
 impl Engine<'_> {
-    /// The facts about a client, with those about this connection in place of the first's.
+    /// The summary of a client that describes its connection with the index `at` instead of the first.
     pub(super) fn hot_connection(&mut self, client_id: ClientId, at: u8) -> HotClient {
         let client = self.world.clients.get(client_id);
         self.hot_client(client_id).on(client, client.key(&self.world.automaton), at)
     }
 
-    /// The steps between one connection and the servers, and how many of them are more than faults.
+    /// The steps between one connection and the servers, and how many of them are forced.
     pub(super) fn steps_on(&mut self, state: &State, slot: usize, at: u8) -> (SmallVec<[Step; 4]>, usize) {
         let (service, hot) = (self.hot_service(state.services()), self.hot_connection(state.client(slot), at));
         let mut steps = SmallVec::new();
@@ -22,7 +22,7 @@ impl Engine<'_> {
         (steps, forced)
     }
 
-    /// Visits the steps and faults of the connections after the first; answers how many are more than faults.
+    /// Visits the steps and faults of the connections after the first. Returns the number of forced steps.
     #[cold]
     #[inline(never)]
     pub(super) fn further_steps(
@@ -37,7 +37,9 @@ impl Engine<'_> {
             && !self.hot_client(client_id).over;
         for (at, connection) in self.world.clients.get(client_id).connections().skip(1) {
             let (mut steps, forced) = self.steps_on(state, slot, at);
-            steps.extend((may_break && connection.link == Link::Up).then(|| Step::new(StepKind::Cut, slot, 0).on(at)));
+            if may_break && connection.link == Link::Up {
+                steps.push(Step::new(StepKind::Cut, slot, 0).on(at));
+            }
             steps.into_iter().for_each(|step| visit(self, step));
             all_forced += forced;
         }

@@ -1,7 +1,38 @@
 //! Computes the successors of a state by table lookup.
 //!
+//! [`Engine::successors`] lists the enabled steps, applies each to a copy of the state, and canonicalises the result.
+//! A step is *forced* if fairness requires it eventually, which is never so for a fault. A state without a forced step
+//! is quiescent. A *store* is any server other than ZooKeeper.
+//!
+//! | steps of | when they are enabled | what they do |
+//! |---|---|---|
+//! | ZooKeeper: requests, reconnects, expiries, elections | `steps_and_faults.rs` | `step_effects.rs` |
+//! | a client: timers, choices, disconnects, crashes, restarts | `steps_and_faults.rs` | `step_effects.rs` |
+//! | a store: calls, replies, timeouts, duplicates, its own events | `store_steps_and_faults.rs` | the same file |
+//! | a client's second and later ZooKeeper connections | `further_connections.rs` | as for its first |
+//! | inputs that are delivered before a poll | `unpolled.rs` | `../arrival.rs` |
+//! | the clock: pauses, late starts, skews, TTLs, passing time | `timed_steps.rs` | `timed_effects.rs` |
+//!
+//! In a world with a clock, its two files also decide when any other step may be taken, and how that affects the clock.
+//! `call_recording.rs` adds each step to the history of calls, in worlds that record one.
+//!
+//! | reduction or bound | file |
+//! |---|---|
+//! | which reductions a world allows, and which clients are interchangeable | [`Engine::new`] |
+//! | the order in which they are applied to a successor | `canonical_states.rs` |
+//! | partial-order reduction without a clock: eager delivery | `partial_order.rs` |
+//! | partial-order reduction with a clock: ample sets | `ample_sets.rs` |
+//! | symmetry and renumbering | `../symmetry_and_renumbering.rs` |
+//! | the bound on reordering one client's requests | `overtaking.rs` |
+//!
 //! Each thread has its own engine, which caches lookups in private tables. A search therefore takes a lock only to
 //! intern a value that is new to the world.
+//!
+//! | cache | file |
+//! |---|---|
+//! | the facts about each value that decide which steps are enabled | `summaries.rs` |
+//! | the results of the steps of `step_effects.rs`, and the routing of ZooKeeper's messages | `cached_effects.rs` |
+//! | the hash table for those of ZooKeeper's steps | `service_memo.rs` |
 
 mod ample_sets;
 mod cached_effects;
@@ -38,13 +69,14 @@ use super::{Fault, MOST_CLIENTS, Reductions, World};
 use crate::program::HOLDER_MARKS;
 use crate::world::state::{ClientId, Row, State};
 
+/// In place of an id: there is no such value, or it has not been computed.
 const UNKNOWN: u32 = u32::MAX;
-/// Where a state counts what may befall processes.
+/// Mask of the client faults in the budget word.
 const CLIENT_FAULTS: u32 = Fault::Disconnect.mask() | Fault::Crash.mask() | Fault::Restart.mask();
-/// Where a state counts what may befall servers.
+/// Mask of the faults of ZooKeeper's servers in the budget word.
 const SERVER_FAULTS: u32 = Fault::Election.mask() | Fault::Resync.mask();
 
-/// Identifies a client in a slot.
+/// Packs a client's state and its slot into the key of a cache.
 #[inline]
 fn client_key(client_id: ClientId, slot: usize) -> u32 {
     client_id << 4 | slot as u32
@@ -73,27 +105,29 @@ pub struct StepFacts {
 pub struct Engine<'w> {
     pub(super) world: &'w World,
     pub(super) reductions: Reductions,
+    /// The summaries of values, indexed by their ids.
     hot_clients: Vec<HotClient>,
     clients: Vec<Option<ClientInfo>>,
     hot_services: Vec<HotService>,
     services: Vec<Option<ServiceInfo>>,
+    /// The results of ZooKeeper's steps.
     outcomes: [ServiceMemo<Outcome>; OutcomeKind::COUNT],
+    /// The services after a session is marked as closing.
     closing_sessions: Memo,
-    /// For each renaming, what it makes of each client.
+    /// For each renaming, each client's id after it.
     renamed_clients: Vec<Vec<u32>>,
-    /// The service alone decides which names there are, so that only steps that change it rename.
+    /// Whether only the sequence numbers in the service count, so that only a step that changes it needs renumbering.
     names_follow_service: bool,
-    /// Invisible deliveries are part of the step that enables them.
+    /// Whether invisible deliveries are part of the step that enables them.
     delivers_eagerly: bool,
-    /// Sequence numbers stay what they are.
+    /// Whether the renumbering of sequence numbers is disabled.
     pub(super) keeps_sequence_numbers: bool,
-    /// Other engines work on the world at the same time, so that outcomes are worth sharing.
+    /// Whether other engines work on the world at the same time, so that outcomes are worth sharing.
     shares_outcomes: bool,
-    /// There are stores.
     has_stores: bool,
-    /// The stores record calls.
+    /// Whether the world records the history of calls.
     records_calls: bool,
-    /// Some program goes on differently when it is polled only once for two things that have come.
+    /// Whether some program behaves differently when two inputs are delivered before one poll.
     coalesces: bool,
     pub(super) client_count: usize,
     /// Set in a world with a clock.
@@ -104,8 +138,10 @@ pub struct Engine<'w> {
     was_cut: bool,
     /// Whether ZooKeeper has reported a deleted counter since the expansion of the last state began.
     has_deleted_counter: bool,
+    /// The hashes of the data of each service, and of the visible state of each client.
     data_prints: FxHashMap<u32, u64>,
     visible_prints: FxHashMap<u32, u64>,
+    /// The results of steps and of reductions, each filled by the method of a similar name.
     pushed_frames: Memo,
     calls: Memo<Called>,
     answers: Memo,
@@ -119,9 +155,9 @@ pub struct Engine<'w> {
     pub(super) permuted_clocks: Memo,
     /// For each clock, a hash of each client's part.
     pub(super) clock_views: FxHashMap<u32, SmallVec<[u64; 4]>>,
-    /// Clients of one number are interchangeable.
+    /// For each slot, the index of its group. The clients of a group are interchangeable.
     pub(super) groups: SmallVec<[u8; MOST_CLIENTS]>,
-    /// Symmetry reduction is on, and some clients are interchangeable.
+    /// Whether symmetry reduction is on, and some clients are interchangeable.
     pub(super) permutes: bool,
     mark_names: Vec<&'static str>,
     stats: EngineStats,
@@ -141,6 +177,7 @@ impl<'w> Engine<'w> {
         reductions.deliver_first &= !world.setup.ticks.are_on();
         let keeps_sequence_numbers = world.automaton.names_return();
         reductions.forget_gone &= reductions.renumber && world.setup.calls_are_steps && !keeps_sequence_numbers;
+        // Clients are interchangeable if their programs, their exposure to faults and their libraries agree.
         let mut kinds = Vec::new();
         let groups = world.setup.clients.iter().map(|c| {
             let library = (c.resends_watches, c.server, c.roams, c.expires_locally, c.may_fail);
@@ -288,6 +325,7 @@ impl<'w> Engine<'w> {
         if count > 0 && self.selection.is_some() { count + self.further_holders(state, bits) } else { count }
     }
 
+    /// Counts the holders beyond the first in each process, if `bits` selects the mark `holds`.
     fn further_holders(&self, state: &[u32], bits: u32) -> usize {
         let holds = self.mark_names.iter().position(|name| *name == HOLDER_MARKS[0]);
         if holds.is_none_or(|at| bits >> at & 1 == 0) {
@@ -309,7 +347,7 @@ impl<'w> Engine<'w> {
     /// Not generic, so that it is compiled once, and with the optimisation level of this crate.
     fn successors_dyn(&mut self, row: &[u32], emit: &mut dyn FnMut(&mut Self, StepFacts, &[u32])) -> usize {
         let (client_count, state) = (self.client_count, &State::new(row));
-        // Only the steps of this expansion count. One that `take` has computed does not disable renumbering.
+        // Only the steps of this expansion count, and not those that `take` has computed before.
         self.has_deleted_counter = false;
         let steps = if self.selection.is_some() {
             let timed = self.timed_steps(state);
@@ -343,6 +381,8 @@ impl<'w> Engine<'w> {
                 },
             )
         };
+        // Sequence numbers can now recur, so their order no longer follows their age. The search's caller sees the flag
+        // and starts again.
         if self.has_deleted_counter {
             self.world.automaton.disable_renumbering();
         }

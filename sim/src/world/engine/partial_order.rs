@@ -6,7 +6,7 @@ use crate::world::Fault::{Crash, Disconnect, Election, Expiry, Interrupt, Resync
 use crate::world::state::{ClientId, Row, ServicesId, State};
 
 impl Engine<'_> {
-    /// Delivers every reply and event that may go first.
+    /// Delivers every reply and event that may precede all other steps.
     #[inline]
     pub(super) fn deliver_eagerly(&mut self, next: &mut State) {
         let faults = if self.has_stores { self.world.services.get(next.services()).faults } else { 0 };
@@ -41,7 +41,7 @@ impl Engine<'_> {
             return false;
         }
         if self.world.setup.calls_are_steps {
-            // Where a client learns of its expiry at once, the news clears the wire.
+            // With atomic calls, the notice of an expiry discards the frames in flight, so it competes with them.
             let alive = (self.hot_service(services_id).alive >> (4 * slot)) as u8 & 15 == before.session;
             if Expiry.left_in(budget) > 0 || before.session != 0 && !alive {
                 return false;
@@ -64,7 +64,7 @@ impl Engine<'_> {
         if !self.is_answer_undisturbed(client_id, budget) {
             return false;
         }
-        // Anything else that the program waits for may come before it.
+        // Any other input that the program waits for could arrive first.
         let key = self.world.clients.get(client_id).key(&self.world.automaton);
         if key.is_none_or(|key| key.ops.len() != 1) {
             return false;

@@ -1,4 +1,7 @@
-//! What each step and fault does to a state.
+//! What each step and fault of a client or of ZooKeeper does to a state, regardless of the clock.
+//!
+//! This file spends the budget and updates the row. `cached_effects.rs` computes the new values, and the steps of
+//! stores are passed on to `store_steps_and_faults.rs`.
 
 use overtake_base::fault::Fault;
 
@@ -10,7 +13,7 @@ use crate::world::state::{Row, State};
 use crate::world::step::{Step, StepKind};
 
 impl Engine<'_> {
-    /// Takes an enabled step; answers how many watch events it sent if it took nodes away.
+    /// Applies an enabled step. Returns the number of watch events that it sent, if it deleted nodes.
     #[inline(always)]
     pub(super) fn take_step(&mut self, next: &mut State, step: Step) -> u8 {
         if self.records_calls {
@@ -24,6 +27,7 @@ impl Engine<'_> {
         notified
     }
 
+    /// Handles the most frequent kinds of step inline.
     #[inline(always)]
     fn apply_step(&mut self, next: &mut State, step: Step) -> u8 {
         let slot = step.slot as usize;
@@ -49,8 +53,8 @@ impl Engine<'_> {
         }
     }
 
-    /// A server goes (all of them, or that one), and with it its connections, and what is on its way to the clients in
-    /// `lose`. A program that is over is left alone.
+    /// Closes the connections to a failed server, or to all servers for `None`. The clients in `lose`, as bits by slot,
+    /// also lose their frames in flight. Clients that have exited are not affected.
     fn close_connections(&mut self, next: &mut State, server: Option<u8>, lose: u16) {
         let world = self.world;
         for slot in 0..world.setup.clients.len() {
@@ -121,10 +125,12 @@ impl Engine<'_> {
                 if step.kind == StepKind::Expire {
                     next.spend(Fault::Expiry);
                 }
+                // A deposed leader can only propose the expiry. The real leader decides on it in a later step.
                 if step.kind == StepKind::Expire && self.world.setup.quirks.deposed_leader {
                     self.update_services(next, |services| services.ensemble.propose_expiry(step.arg));
                     return 0;
                 }
+                // An expiry normally only marks the session as closing, and a later `Apply` step deletes its nodes.
                 if !self.world.setup.calls_are_steps {
                     next.set_services(self.closing(next.services(), step.arg));
                     return 0;

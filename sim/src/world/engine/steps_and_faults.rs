@@ -1,4 +1,7 @@
-//! Which steps and faults are enabled in a state.
+//! Which steps and faults of clients and of ZooKeeper are enabled in a state, regardless of the clock.
+//!
+//! Each method calls `visit` with its steps, and returns how many of them are forced. The order of the visits decides
+//! which of several shortest counterexamples a search finds.
 
 use super::summaries::{End, WORK};
 use super::{Engine, HotClient, HotService};
@@ -41,11 +44,12 @@ impl Engine<'_> {
         notified
     }
 
-    /// Calls `visit` with each step that is enabled; answers how many of them are more than faults.
+    /// Calls `visit` with each enabled step. Returns the number of forced steps.
     #[inline]
     pub(super) fn for_each_step(&mut self, state: &State, mut visit: impl FnMut(&mut Self, Step)) -> usize {
         let (service, visit) = (self.hot_service(state.services()), &mut visit);
         let stores = self.has_stores;
+        // A client whose poll was deferred must get its next input before anything else happens.
         if self.coalesces {
             for slot in 0..self.client_count {
                 if self.hot_client(state.client(slot)).unpolled {
@@ -75,7 +79,8 @@ impl Engine<'_> {
             }
         }
         forced += self.session_steps(state, service, visit);
-        if state.budget() & super::SERVER_FAULTS != 0 || service.forwarded | service.behind != 0 || service.adrift {
+        let is_replicating = service.forwarded | service.behind != 0;
+        if state.budget() & super::SERVER_FAULTS != 0 || is_replicating || service.adrift {
             forced += self.server_steps(state, service, visit);
         }
         if state.may_inject(Fault::Sweep) {
@@ -83,10 +88,13 @@ impl Engine<'_> {
                 visit(self, Step::new(StepKind::Sweep, at as usize, 0));
             }
         }
-        if of_stores > 0 && forced == of_stores && self.only_expiries_remain(state) { 0 } else { forced }
+        // A run does not wait for the keys of clients that have exited to expire, so such a state is quiescent.
+        let only_stores_can_move = of_stores > 0 && forced == of_stores;
+        if only_stores_can_move && self.only_expiries_remain(state) { 0 } else { forced }
     }
 
-    /// Whether faults may hit the client as it is now. (A silent delivery changes no mark, so it changes no answer.)
+    /// Whether faults may be injected into the client in this state. A silent delivery changes no mark, so eager
+    /// delivery does not change the result.
     #[inline]
     pub(super) fn is_fault_target(&self, slot: usize, client_id: ClientId) -> bool {
         let client = &self.world.setup.clients[slot];
@@ -94,7 +102,7 @@ impl Engine<'_> {
         client.victim && client.hit_while.is_none_or(|mark| key().is_none_or(|key| key.mark(mark).is_some()))
     }
 
-    /// What may happen between the server and the client's connection with the index `at`, which `hot` describes.
+    /// Visits the steps between ZooKeeper and the client's connection with the index `at`, which `hot` describes.
     #[inline]
     pub(super) fn connection_steps(
         &mut self,
@@ -105,6 +113,7 @@ impl Engine<'_> {
         visit: &mut impl FnMut(&mut Self, Step),
     ) -> usize {
         let calls_are_steps = self.world.setup.calls_are_steps;
+        // The summary only has each client's newest session. An older one can be in use only on a further connection.
         let is_newest = (service.alive >> (4 * slot)) as u8 & 15 == hot.session;
         let alive = hot.session != 0 && (is_newest || hot.has_further && self.is_alive(state, slot, hot.session));
         let mut forced = 0;
@@ -112,11 +121,15 @@ impl Engine<'_> {
             forced += 1;
             visit(self, Step::new(StepKind::Deliver, slot, 0).on(at));
         }
+        // An atomic call delivers its reply at once, so earlier frames must arrive first. It also needs a live session,
+        // unless it opens one.
         let can_serve =
             hot.outgoing && hot.link == Link::Up && (!calls_are_steps || !hot.incoming && (hot.opens || alive));
         if can_serve && (self.world.setup.followers == 0 || self.can_serve(state, slot, at)) {
             forced += 1;
             let step = Step::new(StepKind::Serve, slot, 0).on(at);
+            // A request has variants if it closes a session, whose nodes are deleted in any order, or if it lists
+            // children and some program was seen to depend on their order.
             match service.orders.then(|| self.closed_session(state, slot, at)).flatten() {
                 Some(session) => self.for_each_order(state, step, End::Session(session), visit),
                 None => {
@@ -129,9 +142,11 @@ impl Engine<'_> {
                 }
             }
         }
+        // A library reconnects only after its program has received every frame of the old connection.
         if hot.link == Link::Down && !hot.incoming && !hot.gone {
             forced += self.reconnect_steps(state, (slot, at), visit);
         }
+        // With atomic calls, an expiry does not close the connection. The client learns of it in a step of its own.
         if calls_are_steps && hot.session != 0 && hot.link == Link::Up && !alive {
             forced += 1;
             visit(self, Step::new(StepKind::Notice, slot, 0).on(at));
@@ -145,14 +160,14 @@ impl Engine<'_> {
         self.world.services.get(state.services()).zookeeper().is_alive(who(slot, index.into()))
     }
 
-    /// The session that the connection's oldest request closes, if the leader takes it.
+    /// The session that the connection's oldest request closes, if that request goes to the leader.
     fn closed_session(&self, state: &State, slot: usize, at: u8) -> Option<OwnerId> {
         let connection = self.world.clients.get(state.client(slot)).connection(at);
         let closes = connection.server == LEADER && connection.out[0] == Request::CloseSession;
         closes.then(|| self.world.session_of(connection, slot))
     }
 
-    /// How many children the connection's oldest request asks for, where they may come in more than one order.
+    /// The number of children that the connection's oldest request lists, or 0 if their order cannot vary.
     fn listed_children(&self, state: &State, slot: usize, at: u8) -> usize {
         let connection = self.world.clients.get(state.client(slot)).connection(at);
         let (Request::GetChildren { path, .. } | Request::GetChildren2 { path, .. }) = &connection.out[0] else {
@@ -164,7 +179,7 @@ impl Engine<'_> {
         if self.world.setup.calls_are_steps { 0 } else { ensemble.at(connection.server).children(path).len() }
     }
 
-    /// Visits a step with which a session ends, and where somebody can tell in which order its nodes go, the other orders.
+    /// Visits a step that ends a session, once for each distinguishable order in which the session's nodes are deleted.
     fn for_each_order(&mut self, state: &State, step: Step, end: End, visit: &mut impl FnMut(&mut Self, Step)) {
         visit(self, step);
         if self.hot_service(state.services()).orders {
@@ -174,14 +189,14 @@ impl Engine<'_> {
         }
     }
 
-    /// Whether the connection's server takes its oldest request now.
+    /// Whether the connection's server can serve its oldest request now.
     fn can_serve(&self, state: &State, slot: usize, at: u8) -> bool {
         let client = self.world.clients.get(state.client(slot));
         let (server, session) = (self.world.server_of(client, slot, at), self.world.requesting(client, slot, at));
         self.world.services.get(state.services()).ensemble.takes(server, session, &client.connection(at).out[0])
     }
 
-    /// How a library that is disconnected may go on.
+    /// Visits the steps of a disconnected library: it reconnects, or expires its session by its own clock.
     fn reconnect_steps(
         &mut self,
         state: &State,
@@ -190,7 +205,7 @@ impl Engine<'_> {
     ) -> usize {
         let world = self.world;
         let mut forced = 1;
-        // Where connections break at all, an attempt to connect may fail too, and with it what was called meanwhile.
+        // If connections can break at all, the first attempt to reconnect can fail too, along with the queued requests.
         let connection = world.clients.get(state.client(slot)).connection(at);
         let fails = !connection.out.is_empty()
             && world.setup.budget.disconnects > 0
@@ -208,7 +223,7 @@ impl Engine<'_> {
             let servers = world.reachable(world.services.get(state.services()), connection, slot);
             forced = servers.len();
             servers.iter().for_each(|&server| reconnect(self, server));
-            // Asking and going away is a connection that breaks before it serves.
+            // A client that asks for its session and leaves before the reply spends a disconnect.
             if world.setup.quirks.asks_and_leaves
                 && state.may_inject(Fault::Disconnect)
                 && self.is_fault_target(slot, state.client(slot))
@@ -224,9 +239,10 @@ impl Engine<'_> {
         forced
     }
 
-    /// What the servers do among themselves.
+    /// Visits the steps among ZooKeeper's servers: replication, resynchronisation and elections.
     fn server_steps(&mut self, state: &State, service: HotService, visit: &mut impl FnMut(&mut Self, Step)) -> usize {
         let (budget, mut forced) = (state.budget(), 0);
+        // The server may never read a write whose connection has closed, so accepting one is not forced.
         if service.adrift {
             for at in self.world.services.get(state.services()).ensemble.next_adrift() {
                 visit(self, Step::new(StepKind::Accept, LEADER.into(), at));
@@ -254,8 +270,8 @@ impl Engine<'_> {
         forced
     }
 
-    /// Calls `visit` for each choice, as bits by slot, of the clients that lose what a dying server (all of them, or that one)
-    /// has on its way to them.
+    /// Calls `visit` with each set of clients, as bits by slot, that can lose their frames in flight when a server
+    /// fails. `None` means that all servers fail.
     fn for_each_loss(&mut self, state: &State, server: Option<u8>, visit: &mut impl FnMut(&mut Self, u16)) {
         let mut may = 0u16;
         for slot in 0..self.client_count {
@@ -275,7 +291,7 @@ impl Engine<'_> {
         }
     }
 
-    /// What a client does by itself.
+    /// Visits the steps that involve no server: timers, `work()`, choices, writes to the resource, and interrupts.
     fn local_steps(&mut self, state: &State, slot: usize, visit: &mut impl FnMut(&mut Self, Step)) -> usize {
         let client_id = state.client(slot);
         let info = self.client(client_id);
@@ -309,6 +325,7 @@ impl Engine<'_> {
         forced
     }
 
+    /// Visits the faults of one client: a disconnect, a crash or a restart.
     fn client_faults(&mut self, budget: u32, slot: usize, hot: HotClient, visit: &mut impl FnMut(&mut Self, Step)) {
         if Fault::Disconnect.left(budget) > 0 && hot.link == Link::Up && !hot.over {
             visit(self, Step::new(StepKind::Cut, slot, 0));
@@ -321,6 +338,7 @@ impl Engine<'_> {
         }
     }
 
+    /// Visits the steps in which ZooKeeper ends a session.
     #[inline]
     fn session_steps(&mut self, state: &State, service: HotService, visit: &mut impl FnMut(&mut Self, Step)) -> usize {
         let mut forced = 0;
@@ -331,19 +349,20 @@ impl Engine<'_> {
             }
             return forced;
         }
-        let expires = state.may_inject(Fault::Expiry);
+        // Usually each client has at most one session, and none is closing. The hot summaries then rule most steps out.
+        let may_expire = state.may_inject(Fault::Expiry);
         for slot in 0..self.client_count {
             let index = (service.alive >> (4 * slot)) as u16 & 15;
             let hot = self.hot_client(state.client(slot));
-            let current = hot.has(index) && !hot.gone;
-            if index != 0 && !(current && (!expires || hot.over)) {
+            let is_abandoned = !hot.has(index) || hot.gone;
+            if index != 0 && (is_abandoned || may_expire && !hot.over) {
                 forced += self.session_step(state, who(slot, index as usize), false, visit);
             }
         }
         forced
     }
 
-    /// What the server may do with a session; answers 1 when it is bound to do it some time.
+    /// Visits the next stage in the end of one session. Returns 1 if that step is forced.
     fn session_step(
         &mut self,
         state: &State,
@@ -354,6 +373,7 @@ impl Engine<'_> {
         let slot = slot_of(session);
         let mut ends = |engine: &mut Self, kind: StepKind| {
             let step = Step::new(kind, slot, session);
+            // The nodes are deleted when the end is applied, or with the expiry itself if calls are atomic.
             match kind == StepKind::Apply || engine.world.setup.calls_are_steps {
                 true => engine.for_each_order(state, step, End::Session(session), visit),
                 false => visit(engine, step),
@@ -364,6 +384,7 @@ impl Engine<'_> {
             return 1;
         }
         let hot = self.hot_client(state.client(slot));
+        // Nobody keeps the session alive, so it must expire, and that costs no fault.
         if hot.gone || !hot.has(session % 16) {
             ends(self, StepKind::Lapse);
             return 1;

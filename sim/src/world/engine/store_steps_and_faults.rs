@@ -1,4 +1,7 @@
-//! Steps of calls to stores, and of the stores themselves: which are enabled, and what each does.
+//! The steps and faults of calls to stores, and of the stores themselves: which are enabled, and what each does.
+//!
+//! A call is identified by its index among the pending calls of its client. From [`LATE`] on, indices refer to the
+//! calls that no client waits for. `../store_effects.rs` computes the new values.
 
 use super::cached_effects::Delivered;
 use super::summaries::{HotClient, HotService, StoreEvent};
@@ -11,24 +14,24 @@ use crate::world::step::{Step, StepKind};
 use crate::world::store_effects::caller;
 use crate::world::zookeeper_effects::LATE;
 
-/// What a call leads to; the service is `UNKNOWN` when it has to wait.
+/// The result of one step of a call. The service is `UNKNOWN` if the call is blocked.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Called {
     pub service: u32,
     pub client: u32,
-    /// How many other ways the call can go.
+    /// The number of variants of the step besides the usual one.
     other_ways: u8,
 }
 
-/// In a step that a caller is not answered: what becomes of the call.
+/// In the high byte of the argument of a `NoAnswer` step: whether the call is lost, or may arrive later.
 const LOST: u16 = 0;
 const LATER: u16 = 1;
 
-/// Calls of that number and the first late one have a place in the table.
+/// How many calls of a client the private cache has room for: the first six pending calls, and the first late one.
 const MEMOISED_CALLS: u64 = 7;
 
 impl Engine<'_> {
-    /// The call of that number taken one step further.
+    /// The result of the next step of the call at this index, or `None` if the call is blocked.
     #[inline]
     pub(super) fn called(
         &mut self,
@@ -37,11 +40,13 @@ impl Engine<'_> {
         slot: usize,
         at: u8,
     ) -> Option<Called> {
+        // The private cache has only the three highest bits of its key for the index, so rarer calls bypass it.
         let place = if at < LATE { u64::from(at) } else { u64::from(at - LATE) + MEMOISED_CALLS - 1 };
-        let table = place < MEMOISED_CALLS && (place < MEMOISED_CALLS - 1 || at >= LATE);
+        let is_memoised = place < MEMOISED_CALLS && (place < MEMOISED_CALLS - 1 || at >= LATE);
         let key = (u64::from(services_id) << 32 | u64::from(client_key(client_id, slot))) ^ place << 61;
-        let known = if table { self.calls.get(key) } else { None };
+        let known = if is_memoised { self.calls.get(key) } else { None };
         let called = known.unwrap_or_else(|| {
+            // A check with a clock has many searches, each with a new engine, so those also share the world's cache.
             let (shared, of_world) = (&self.world.outcomes.calls, (at, services_id, client_key(client_id, slot)));
             let shared = self.selection.is_some().then_some(shared);
             let called = shared.and_then(|shared| shared.get(of_world)).unwrap_or_else(|| {
@@ -51,7 +56,7 @@ impl Engine<'_> {
                 }
                 called
             });
-            if table {
+            if is_memoised {
                 self.calls.insert(key, called);
             }
             called
@@ -70,7 +75,7 @@ impl Engine<'_> {
         })
     }
 
-    /// The client after the answer to the call of that number has reached its program, and whether nobody outside can tell.
+    /// Delivers the reply to the call at this index.
     pub(super) fn answered(&mut self, client_id: ClientId, at: u8) -> Delivered {
         let key = u64::from(client_id) << 8 | u64::from(at);
         if let Some(known) = self.answers.get(key) {
@@ -87,7 +92,7 @@ impl Engine<'_> {
         Delivered { client: to, is_silent: moved.silent }
     }
 
-    /// What may become of the calls of a client; answers how many of the steps are more than faults.
+    /// Visits the steps and faults of a client's calls. Returns the number of forced steps.
     #[inline]
     pub(super) fn call_steps(
         &mut self,
@@ -116,7 +121,7 @@ impl Engine<'_> {
                 FlightKind::Open { .. } => forced += usize::from(self.call_step(state, slot, at as u8, visit)),
             }
             if hit && may(Fault::Timeout) && !self.ends_dropped_call(client_id, at) {
-                // A call that may arrive later may also never do so.
+                // A late call is never forced to arrive, so it also covers the case in which the call is lost.
                 let becomes = if matches!(flight, FlightKind::Open { outlives: true }) { LATER } else { LOST };
                 visit(self, Step::new(StepKind::NoAnswer, slot, number | becomes << 8));
             }
@@ -126,7 +131,7 @@ impl Engine<'_> {
         }
         for late in 0..late {
             if self.call_step(state, slot, LATE + late, visit) {
-                // One that the store has begun goes on; one that is on its way may never arrive.
+                // A late call that the store has begun must continue. One that is still in flight may never arrive.
                 forced +=
                     usize::from(self.world.clients.get(client_id).late_calls[usize::from(late)].progress.is_some());
             }
@@ -142,7 +147,7 @@ impl Engine<'_> {
             && automaton.state(client.node).calls().any(|(_, call, is_dropped)| is_dropped && !call.only_closes())
     }
 
-    /// Visits the ways in which a store takes the call of that number further; `false` when the call has to wait.
+    /// Visits each variant of the next step of the call at this index. Returns `false` if the call is blocked.
     #[inline]
     fn call_step(&mut self, state: &State, slot: usize, at: u8, visit: &mut impl FnMut(&mut Self, Step)) -> bool {
         let Some(called) = self.called(state.services(), state.client(slot), slot, at) else { return false };
@@ -154,7 +159,7 @@ impl Engine<'_> {
         true
     }
 
-    /// The client may learn which nodes the hash table has now.
+    /// Visits the step in which a client with an outdated ring learns the hash table's current nodes.
     #[inline]
     fn ring_step(
         &mut self,
@@ -171,7 +176,7 @@ impl Engine<'_> {
         1
     }
 
-    /// What the stores may do by themselves; answers how many of the steps are more than faults.
+    /// Visits the stores' internal events and faults. Returns the number of forced steps.
     pub(super) fn store_steps(
         &mut self,
         state: &State,
@@ -223,7 +228,7 @@ impl Engine<'_> {
         forced.into_iter().all(|event| stores.at(event.kind()).left_by(&event).is_some_and(ended))
     }
 
-    /// Takes a step of a call or of a store.
+    /// Applies a step of a call or of a store.
     pub(super) fn take_call_step(&mut self, next: &mut State, step: Step) {
         let slot = usize::from(step.slot);
         let at = (step.arg & 0xFF) as u8;
@@ -263,24 +268,31 @@ impl Engine<'_> {
                 });
             }
             StepKind::Store | StepKind::StoreFault => {
-                let key = u64::from(next.services()) << 16 | u64::from(step.arg);
-                next.set_services(self.store_events.get(key).unwrap_or_else(|| {
-                    let mut services = self.world.services.get(next.services()).clone();
-                    let event = services.stores.events().swap_remove(step.arg.into());
-                    if let Some(fault) = event.fault() {
-                        fault.spend(&mut services.faults);
-                    }
-                    services.stores.at_mut(event.kind()).take(&event);
-                    let services_id = self.world.services.intern(services);
-                    self.store_events.insert(key, services_id);
-                    services_id
-                }));
+                let services_id = self.after_store_event(next.services(), step.arg);
+                next.set_services(services_id);
             }
             _ => unreachable!("no step of a call"),
         }
     }
 
-    /// The stores notice that the process is dead.
+    /// The services after the stores' internal event at this index. A fault spends its budget.
+    fn after_store_event(&mut self, services_id: ServicesId, index: u16) -> ServicesId {
+        let key = u64::from(services_id) << 16 | u64::from(index);
+        if let Some(known) = self.store_events.get(key) {
+            return known;
+        }
+        let mut services = self.world.services.get(services_id).clone();
+        let event = services.stores.events().swap_remove(index.into());
+        if let Some(fault) = event.fault() {
+            fault.spend(&mut services.faults);
+        }
+        services.stores.at_mut(event.kind()).take(&event);
+        let after = self.world.services.intern(services);
+        self.store_events.insert(key, after);
+        after
+    }
+
+    /// Tells the stores that the client has crashed.
     pub(super) fn notify_crash(&mut self, next: &mut State, slot: usize) {
         let caller = caller(slot, self.world.clients.get(next.client(slot)).lives);
         self.update_services(next, |services| services.stores.died(caller));
@@ -308,11 +320,12 @@ impl Engine<'_> {
     }
 }
 
-/// How far a call has come, as far as the steps that are enabled depend on it.
+/// The progress of a call, as far as it decides which steps are enabled.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum FlightKind {
-    /// On its way to the store, or begun by it; whether it goes on when its caller gives it up.
+    /// The call is in flight, or the store has begun it. `outlives` says whether it continues if its caller abandons
+    /// it.
     Open { outlives: bool },
-    /// Its answer is on its way back.
+    /// The reply is in flight.
     Answered,
 }

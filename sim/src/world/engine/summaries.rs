@@ -1,4 +1,6 @@
-//! What an engine keeps of each value beside its number, small parts for every state apart from the rest.
+//! Summaries of interned values, so that listing the steps of a state need not read the values themselves.
+//!
+//! The *hot* part of a summary is read in every state. It is small, and is stored apart from the rest.
 
 use smallvec::SmallVec;
 
@@ -18,39 +20,40 @@ use crate::world::{FAILED, Fault, PANICKED, Step, StepKind};
 use crate::zookeeper::{Reply, Request, Response};
 use overtake_stores::server::AnyEvent;
 
-/// What is needed of a client's value in every state. Of its connections to ZooKeeper, it describes the first.
+/// The facts about a client that every state needs. Those about a connection to ZooKeeper describe the first.
 #[derive(Clone, Copy, Debug)]
 pub(in crate::world) struct HotClient {
     /// Sequence numbers that occur, as bits.
     pub seq: u64,
     pub(super) marks: u32,
     pub(super) link: Link,
-    /// Index of the library's session, 0 for none.
+    /// The index of the library's session, or 0 for none.
     pub(super) session: u8,
     /// The indices of the sessions that the client has or is about to get, on any connection, as bits.
     pub(super) owned: u16,
-    /// There are further connections.
+    /// Whether the client has further connections.
     pub(super) has_further: bool,
     known: bool,
     pub(super) incoming: bool,
     pub(super) outgoing: bool,
-    /// The oldest request opens a session.
+    /// Whether the oldest request opens a session.
     pub(super) opens: bool,
+    /// Whether the client has crashed, or has finished and has nothing pending.
     pub(super) over: bool,
-    /// All tasks are done; calls that they have given up may still be open.
+    /// Whether all tasks have finished. Calls that they have dropped may still be pending.
     pub(super) done: bool,
     pub(super) crashed: bool,
-    /// Its process has died, or a machine's has come to its end: its session runs out some time.
+    /// Whether the client has crashed, or is hosted code that has exited. Its sessions then expire eventually.
     pub(super) gone: bool,
-    /// Timers, work, choices or interrupts are open.
+    /// Whether timers, work, choices, writes to the resource or interrupts are pending.
     pub(super) acts: bool,
-    /// Calls to stores are on their way.
+    /// Whether calls to stores are in flight.
     pub(super) calls: bool,
-    /// There is one call, and its answer is on its way back.
+    /// Whether there is exactly one pending call, and its reply is in flight.
     pub(super) one_answer: bool,
     /// The ring of the hash table that the client knows.
     pub(super) ring: u16,
-    /// Its tasks are woken, and not yet polled.
+    /// Whether its tasks have been woken, but not polled yet.
     pub(super) unpolled: bool,
 }
 
@@ -61,7 +64,7 @@ impl HotClient {
         self.owned >> index & 1 == 1
     }
 
-    /// The same with the facts about this connection in place of those about the first, and with only its sessions.
+    /// Returns a copy that describes the connection with the index `at` instead of the first, and only its sessions.
     pub(super) fn on(self, client: &ClientState, key: Option<&ProgramState>, at: u8) -> Self {
         let connection = client.connection(at);
         let opens = connection.out.first() == Some(&Request::OpenSession);
@@ -73,7 +76,7 @@ impl HotClient {
             let asked = key.and_then(|key| key.first_request(at)).is_some_and(|it| *it.1 == Request::OpenSession);
             asked && !opens && connection.link == Link::Up && connection.session == 0 && connection.incoming.is_empty()
         };
-        // An answer that is on its way arrives although the connection is closed behind it.
+        // A reply that is in flight arrives even if the connection is closed after it.
         let opening = connection.incoming.iter().find_map(opened);
         let opening = opening.or_else(|| waits_for_the_leader().then_some(connection.latest));
         let session = connection.session_index();
@@ -89,76 +92,79 @@ impl HotClient {
     }
 }
 
-/// What is needed of a client's value now and then.
+/// The facts about a client that only some states need.
 #[derive(Clone, Debug)]
 pub(in crate::world) struct ClientInfo {
     pub zxid: u64,
+    /// The other clients that it refers to, and a hash of its references to each, for symmetry reduction.
     pub foreign: u16,
     pub mentions: SmallVec<[u64; 3]>,
     pub sort_key: u64,
+    /// The client after the delivery of its oldest frame, and whether that is silent. Computed on demand.
     pub(super) deliver: u32,
     pub(super) deliver_silent: bool,
-    /// Nothing but deliveries can move the program.
+    /// Whether only a delivery or an interrupt can make the program advance.
     pub(super) only_deliveries: bool,
     pub(super) interrupts: bool,
-    /// What it does by itself: the position, and how many choices there are, or [`WORK`].
+    /// Its local operations: the position of each, and its number of choices or [`WORK`].
     pub(super) local: SmallVec<[(u8, u8); 2]>,
-    /// The steps of its writes to the resource, but for the slot.
+    /// The steps of its writes to the resource, with slot 0 as a placeholder.
     pub(super) effects: SmallVec<[Step; 2]>,
-    /// Calls to stores.
+    /// The progress of each pending call to a store.
     pub(super) flights: SmallVec<[FlightKind; 2]>,
-    /// How many calls nobody waits for.
+    /// The number of calls that the client no longer waits for.
     pub(super) late_calls: u8,
-    /// What may come before it is polled, where that makes a difference; `None` while nobody has asked.
+    /// The inputs for which deferring the poll makes a difference, each with the resulting client. Computed on demand.
     pub(super) unpolled: Option<SmallVec<[(Arrival, u32); 1]>>,
 }
 
-/// What is needed of a service's value in every state.
+/// The facts about the servers that every state needs.
 #[derive(Clone, Copy, Debug)]
 pub(in crate::world) struct HotService {
     /// Sequence numbers that occur, as bits.
     pub seq: u64,
-    /// Four bits a slot: the index of its newest session if that is alive, else 0.
+    /// Four bits per slot: the index of its newest session if that is alive, and 0 otherwise.
     pub(super) alive: u64,
     known: bool,
-    /// There are sessions that are closing, or several of one client.
+    /// Whether a session is closing, or a client has several.
     pub(super) mixed: bool,
     pub(super) containers: u8,
-    /// Followers from which something is on its way to the leader, as bits.
+    /// The followers with messages in flight to the leader, as bits.
     pub(super) forwarded: u8,
     /// Whether there are writes whose connection is gone.
     pub(super) adrift: bool,
     /// Followers that have commits to apply, as bits.
     pub(super) behind: u8,
-    /// Sessions may end in orders that somebody can tell apart.
+    /// Whether a client can observe the order in which an ending session's nodes are deleted.
     pub(super) orders: bool,
-    /// Stores may do something by themselves.
+    /// Whether a store has an internal event that the budget allows.
     pub(super) has_store_events: bool,
     /// The newest ring of the hash table.
     pub(super) ring: u16,
-    /// Nodes at all servers together.
+    /// The total number of nodes on all ZooKeeper servers.
     pub(super) nodes: u16,
 }
 
-/// How a session may end at a server.
+/// The step in which a session ends at a server.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum End {
-    /// At the leader.
+    /// The leader ends this session.
     Session(OwnerId),
-    /// With what the leader takes from the follower.
+    /// The leader accepts this follower's oldest request.
     Accepted(u8),
-    /// With what the follower applies.
+    /// This follower applies its oldest commit.
     Committed(u8),
 }
 
-/// What is needed of a service's value now and then.
+/// The facts about the servers that only some states need.
 #[derive(Clone, Debug)]
 pub(in crate::world) struct ServiceInfo {
     pub zxid: u64,
     /// The leader's sessions that are alive or closing.
     pub(super) sessions: SmallVec<[KnownSession; 8]>,
-    /// The ends that may happen in orders that somebody can tell apart, and in how many.
+    /// The ends of sessions whose order of deletions is observable, each with its number of orders.
     pub(super) orders: SmallVec<[(End, u8); 1]>,
+    /// For each slot, a hash of the servers from that client's perspective, for symmetry reduction.
     pub views: SmallVec<[u64; 8]>,
     /// The internal events of the stores that the budget allows.
     pub(super) store_events: SmallVec<[StoreEvent; 2]>,
@@ -178,7 +184,7 @@ pub(super) struct StoreEvent {
     pub is_fault: bool,
 }
 
-/// In place of a number of choices: a piece of work is under way.
+/// In place of a number of choices: the operation is a `work()`.
 pub(super) const WORK: u8 = 0;
 
 const COLD_CLIENT: HotClient = HotClient {
@@ -231,7 +237,7 @@ impl Engine<'_> {
     #[inline]
     pub(in crate::world) fn client(&mut self, client_id: ClientId) -> &mut ClientInfo {
         self.hot_client(client_id);
-        self.clients[client_id as usize].as_mut().expect("just looked at")
+        self.clients[client_id as usize].as_mut().expect("it was just summarised")
     }
 
     #[cold]
@@ -329,7 +335,7 @@ impl Engine<'_> {
     #[inline]
     pub(in crate::world) fn service(&mut self, services_id: ServicesId) -> &ServiceInfo {
         self.hot_service(services_id);
-        self.services[services_id as usize].as_ref().expect("just looked at")
+        self.services[services_id as usize].as_ref().expect("it was just summarised")
     }
 
     #[cold]
@@ -344,7 +350,7 @@ impl Engine<'_> {
             let slot = slot_of(session);
             mixed |= is_closing || slots >> slot & 1 == 1;
             slots |= 1 << slot;
-            // Sessions come in order, so the newest of a slot is the last.
+            // The sessions are sorted, so the newest of a slot is the last.
             alive &= !(15 << (4 * slot));
             if !is_closing {
                 alive |= u64::from(session % 16) << (4 * slot);

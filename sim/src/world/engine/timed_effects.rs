@@ -1,4 +1,4 @@
-//! What a step does in a world with the shared clock.
+//! What a step does in a world with a clock: the clock's own events, and its bookkeeping around every other step.
 
 use std::sync::Arc;
 
@@ -15,7 +15,7 @@ use crate::world::zookeeper_effects::LATE;
 use crate::world::{ClientState, Fault, ServerState, Step, StepKind};
 
 impl Engine<'_> {
-    /// Takes an enabled step; answers how many watch events it sent if it took nodes away.
+    /// Applies an enabled step. Returns the number of watch events that it sent, if it deleted nodes.
     pub(super) fn take_timed(&mut self, next: &mut State, step: TimedStep) -> u8 {
         let (world, selection) = (self.world, Arc::clone(self.selection.as_ref().expect("the world has a clock")));
         let (before, event) = (*next, step.event());
@@ -40,15 +40,20 @@ impl Engine<'_> {
             note_timestamps(&scene, &mut clock, services, step);
         }
         let is_visible = |slot: usize| self.visible_print(before.client(slot)) != self.visible_print(next.client(slot));
+        // A change of the data or of a client's visible state makes the instant busy. The time of a client's own step
+        // is also recorded as one of its wake-ups.
         if has_changed || step.client().is_some_and(is_visible) {
             clock.note_change();
             let running = step.client().filter(|slot| event.is_none() && scene.time(*slot).is_some());
             running.into_iter().for_each(|slot| world.cuts_mut().note_wake_up(clock.now - scene.origin(slot)));
         }
+        // Any step can affect any client, so all their clocks are updated. What no longer matters is dropped, so that
+        // equivalent states are equal.
         for (slot, own) in clock.clients.iter_mut().enumerate() {
             let client = world.clients.get(next.client(slot));
             world.note_sessions(client, own);
             let is_busy = |at: &u8| client.connections().nth((*at).into()).is_some_and(|(_, it)| !it.is_quiet());
+            // A connection may run ahead of the others only for as long as it has something in flight.
             own.ahead.0 = own.ahead.0.filter(is_busy);
             note_late_calls(scene.clients[slot], client, step, scene.clock.now, own);
             own.sessions.retain(|(index, _)| services.zookeeper().is_alive(who(slot, (*index).into())));
@@ -56,6 +61,8 @@ impl Engine<'_> {
                 own.retire();
             }
         }
+        // How little time was left when a client renewed its session or lease only matters while it can still be
+        // paused.
         if let Some(slot) = step.client().filter(|_| clock.is_quiet && next.may_inject(Fault::Interrupt)) {
             let slack = scene.tighter_renewal(&Scene { clock: &clock, ..Scene::of(world, &selection, next) }, slot);
             clock.clients[slot].least_slack = slack.or(clock.clients[slot].least_slack);
@@ -67,6 +74,7 @@ impl Engine<'_> {
         notified
     }
 
+    /// Lets one millisecond pass, unless that would reach a deadline.
     fn tick(&mut self, next: &mut State, clock: &mut Clock) {
         if !clock.is_before_deadline(self.world.services.get(next.services())) {
             clock.ticked.0 += 1;
@@ -91,6 +99,7 @@ impl Engine<'_> {
         self.row_of(&next).to_vec()
     }
 
+    /// Lets time pass until the next busy instant, which `timed_steps` has usually just computed.
     fn advance(&mut self, next: &mut State) {
         if self.advanced.as_ref().is_none_or(|(from, _)| from != next) {
             self.timed_steps(next);
@@ -115,6 +124,7 @@ impl Engine<'_> {
         *self.visible_prints.entry(client_id).or_insert_with(|| world.visible_print(world.clients.get(client_id)))
     }
 
+    /// Applies one of the clock's own events.
     fn take_event(&mut self, next: &mut State, scene: &Scene<'_>, clock: &mut Clock, event: ClockEvent, slot: usize) {
         let now = clock.now;
         match event {
@@ -123,6 +133,7 @@ impl Engine<'_> {
                 let deadline = scene.due().swap_remove(index.into());
                 self.update_services(next, |services| services.stores.expire(&deadline.what));
             }
+            // Every client starts with the world. A late start takes that back, along with its first requests.
             ClockEvent::Hold => {
                 let client = scene.clients[slot];
                 let node = self.world.automaton.unstarted(client.node);
@@ -178,6 +189,7 @@ impl Engine<'_> {
         self.notify_exit(next, slot, before);
     }
 
+    /// Applies a step that also exists without a clock, and updates its client's part of the clock.
     fn take_untimed(&mut self, next: &mut State, scene: &Scene<'_>, clock: &mut Clock, step: Step) -> u8 {
         clock.is_opening = false;
         let overtakes = self.overtakes(next, scene, step);
@@ -190,6 +202,7 @@ impl Engine<'_> {
             own.ahead.0 = Some(at).filter(|_| overtakes || own.ahead.0 == Some(at));
         }
         if reaches_client(scene, TimedStep::Untimed(step)) {
+            // A history includes the time of each input, so the client first moves to its node for this instant.
             let node = observer(scene, slot, TimedStep::Untimed(step));
             if node != scene.clients[slot].node {
                 next.set_client(slot, world.clients.intern(ClientState { node, ..scene.clients[slot].clone() }));

@@ -1,4 +1,7 @@
-//! Which steps the shared clock enables in a state.
+//! Which steps are enabled in a world with a clock, and how urgent each is.
+//!
+//! The clock filters the steps that would be enabled without it, and adds its own: expiries, late starts, skews,
+//! reorderings and pauses. Time can pass only if no urgent step is left.
 
 use std::sync::Arc;
 
@@ -18,14 +21,14 @@ use crate::world::{CallStatus, Fault, Step, StepKind};
 #[derive(Default)]
 pub(super) struct TimedSteps {
     pub steps: Vec<(TimedStep, Urgency)>,
-    /// A step was left out, because a client has reached the bound on its observations.
+    /// Whether a bound has left out a forced step, as when a client has reached the bound on its observations.
     pub is_cut: bool,
-    /// Replication is pending, and nobody waits for it.
+    /// Whether replication is pending while no client waits for it.
     is_lagging: bool,
 }
 
 impl TimedSteps {
-    /// How many steps are more than faults. A state that is cut is not at rest.
+    /// The number of forced steps. A state that is cut is not quiescent, so the cut counts as one.
     pub fn forced(&self) -> usize {
         self.steps.iter().filter(|(_, urgency)| *urgency != Urgency::Optional).count() + usize::from(self.is_cut)
     }
@@ -65,67 +68,53 @@ pub(super) fn observer(scene: &Scene<'_>, slot: usize, step: TimedStep) -> NodeI
 }
 
 impl Engine<'_> {
+    /// Lists the enabled steps, and records in the world's `Cuts` what the bounds have left out.
     pub(super) fn timed_steps(&mut self, state: &State) -> TimedSteps {
         let (world, selection) = (self.world, Arc::clone(self.selection.as_ref().expect("the world has a clock")));
         let (scene, mut all) = (Scene::of(world, &selection, state), TimedSteps::default());
+        // Only idle instants follow a stall, so the run ends here.
         if scene.clock.is_stalled {
             return all;
         }
+
         let mut untimed = Vec::new();
         self.untimed_steps(state, &mut untimed);
+        let are_overtakes_spent = Some(scene.clock.overtakes) == selection.overtakes;
         for step in untimed {
-            if Some(scene.clock.overtakes) == selection.overtakes && self.overtakes(state, &scene, step) {
-                let mut cuts = world.cuts_mut();
-                cuts.overtakes = true;
-                match takes_a_turn(step) {
-                    true => {
-                        _ = cuts
-                            .overtakes_by_sessions
-                            .insert((scene.clients[usize::from(step.slot)].node, step.connection()))
-                    }
-                    false => cuts.overtakes_by_calls = true,
-                }
+            if are_overtakes_spent && self.overtakes(state, &scene, step) {
+                note_cut_overtake(&scene, step);
             } else {
                 all.offer(&scene, step);
             }
         }
         all.add_deadlines(&scene);
-        if let Some(slot) = scene.slots().find(|slot| scene.clock.clients[*slot].reordering.is_some()) {
-            let reordering = scene.clock.clients[slot].reordering.expect("it is set");
-            let matters = |step| {
-                selection.reorders_everywhere
-                    || world.automaton.is_reordering_site(observer(&scene, slot, step), reordering)
-            };
-            all.steps
-                .retain(|(step, _)| step.client() == Some(slot) && reaches_client(&scene, *step) && matters(*step));
-            all.steps.iter_mut().for_each(|(_, urgency)| *urgency = Urgency::Urgent);
+
+        // A reordering applies to its client's next input, so nothing else may happen in between.
+        if let Some((slot, reordering)) =
+            scene.slots().find_map(|slot| Some((slot, scene.clock.clients[slot].reordering?)))
+        {
+            all.keep_reordered_inputs(&scene, slot, reordering);
             return all;
         }
         all.add_choices(&scene);
         let pauses = Fault::Interrupt.left(state.budget());
         all.add_pauses(&scene, pauses);
+
         if all.is_cut {
-            let mut cuts = world.cuts_mut();
-            cuts.depth = true;
-            let is_spent = |slot: &usize| scene.clock.clients[*slot].steps >= selection.max_steps(*slot);
-            cuts.steps = scene.slots().filter(is_spent).map(|slot| selection.max_steps(slot)).chain(cuts.steps).min();
-            cuts.cut_at(scene.clock.now);
-            let elapsed = |since: u64| Some(scene.clock.now - since).filter(|elapsed| *elapsed > 0);
-            for slot in scene.slots().filter(|slot| !is_spent(slot)) {
-                match scene.phase(slot) {
-                    Phase::Paused(since) => cuts.in_pause = cuts.in_pause.max(elapsed(since)),
-                    _ => cuts.in_work = cuts.in_work.max(scene.work_since(slot).and_then(elapsed)),
-                }
-            }
+            // Time must not pass, because the step that was left out might have had to come first.
+            note_cut_depth(&scene);
         } else if all.urgent().next().is_none() {
-            let cuts = world.cuts_mut().runs;
+            let cut_runs = world.cuts_mut().runs;
             match scene.advance(all.is_lagging, pauses > 0) {
                 Some(advance) => {
+                    // If nothing waits for time to pass, the state is quiescent although it may pass.
                     let urgency = if scene.awaits_time() { Urgency::Patient } else { Urgency::Optional };
                     all.steps.push((ClockEvent::Advance.step(0), urgency));
+                    // Finding the next busy instant is expensive, so the result is kept for when the step is taken.
                     self.advanced = Some((*state, advance));
                 }
-                None => all.is_cut = world.cuts_mut().runs != cuts && scene.awaits_time(),
+                // Either nothing would ever happen, or a bound has stopped the clock, which `advance` then records.
+                None => all.is_cut = world.cuts_mut().runs != cut_runs && scene.awaits_time(),
             }
         }
         all
@@ -137,7 +126,45 @@ impl Engine<'_> {
     }
 }
 
+/// Records that the bound on overtaking has left out this step.
+fn note_cut_overtake(scene: &Scene<'_>, step: Step) {
+    let mut cuts = scene.world.cuts_mut();
+    cuts.overtakes = true;
+    if takes_a_turn(step) {
+        cuts.overtakes_by_sessions.insert((scene.clients[usize::from(step.slot)].node, step.connection()));
+    } else {
+        cuts.overtakes_by_calls = true;
+    }
+}
+
+/// Records that a client has reached the bound on its observations, and how long the others had paused or worked by
+/// then.
+fn note_cut_depth(scene: &Scene<'_>) {
+    let (selection, mut cuts) = (scene.selection, scene.world.cuts_mut());
+    cuts.depth = true;
+    let is_spent = |slot: &usize| scene.clock.clients[*slot].steps >= selection.max_steps(*slot);
+    cuts.steps = scene.slots().filter(is_spent).map(|slot| selection.max_steps(slot)).chain(cuts.steps).min();
+    cuts.cut_at(scene.clock.now);
+    let elapsed = |since: u64| Some(scene.clock.now - since).filter(|elapsed| *elapsed > 0);
+    for slot in scene.slots().filter(|slot| !is_spent(slot)) {
+        match scene.phase(slot) {
+            Phase::Paused(since) => cuts.in_pause = cuts.in_pause.max(elapsed(since)),
+            _ => cuts.in_work = cuts.in_work.max(scene.work_since(slot).and_then(elapsed)),
+        }
+    }
+}
+
 impl TimedSteps {
+    /// Keeps only the inputs of this client at which the reordering can matter, and makes them urgent.
+    fn keep_reordered_inputs(&mut self, scene: &Scene<'_>, slot: usize, reordering: Reordering) {
+        let matters = |step| {
+            scene.selection.reorders_everywhere
+                || scene.world.automaton.is_reordering_site(observer(scene, slot, step), reordering)
+        };
+        self.steps.retain(|(step, _)| step.client() == Some(slot) && reaches_client(scene, *step) && matters(*step));
+        self.steps.iter_mut().for_each(|(_, urgency)| *urgency = Urgency::Urgent);
+    }
+
     /// Adds a step of the world without a clock, if the clock allows it now.
     fn offer(&mut self, scene: &Scene<'_>, step: Step) {
         let urgency = match step.client() {
@@ -151,6 +178,7 @@ impl TimedSteps {
         self.steps.extend(urgency.map(|urgency| (TimedStep::Untimed(step), urgency)));
     }
 
+    /// The urgency of a step that involves only servers.
     fn urgency_at_servers(&mut self, scene: &Scene<'_>, step: Step) -> Urgency {
         let waits_for_a_server = |slot: usize| {
             let is_waiting = |op: &Operation| match op {
@@ -161,6 +189,7 @@ impl TimedSteps {
         };
         match step.kind {
             _ if step.is_fault() || step.fair_class().is_none() => Urgency::Optional,
+            // Replication may lag while time passes, unless a client waits for a server.
             StepKind::Commit | StepKind::Store if !scene.slots().any(waits_for_a_server) => {
                 self.is_lagging = true;
                 Urgency::Patient
@@ -169,11 +198,13 @@ impl TimedSteps {
         }
     }
 
+    /// The urgency of a step that its client observes, or `None` if the step is not enabled now.
     fn urgency_of_observation(&mut self, scene: &Scene<'_>, slot: usize, step: Step) -> Option<Urgency> {
         let urgency = match completed(scene, step) {
             _ if scene.is_frozen(slot) => return None,
             _ if step.is_fault() => Urgency::Optional,
             Some(Operation::Timer(_)) if !scene.due_timers(slot).any(|timer| timer == step.arg as u8) => return None,
+            // A `work()` may end at any instant, and must end at its limit.
             Some(Operation::Work(_)) => {
                 scene.world.cuts_mut().has_work = true;
                 scene.urgency(scene.work_limit(slot))
@@ -181,6 +212,7 @@ impl TimedSteps {
             _ => Urgency::Urgent,
         };
         if scene.clock.clients[slot].steps >= scene.selection.max_steps(slot) {
+            // Leaving out a fault does not cut the run short.
             self.is_cut |= urgency != Urgency::Optional;
             return None;
         }
@@ -200,7 +232,9 @@ impl TimedSteps {
             for (index, _) in clock.sessions.iter().filter(|(_, expiry)| *expiry <= now) {
                 let step = Step::new(StepKind::Lapse, slot, who(slot, (*index).into()));
                 let lapse = (TimedStep::Untimed(step), Urgency::Urgent);
-                self.steps.extend((!self.steps.contains(&lapse)).then_some(lapse));
+                if !self.steps.contains(&lapse) {
+                    self.steps.push(lapse);
+                }
             }
             self.steps.extend(match clock.phase {
                 Phase::Unstarted if may_start => {
@@ -218,13 +252,17 @@ impl TimedSteps {
     fn add_choices(&mut self, scene: &Scene<'_>) {
         let (selection, clock, automaton) = (scene.selection, scene.clock, &scene.world.automaton);
         let unstarted = scene.slots().filter(|slot| scene.phase(*slot) == Phase::Unstarted).count();
+        // At least one client starts on time, and at most one has a skewed clock.
         let may_hold = unstarted < usize::from(selection.long_waits).min(clock.clients.len() - 1)
             && selection.bounds.start_window != Some(0);
         let may_skew = clock.clients.iter().all(|client| client.skew == 0);
         for slot in scene.slots() {
             let mut events = Vec::new();
+            // A late start or a skew can only be chosen before the first ordinary step of the run.
             let is_fresh = clock.is_opening && scene.phase(slot) == Phase::Running;
-            events.extend((is_fresh && may_hold).then_some(ClockEvent::Hold));
+            if is_fresh && may_hold {
+                events.push(ClockEvent::Hold);
+            }
             let program = &scene.world.setup.programs[usize::from(scene.world.setup.clients[slot].program)];
             if is_fresh && may_skew && program.reads_wall_clock() {
                 events.extend((0..selection.skews.len() as u8).map(ClockEvent::Skew));
@@ -238,7 +276,9 @@ impl TimedSteps {
                 for (reordering, index) in Reordering::ALL.into_iter().zip(0..) {
                     let matters =
                         |node| selection.reorders_everywhere || automaton.is_reordering_site(node, reordering);
-                    events.extend(nodes.iter().copied().any(matters).then_some(ClockEvent::Reorder(index)));
+                    if nodes.iter().copied().any(matters) {
+                        events.push(ClockEvent::Reorder(index));
+                    }
                     if is_fresh
                         && !events.contains(&ClockEvent::Hold)
                         && matters(automaton.unstarted(scene.clients[slot].node))
@@ -262,6 +302,8 @@ impl TimedSteps {
                 self.urgent().map(TimedStep::client).filter(|other| *other != Some(slot)).collect();
             others.order();
             others.dedup();
+            // Other clients may still have urgent steps only if the budget suffices to pause them too. A server cannot
+            // be paused.
             if others.len() < budget.into() && !others.contains(&None) {
                 self.steps.push((ClockEvent::Pause.step(slot), Urgency::Optional));
             }
@@ -282,10 +324,12 @@ fn urgency_of_request(scene: &Scene<'_>, slot: usize, step: Step) -> Option<Urge
     let late = (step.arg as u8).checked_sub(LATE).map(usize::from);
     Some(match (step.kind, late) {
         _ if step.is_fault() => Urgency::Optional,
+        // A session that nobody keeps alive expires exactly at its timeout.
         (StepKind::Lapse, _) => {
             let expiry = scene.session_expiry(slot, (step.arg % PER_CLIENT) as u8);
             return expiry.is_none_or(|expiry| expiry <= scene.clock.now).then_some(Urgency::Urgent);
         }
+        // An abandoned call may arrive for as long as the longest pause lasts, or never.
         (StepKind::Call, Some(late)) if scene.clients[slot].late_calls[late].progress.is_none() => {
             let since = scene.clock.clients[slot].abandoned.0.get(late).copied().unwrap_or(scene.clock.now);
             let is_too_late = scene.clock.now - since > scene.selection.bounds.longest_pause();
@@ -295,6 +339,7 @@ fn urgency_of_request(scene: &Scene<'_>, slot: usize, step: Step) -> Option<Urge
             }
             Urgency::Optional
         }
+        // The store continues a call that it has begun, even if the client is paused.
         (StepKind::Call, None)
             if matches!(scene.clients[slot].flights[usize::from(step.arg as u8)], CallStatus::Going(_)) =>
         {
