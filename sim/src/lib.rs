@@ -3,6 +3,8 @@
 //! The searches are compiled here too, so that a check of a model needs no other large crate to be optimised. Use them
 //! through `overtake-checker`.
 mod automaton;
+#[doc(hidden)]
+pub mod bounds;
 mod client;
 mod fenced_write;
 pub mod heap;

@@ -10,10 +10,8 @@ use overtake_platform::advice::Setting;
 use overtake_sim::world::{Fault, seconds};
 
 use crate::check::{Checked, Finding, Options, Reason, Verdict, check};
+use crate::plan::bounds::MARGIN_LIMIT;
 use crate::scenario::Scenario;
-
-/// The longest time that is tried, unless the scenario states a longer one. All times here are milliseconds.
-const DEFAULT_LIMIT: u64 = 120_000;
 
 /// The quantity that a margin measures.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -44,7 +42,7 @@ impl Dimension {
             Self::Work => scenario.time().work,
             Self::Skew => scenario.time().skew,
         };
-        stated.unwrap_or_default().max(Duration::from_millis(DEFAULT_LIMIT))
+        stated.unwrap_or_default().max(Duration::from_millis(MARGIN_LIMIT.get()))
     }
 
     fn bounded(self, scenario: Scenario, length: u64) -> Scenario {
@@ -217,7 +215,7 @@ pub fn margins(scenario: &Scenario, options: &Options) -> Result<Margins, String
 pub fn margin(scenario: &Scenario, dimension: Dimension, options: &Options) -> Result<Margin, String> {
     let (mut base, checker) = (without_untimed_faults(scenario)?, Checker::new(options));
     if dimension != Dimension::Work && base.time().work.is_none() {
-        let long_work = checker.check(&Dimension::Work.bounded(base.clone(), DEFAULT_LIMIT))?;
+        let long_work = checker.check(&Dimension::Work.bounded(base.clone(), MARGIN_LIMIT.get()))?;
         if matches!(long_work.verdict, Verdict::Falsified(_)) {
             base = without_default_work(base);
         }
@@ -306,7 +304,7 @@ mod tests {
 
     /// The ends of the bisection and its number of checks, if lengths from `threshold` on break the scenario.
     fn bisection(threshold: u64) -> (Option<u64>, u64, usize) {
-        let (mut survived, mut broken, mut checks) = (None, DEFAULT_LIMIT, 1);
+        let (mut survived, mut broken, mut checks) = (None, MARGIN_LIMIT.get(), 1);
         while let Some(length) = next_length(survived, broken) {
             if length >= threshold {
                 broken = length
@@ -320,7 +318,7 @@ mod tests {
 
     #[test]
     fn every_threshold_is_found_to_the_millisecond() {
-        for threshold in 0..=DEFAULT_LIMIT {
+        for threshold in 0..=MARGIN_LIMIT.get() {
             let (survived, broken, checks) = bisection(threshold);
             assert_eq!((survived, broken), (threshold.checked_sub(1), threshold));
             assert!(checks <= 30, "{checks} checks for {threshold}");

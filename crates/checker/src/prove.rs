@@ -11,11 +11,12 @@ use std::time::{Duration, Instant};
 
 use rustc_hash::FxBuildHasher;
 
-use crate::check::{Checked, Finding, Options, Verdict, Warning, check};
+use crate::check::{Checked, Finding, Options, Verdict, Warning};
 use crate::expected::{as_expected, expected_finding};
 use crate::explorer::{ExploreError, explore_finding};
 use crate::finding::trace::Trace;
 use crate::output::{escape, files};
+use crate::plan::bounds::experiment;
 use crate::property::no_program_fails;
 use crate::scenario::Scenario;
 use crate::search::now_and_then;
@@ -165,7 +166,7 @@ fn told(scenario: &Scenario, options: &Options) -> Result<Checked, String> {
                 let _ = std::io::stderr().write_all(escape::terminal(&line).as_bytes());
             });
         });
-        let checked = check(scenario, options);
+        let checked = experiment::check(scenario, options);
         drop(over);
         checked
     })

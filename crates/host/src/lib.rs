@@ -6,6 +6,8 @@
 //!
 //! `docs/servers.md` lists what is not simulated.
 
+#[doc(hidden)]
+pub mod bounds;
 #[cfg(test)]
 mod proptests;
 mod protocol;

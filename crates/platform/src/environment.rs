@@ -9,6 +9,7 @@ use std::cell::Cell;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
+use crate::bounds::MAX_SPINS;
 use crate::seeds::extremes::Extreme;
 
 /// The Unix time of the frozen clock: the last second of 2027. The clock reads one millisecond before midnight, so any
@@ -148,8 +149,7 @@ pub fn elapsed() -> Duration {
 
 /// A client that reads the clock very often without yielding is busy-waiting. The clock then accelerates.
 fn spin_time() -> Duration {
-    const MAX_SPINS: u32 = 1000;
-    let spins = u64::from(SPINS.get().saturating_sub(MAX_SPINS));
+    let spins = u64::from(SPINS.get().saturating_sub(MAX_SPINS.get()));
     Duration::from_millis(spins * spins)
 }
 

@@ -17,6 +17,9 @@ macro_rules! internal_static {
 
 pub mod advice;
 pub mod allocator;
+#[macro_use]
+pub mod bound;
+pub mod bounds;
 pub mod captured;
 pub mod diagnostic;
 #[cfg(elf)]

@@ -9,9 +9,8 @@ use std::sync::{Arc, Mutex, MutexGuard, Once, PoisonError};
 use std::time::Duration;
 
 use crate::Diagnostic;
+use crate::bounds::WATCHDOG_SECONDS;
 
-/// A run normally takes milliseconds at most.
-const MAX_SECONDS: u32 = 30;
 /// The command line's exit code for "not checkable".
 const EXIT_CODE: i32 = 6;
 
@@ -61,7 +60,7 @@ fn watch() {
     };
     let diagnostic = Diagnostic::new(
         "client never yields",
-        format!("{program:?} has blocked its thread, or looped without waiting, for {MAX_SECONDS} s"),
+        format!("{program:?} has blocked its thread, or looped without waiting, for {} s", WATCHDOG_SECONDS.get()),
         "await instead: use the channels and locks of tokio or futures, and `ctx.sleep`",
     );
     // `eprintln!` would be captured by the test harness and lost.
@@ -81,7 +80,7 @@ pub fn receive<T>(messages: &Receiver<T>, progress: &AtomicU64) -> Result<T, Rec
     let (mut last, mut ticks) = (progress.load(Ordering::Relaxed), 0);
     loop {
         match messages.recv_timeout(Duration::from_secs(1)) {
-            Err(RecvTimeoutError::Timeout) if ticks < MAX_SECONDS => {
+            Err(RecvTimeoutError::Timeout) if ticks < WATCHDOG_SECONDS.get() => {
                 let now = progress.load(Ordering::Relaxed);
                 ticks = if std::mem::replace(&mut last, now) == now { ticks + 1 } else { 0 };
             }
@@ -93,7 +92,7 @@ pub fn receive<T>(messages: &Receiver<T>, progress: &AtomicU64) -> Result<T, Rec
 /// Ages the runs by one tick, and returns the program of one that is overdue.
 fn tick(runs: &mut [Run]) -> Option<Arc<str>> {
     runs.iter_mut().for_each(|run| run.ticks += 1);
-    runs.iter().find(|run| run.ticks > MAX_SECONDS).map(|run| run.program.clone())
+    runs.iter().find(|run| run.ticks > WATCHDOG_SECONDS.get()).map(|run| run.program.clone())
 }
 
 #[cfg(test)]
@@ -105,6 +104,6 @@ mod tests {
         watched(&"returns".into(), || ());
         let mut registered = watched(&"waits".into(), || std::mem::take(&mut *runs()));
         assert_eq!(tick(&mut registered), None);
-        assert_eq!((0..MAX_SECONDS).find_map(|_| tick(&mut registered)).as_deref(), Some("waits"));
+        assert_eq!((0..WATCHDOG_SECONDS.get()).find_map(|_| tick(&mut registered)).as_deref(), Some("waits"));
     }
 }

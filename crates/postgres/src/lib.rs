@@ -15,6 +15,7 @@
 //!
 //! This crate has no stable API.
 
+pub mod bounds;
 mod cluster;
 mod database;
 mod describe;

@@ -17,6 +17,7 @@ use overtake_sim::program::Context;
 use overtake_sim::program::machine::{inside, log, outside, print, report_hidden_mark, report_uncaught};
 use overtake_sim::runner::Shortcut;
 
+use crate::bounds::MAX_TURNS_PER_STEP;
 use crate::cache::{Cache, Cursor};
 use crate::end::End;
 use crate::instance::{Launch, refusals};
@@ -24,9 +25,6 @@ use crate::output;
 use crate::real::tape::Tape;
 use crate::steps::Steps;
 use crate::turn::{ConnectionId, Event, Reaction, Rest, Turn};
-
-/// A client that exchanges this many messages with the servers without one step of the world is refused.
-const MAX_TURNS: usize = 10_000;
 
 /// The driver is polled after each observation, so it polls its operations without a waker.
 pub struct Driver {
@@ -98,7 +96,7 @@ impl Driver {
     fn run(&mut self) -> Poll<Result<(), String>> {
         self.timer.take().and_then(FutureExt::now_or_never);
         let now = self.ctx.local_millis();
-        for _ in 0..MAX_TURNS {
+        for _ in 0..MAX_TURNS_PER_STEP.get() {
             let events = self.receive();
             match self.rest.clone() {
                 Some(Rest::Exited(result)) if self.closing.is_empty() && !self.network.is_draining() => {

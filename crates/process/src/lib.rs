@@ -4,6 +4,7 @@
 //! process is then a function from *turns*, each a time and some bytes from the servers, to *reactions*. `cache` keeps
 //! the tree of those, and `driver` connects it to the servers' protocols. This crate has no stable API.
 
+pub mod bounds;
 #[cfg(supported)]
 mod cache;
 #[cfg(supported)]

@@ -5,6 +5,7 @@ use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 use super::provenance::Provenance;
+use crate::bounds::MAX_HASH_ORDER_ATTEMPTS;
 use crate::runner::shortcuts::{SharedShortcuts, Shortcut, Shortcuts};
 
 /// The facts that decide how a run is set up. Runs with different setups are not comparable.
@@ -200,8 +201,7 @@ impl Learnt {
 
     /// Counts an attempt to perturb the hash map order, and returns whether it is within the budget.
     pub fn try_perturb_hash_order(&self) -> bool {
-        const MAX_ATTEMPTS: u64 = 60;
-        self.hash_order_attempts.fetch_add(1, Ordering::Relaxed) < MAX_ATTEMPTS
+        self.hash_order_attempts.fetch_add(1, Ordering::Relaxed) < MAX_HASH_ORDER_ATTEMPTS.get()
     }
 
     /// Whether the client depends on the iteration order of hash maps.

@@ -15,6 +15,7 @@ use overtake_platform::{Refusal, sandbox};
 use super::snapshot::{self, Image, Known};
 use super::state::{Outcome, ProgramState, Unpolled};
 use super::{Identity, ProgramError, RunReport, RunRequest, wakers};
+use crate::bounds::MAX_POLLS;
 use crate::client::clock::SharedClock;
 use crate::client::context::Context;
 use crate::client::observation::Observation;
@@ -24,9 +25,6 @@ use crate::names::{PER_CLIENT, who};
 
 /// How tokio's panic begins outside a runtime.
 const NO_RUNTIME: &str = "there is no reactor running";
-
-/// A client that is polled this often after one observation never becomes quiescent.
-const MAX_POLLS: usize = 10_000;
 
 /// Where clients can restart, each incarnation has its own range of unique ids.
 const IDS_PER_INCARNATION: usize = 5;
@@ -147,7 +145,7 @@ impl<'a> Execution<'a> {
         if self.polling == Polling::Always {
             wakers::wake(0);
         }
-        for _ in 0..MAX_POLLS {
+        for _ in 0..MAX_POLLS.get() {
             self.adopt_spawned()?;
             self.inner.borrow_mut().has_returned |= self.tasks.iter().flatten().all(|task| task.background);
             let Some(at) = wakers::next() else {

@@ -13,13 +13,11 @@ use super::hosted::{Ends, HIGH_STREAM, HostedRunner, LOW_STREAM, Machine};
 use super::model::ModelRunner;
 use super::process::ProcessRunner;
 use super::{Profile, ProgramError, Runner, Shortcut, Shortcuts};
+use crate::bounds::PROCESS_STREAMS;
 use crate::client::context::Context;
 use crate::client::deployment::Deployment;
 use crate::client::learnt::{Learnt, Setup};
 use overtake_stores::server::ServerSet;
-
-/// How many streams of random numbers a process gets.
-const PROCESS_STREAMS: u64 = 2;
 
 /// The return type of a program: `()`, or a `Result` whose error is reported as a failure.
 pub trait ProgramResult {
@@ -273,7 +271,7 @@ impl Program {
     pub fn streams(&self) -> Vec<u64> {
         // No seed is known that makes the generators of other runtimes start with an extreme.
         if self.profile().is_process {
-            return (0..if self.learnt.draws_only_ids() { 1 } else { PROCESS_STREAMS }).collect();
+            return (0..if self.learnt.draws_only_ids() { 1 } else { PROCESS_STREAMS.get() }).collect();
         }
         let sampled = match () {
             () if self.learnt.draws_only_ids() => 1,

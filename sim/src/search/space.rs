@@ -11,6 +11,7 @@ use crate::world::looks::{Looks, Named};
 use crate::world::state::Row;
 use crate::world::{Engine, Fault, MOST_CLIENTS, Reductions, Step, StepFacts, World};
 
+use crate::bounds::SYMMETRY_TRIALS;
 use crate::property::{Kind, Property};
 
 /// A property's index in the space's list.
@@ -268,9 +269,6 @@ impl Space for WorldSpace<'_> {
 /// The maximum number of properties in a search.
 pub const MOST_PROPERTIES: usize = 64;
 
-/// The number of client permutations on which a property's declared symmetry is tested before it is only sampled.
-const SYMMETRY_TRIALS: u64 = 20_000;
-
 /// A property with one worker's state for it.
 #[derive(Debug)]
 struct Judged<'w> {
@@ -366,7 +364,7 @@ impl WorldWorker<'_> {
         let (engine, arrangements) = (&mut self.engine, self.arrangements);
         let ends_timed_run = world.has_clock() && (forced == 0 || engine.was_cut());
         // After the trial, symmetry is tested in a sample of states. More permutations make the sample smaller.
-        let (is_past_trial, mut is_sampled) = (self.states > SYMMETRY_TRIALS / arrangements, None);
+        let (is_past_trial, mut is_sampled) = (self.states > SYMMETRY_TRIALS.get() / arrangements, None);
         let mut is_trusted = || {
             let sample = || self.outlines.of(world, row).is_multiple_of(16 * arrangements);
             is_past_trial && !*is_sampled.get_or_insert_with(sample)

@@ -3,7 +3,8 @@
 use overtake_base::time::Rng;
 
 use super::state::Row;
-use super::{Engine, Reductions, ServerState, Solo, Step, World};
+use super::{Engine, Reductions, ServerState, Step, World};
+use crate::bounds::MAX_SOLO_STEPS;
 use crate::program::ProgramError;
 
 /// A difference becomes the world's [error](World::error).
@@ -23,7 +24,7 @@ impl World {
         let mut engine = Engine::new(self, Reductions { symmetry: false, ..reductions });
         for seed in (0..count).take_while(|_| self.error().is_none()) {
             let (mut rng, mut state) = (Rng::new(seed), engine.canonical(&self.recording_state()));
-            for _ in 0..Solo::MAX_STEPS {
+            for _ in 0..MAX_SOLO_STEPS.get() {
                 let mut successors = Vec::new();
                 engine.successors(&state, |_, _, next| successors.push(next.to_vec()));
                 if successors.is_empty() {

@@ -3,11 +3,12 @@
 use overtake_platform::Refusal;
 use overtake_platform::panics::{self, Unwind};
 use overtake_platform::refusal::Cause;
+use overtake_sim::bounds::SOLO_STALL_THRESHOLD;
 use overtake_sim::program::{End, Outcome, ProgramError};
 use overtake_sim::world::{Config, Ending, ServerData, Solo, SoloRun};
 use rustc_hash::FxHashMap;
 
-use crate::property::final_data::{STALL_THRESHOLD, with_log};
+use crate::property::final_data::with_log;
 use crate::scenario::Scenario;
 
 /// What the clients do without concurrency and faults.
@@ -31,8 +32,10 @@ impl Alone {
     /// Runs each group of clients on the initial data, and again after all other clients.
     pub fn follow(scenario: &Scenario, setup: &Config, end: End) -> Self {
         let solo = Solo::measuring(setup.clone(), scenario.policy().max_growth);
-        let mut runs =
-            Runs { solo: solo.with_stall_threshold(STALL_THRESHOLD).until(Some(end)), known: FxHashMap::default() };
+        let mut runs = Runs {
+            solo: solo.with_stall_threshold(SOLO_STALL_THRESHOLD.get()).until(Some(end)),
+            known: FxHashMap::default(),
+        };
         let (lengths, corrected_ids) = (vec![None; setup.clients.len()], scenario.corrected_ids());
         let mut alone = Self { lengths, corrected_ids, ..Self::default() };
         alone.error = alone.measure(&scenario.first_of_group(), setup, &mut runs).err();

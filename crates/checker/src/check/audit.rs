@@ -6,9 +6,8 @@ use super::deepening::Deepened;
 use super::evaluate::Conclusion;
 use super::{Finding, Reason};
 use crate::finding::replay::replay;
+use crate::plan::bounds::AUDITED_RUNS;
 use crate::plan::log::Log;
-
-const SAMPLES: u64 = 8;
 
 /// The result of a search, unless a server behaves differently in such a run.
 pub(super) fn audited(world: &World, deepened: Deepened, reductions: Reductions, log: &Log) -> Deepened {
@@ -19,7 +18,7 @@ pub(super) fn audited(world: &World, deepened: Deepened, reductions: Reductions,
     let found_in = deepened.world_of_finding.as_ref().unwrap_or(world);
     match &deepened.conclusion {
         Conclusion::Falsified(findings) => findings.iter().for_each(|finding| audit(found_in, finding)),
-        _ => world.audit_samples(SAMPLES, reductions),
+        _ => world.audit_samples(AUDITED_RUNS.get(), reductions),
     }
     log.leave(if found_in.error().is_some() { "failed" } else { "the server behaves the same without restores" });
     let Some(error) = found_in.error() else { return deepened };

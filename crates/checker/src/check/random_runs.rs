@@ -19,6 +19,7 @@ use super::counterexample::{Finding, confirm};
 use super::narration;
 use crate::finding::replay::take;
 use crate::finding::stored::record_stream;
+use crate::plan::bounds::{ENDLESS_LENGTH, SAMPLED_LENGTHS};
 use crate::plan::log::{Log, StageBudget, counted};
 use crate::property::Property;
 use crate::property::final_data::SERIALIZABLE;
@@ -28,12 +29,8 @@ use crate::simulation::{Execution, Monitor, Run, retrace, spread_walk};
 
 /// The first stream of random numbers that no search uses.
 const FIRST_FRESH_STREAM: u64 = 16;
-/// How many further lengths each free wait gets in one run.
-const SHARES: usize = 3;
 /// The bounds on overtaking requests that the runs have in turn.
 const OVERTAKES: [u8; 3] = [0, 2, u8::MAX];
-/// The length that is assumed for an endless worker, in observations.
-const ENDLESS_LENGTH: u16 = 64;
 
 /// A counterexample, and where it replays.
 pub(super) struct Sampled {
@@ -107,7 +104,8 @@ struct Sampler<'a> {
 impl Sampler<'_> {
     fn first_violation(&self, numbers: Range<u64>, budget: u64) -> Option<(Run, Finding)> {
         // A request and its reply are two steps.
-        let length = self.alone.lengths.iter().map(|length| 2 * u64::from(length.unwrap_or(ENDLESS_LENGTH))).sum();
+        let length =
+            self.alone.lengths.iter().map(|length| 2 * u64::from(length.unwrap_or(ENDLESS_LENGTH.get()))).sum();
         numbers.take_while(|_| self.may_spend(budget)).find_map(|number| {
             let mut rng = Rng::new(number);
             // A run that has begun may exceed the budget of its stream.
@@ -138,7 +136,8 @@ impl Sampler<'_> {
         let overtakes = OVERTAKES[number as usize % OVERTAKES.len()].min(if compares { 2 } else { u8::MAX });
         selection.overtakes = Some(overtakes.min(stated.overtakes.unwrap_or(u8::MAX)));
         // Short waits are the more likely ones.
-        selection.sampled_shares = (0..SHARES).map(|_| (rng.unit().powi(2) * f64::from(u16::MAX)) as u16).collect();
+        selection.sampled_shares =
+            (0..SAMPLED_LENGTHS.get()).map(|_| (rng.unit().powi(2) * f64::from(u16::MAX)) as u16).collect();
         (selection.waits_beside_pauses, selection.max_observed) = (true, max_observed);
         selection
     }

@@ -11,13 +11,11 @@ use super::Options;
 use super::counterexample::{Finding, NoCounterexample, confirm};
 use super::rounds::Round;
 use crate::finding::replay::{LASSO, take};
+use crate::plan::bounds::MAX_LOOPS;
 use crate::property::{Kind, Property};
 use crate::scenario::Scenario;
 use crate::search::Stopped;
 use crate::search::table::fingerprint;
-
-/// How many different loops are followed in one search.
-const MAX_LOOPS: usize = 8;
 
 /// The index of a state, and a step from it.
 type Edge = (usize, Step);
@@ -79,7 +77,7 @@ fn counterexample(
             if forced == 0 {
                 return replay(graph.run(at).1, 0).map(Some);
             }
-            if loops.len() < MAX_LOOPS && engine.was_cut() {
+            if loops.len() < MAX_LOOPS.get() && engine.was_cut() {
                 let (states, steps) = graph.run(at);
                 if let Some((end, cycle)) = last_loop(world, &states, &steps)
                     && loops.insert(steps[end - cycle..end].to_vec())

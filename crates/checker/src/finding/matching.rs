@@ -11,16 +11,11 @@ use rustc_hash::{FxHashMap, FxHashSet};
 use super::replay::{Stale, Taken, allow_rare_steps, enabled};
 use super::shape::{MAX_DISTANCE, Shape};
 use super::trace::Trace;
+use crate::plan::bounds::{BEAM_WIDTH, MAX_ENDINGS, MAX_IMPLICIT_STEPS};
 
-/// How many candidate runs are kept for each step of the trace.
-const BEAM_WIDTH: usize = 48;
-/// How many candidate runs are judged after the last step.
-const MAX_ENDINGS: usize = 5000;
 /// Leaving out a recorded step costs more than any rewording of it.
 const SKIP_COST: usize = 2 * MAX_DISTANCE;
 const INSERT_COST: usize = MAX_DISTANCE;
-/// Ends the replay of a client that declares its schema in an endless loop.
-const MAX_IMPLICIT_STEPS: usize = 512;
 
 /// A run that corresponds to a trace.
 #[derive(Default)]
@@ -47,7 +42,7 @@ pub(crate) fn equivalent(world: &World, trace: &Trace) -> Result<Matched, Stale>
         let implicit = || {
             let beginning = recorded.get(at).and_then(|line| steps.iter().position(|offer| begins(offer, line)));
             let index = beginning.or_else(|| steps.iter().position(|offer| world.was_implicit(&state, offer.step)))?;
-            (matched.inserted < MAX_IMPLICIT_STEPS).then_some((index, 0))
+            (matched.inserted < MAX_IMPLICIT_STEPS.get()).then_some((index, 0))
         };
         let next = recorded.get(at).and_then(|_| find_equivalent(&steps, &recorded[at..]));
         let Some((index, lines)) = next.or_else(implicit) else {
@@ -112,7 +107,7 @@ pub(super) fn closest(
     let mut search = Search { engine, tolerance, clients, offers: FxHashMap::default() };
     let mut beam = search.follow(vec![start], &trace.steps)?;
     if !trace.cycle.is_empty() {
-        beam = search.cheapest(beam, BEAM_WIDTH);
+        beam = search.cheapest(beam, BEAM_WIDTH.get());
         for candidate in &mut beam {
             candidate.cycle_start = Some((candidate.path.len(), candidate.state.clone()));
         }
@@ -120,7 +115,7 @@ pub(super) fn closest(
     }
     beam.retain(|candidate| follows_enough(candidate.path.len() - candidate.inserted, trace));
     // Most traces need no further steps, so the cheap attempt comes first.
-    [1, BEAM_WIDTH, MAX_ENDINGS].into_iter().find_map(|width| {
+    [1, BEAM_WIDTH.get(), MAX_ENDINGS.get()].into_iter().find_map(|width| {
         let mut endings = search.cheapest(beam.clone(), width).into_iter().map(Candidate::into_matched);
         endings.find(accept)
     })
@@ -174,7 +169,7 @@ impl Search<'_> {
         for step in recorded {
             let shape = Shape::of(step);
             let mut next = Vec::new();
-            for candidate in self.cheapest(beam, BEAM_WIDTH) {
+            for candidate in self.cheapest(beam, BEAM_WIDTH.get()) {
                 let mut offers = self.offers(&candidate.state);
                 // A step that is still there as recorded was not reworded into another one.
                 if offers.iter().any(|offer| offer.shape == shape) {

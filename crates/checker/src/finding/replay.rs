@@ -8,6 +8,7 @@ use overtake_sim::names::Data;
 use overtake_sim::world::{Detail, Engine, NODE_FIRST, Reductions, Step, UNPOLLED, View, World};
 
 use super::trace::excerpt;
+use crate::plan::bounds::{MAX_LOOP_ROUNDS, REPEATED_STEPS};
 use crate::property::{Kind, Property};
 use crate::search::Path;
 
@@ -213,9 +214,6 @@ pub fn judge(world: &World, taken: &[Taken], cycle: usize, property: &Property) 
     Some(Data::from(&*because).short())
 }
 
-/// Rounds after which a program's memory must have been seen before.
-const MOST_ROUNDS: usize = 8;
-
 /// Whether repeating the steps returns to an earlier state, up to renumbering. That can take several rounds, because a
 /// program's memory may differ after the first.
 fn closes(world: &World, start: &[u32], steps: &[Taken]) -> bool {
@@ -224,7 +222,7 @@ fn closes(world: &World, start: &[u32], steps: &[Taken]) -> bool {
     // A write-only counter never repeats. If no state recurs, it is enough that every round ends with the same hashes.
     let mut alike = true;
     let mut state = steps.last().expect("a round has steps").state.clone();
-    for _ in 0..MOST_ROUNDS {
+    for _ in 0..MAX_LOOP_ROUNDS.get() {
         // Each round starts from a renumbered state, because only a limited range of numbers can be represented.
         state = engine.canonical(&state);
         let now = state.clone();
@@ -239,9 +237,6 @@ fn closes(world: &World, start: &[u32], steps: &[Taken]) -> bool {
     alike
 }
 
-/// Under a clock no state recurs. A loop counts as endless if the clients take so many of its steps.
-const REPEATED_STEPS: usize = 4096;
-
 /// Whether production code keeps taking the steps, round after round, without reaching the goal.
 fn keeps_repeating(world: &World, start: &[u32], steps: &[Taken], goal: &dyn Fn(&View<'_>) -> bool) -> bool {
     let moving: Vec<usize> = steps.iter().filter_map(|taken| taken.step.client()).collect();
@@ -251,7 +246,7 @@ fn keeps_repeating(world: &World, start: &[u32], steps: &[Taken], goal: &dyn Fn(
     }
     let (mut engine, mut enabled) = (Engine::new(world, LASSO), Vec::new());
     let mut state = engine.canonical(&steps[steps.len() - 1].state);
-    (0..REPEATED_STEPS.div_ceil(steps.len())).all(|_| {
+    (0..REPEATED_STEPS.get().div_ceil(steps.len())).all(|_| {
         let mut take = |taken: &Taken| {
             enabled.clear();
             engine.enabled(&state, &mut enabled);

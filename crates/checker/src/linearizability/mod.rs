@@ -122,7 +122,7 @@ impl Verdict {
 }
 
 /// The default search limit for each object.
-pub const MAX_CONFIGURATIONS: usize = 5_000_000;
+pub const MAX_CONFIGURATIONS: usize = crate::plan::bounds::MAX_CONFIGURATIONS.declared();
 
 /// Checks the history in a file, trying at most `limit` configurations for each object.
 ///

@@ -34,10 +34,12 @@ use self::stores::StoreSettings;
 pub(crate) use self::time::TimeSettings;
 #[doc(hidden)]
 pub use crate::plan::bounds::Policy;
+use crate::plan::bounds::experiment;
 use crate::property::{Property, no_program_fails, no_program_panics};
 
 /// Starts building a scenario. It has no clients and no faults yet, and checks only that no program panics or fails.
 pub fn scenario(name: impl Into<String>) -> Scenario {
+    experiment::start();
     let properties = vec![no_program_panics(), no_program_fails()];
     Scenario { name: name.into(), servers: 1, properties, subject: "scenarios", ..Scenario::default() }
 }

@@ -2,6 +2,7 @@
 
 use std::sync::{Arc, Mutex, PoisonError};
 
+use overtake_sim::bounds::MAX_SOLO_STEPS;
 use overtake_sim::program::{Context, End, Naming, Outcome, Program, ProgramError, ProgramResult};
 use overtake_sim::stores::server::ServerSet;
 use overtake_sim::world::{Ending, ServerData, Solo, SoloRun, Ticks};
@@ -106,7 +107,7 @@ fn result_of(run: Result<SoloRun, String>) -> SetupResult {
         Ending::Ended(Outcome::Failed(error)) => format!("ended with the error “{error}”"),
         Ending::Ended(Outcome::Panicked(message)) => format!("panicked: {message}"),
         Ending::Hangs(why) => format!("never ends: {why}"),
-        Ending::Cut => format!("has not ended within {} steps that add hardly any data", Solo::MAX_STEPS),
+        Ending::Cut => format!("has not ended within {} steps that add hardly any data", MAX_SOLO_STEPS.get()),
     };
     Err(Mistake::SetupFailed(with_log(evidence, &run.logged)))
 }

@@ -18,7 +18,7 @@ use tokio::task::{JoinHandle, LocalSet, spawn_local};
 use tracing_core::Dispatch;
 
 use super::logs::{self, Events};
-use super::tasks::MAX_OVERTAKES;
+use crate::bounds::MAX_TASKS_BEFORE_MAIN;
 
 /// No server has this port.
 pub const STEP_PORT: u16 = 1;
@@ -133,7 +133,7 @@ pub fn run(code: Code, servers: Addresses, system: System) -> ! {
     });
     let mut overtakes = 0;
     let main = poll_fn(|cx| {
-        if tokio_tasks::reorder() > 0 && overtakes < MAX_OVERTAKES {
+        if tokio_tasks::reorder() > 0 && overtakes < MAX_TASKS_BEFORE_MAIN.get() {
             overtakes += 1;
             cx.waker().wake_by_ref();
             return Poll::Pending;

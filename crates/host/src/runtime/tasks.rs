@@ -16,9 +16,7 @@ use tracing_core::Dispatch;
 use super::logs::{self, Events};
 use super::network::Network;
 use super::origins::Origins;
-
-/// How many ready tasks may go before the main future. A task that yields in a loop must not starve it.
-pub(super) const MAX_OVERTAKES: usize = 64;
+use crate::bounds::MAX_TASKS_BEFORE_MAIN;
 
 /// What goes first where several things are ready.
 #[derive(Clone, Copy)]
@@ -115,7 +113,7 @@ impl Tasks {
             if let Some(idle) = io::poll_idle(cx.waker()) {
                 return Poll::Ready(Ok(idle));
             }
-            if tokio_tasks::reorder() > 0 && overtakes < MAX_OVERTAKES {
+            if tokio_tasks::reorder() > 0 && overtakes < MAX_TASKS_BEFORE_MAIN.get() {
                 overtakes += 1;
                 cx.waker().wake_by_ref();
                 return Poll::Pending;

@@ -13,6 +13,7 @@ use std::any::Any;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
 
+use crate::bounds::{MAX_CAPTURED_ARCS, MAX_CAPTURED_BYTES};
 use crate::memory::bytes_of;
 
 /// A closure, and the memory that it reaches.
@@ -35,9 +36,6 @@ pub enum Change {
     Possible,
 }
 
-/// Limits on the number of `Arc`s followed, and on the bytes read from each.
-const MAX_ARCS: usize = 16;
-const MAX_BYTES: usize = 4096;
 /// The two reference counts.
 const ARC_HEADER: u64 = 16;
 
@@ -47,11 +45,11 @@ impl Captured {
         if size_of::<F>() == 0 {
             return Self { closure, places: Vec::new(), direct: 0, doubtful: AtomicU32::new(0) };
         }
-        let mut places = vec![(Arc::as_ptr(&closure) as u64, size_of::<F>().min(MAX_BYTES))];
+        let mut places = vec![(Arc::as_ptr(&closure) as u64, size_of::<F>().min(MAX_CAPTURED_BYTES.get()))];
         let (mut next, mut direct) = (0, 1);
         while std::mem::needs_drop::<F>() && next < places.len() {
             for contents in words(places[next]).into_iter().filter_map(contents_of_arc) {
-                if places.len() <= MAX_ARCS && !places.contains(&contents) {
+                if places.len() <= MAX_CAPTURED_ARCS.get() && !places.contains(&contents) {
                     places.push(contents);
                 }
             }
@@ -103,7 +101,7 @@ fn contents_of_arc(at: u64) -> Option<(u64, usize)> {
     let is_count = |count| (1..1024).contains(&count);
     let is_arc =
         at.is_multiple_of(16) && size & 8 == 0 && (32..1 << 17).contains(&size) && is_count(strong) && is_count(weak);
-    is_arc.then(|| (at + ARC_HEADER, ((size & !7) as usize - 24).min(MAX_BYTES)))
+    is_arc.then(|| (at + ARC_HEADER, ((size & !7) as usize - 24).min(MAX_CAPTURED_BYTES.get())))
 }
 
 /// Whether this process can read its own memory through the kernel.

@@ -9,12 +9,8 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use super::{ChildFailed, IS_CHILD, read_unless_deadlocked};
 use crate::allocator::arena;
+use crate::bounds::{MAX_CPU_TIME, MAX_FORK_ATTEMPTS};
 use crate::panics;
-
-/// The child hangs on any lock that another thread held at the fork, so another attempt may succeed.
-const MAX_ATTEMPTS: usize = 8;
-/// The CPU time for one run of a client.
-const MAX_SECONDS_PER_RUN: u8 = 20;
 
 internal_static! {
     static HAS_DEADLINE: AtomicBool = AtomicBool::new(false);
@@ -47,7 +43,7 @@ pub fn trim_heap() {
 /// The value of `lock` is held from before the fork until the child has let go of the parent's connections.
 pub fn in_child<G>(lock: impl Fn() -> G, work: impl Fn() -> Vec<u8>) -> Result<Vec<u8>, ChildFailed> {
     trim_heap();
-    for _ in 0..MAX_ATTEMPTS {
+    for _ in 0..MAX_FORK_ATTEMPTS.get() {
         let (mut reader, writer) = std::io::pipe().map_err(|_| ChildFailed)?;
         let (locks, allocator) = (lock(), arena::lock_for_fork());
         // SAFETY: the parent is unaffected. The child is not limited to async-signal-safe calls, so it may hang or
@@ -98,8 +94,8 @@ pub(crate) fn extend_deadline() {
     if !is_disposable() {
         return;
     }
-    let time = |seconds: u8| libc::timeval { tv_sec: seconds.into(), tv_usec: 0 };
-    let timer = libc::itimerval { it_interval: time(0), it_value: time(MAX_SECONDS_PER_RUN) };
+    let time = |seconds: u64| libc::timeval { tv_sec: seconds as _, tv_usec: 0 };
+    let timer = libc::itimerval { it_interval: time(0), it_value: time(MAX_CPU_TIME.get().as_secs()) };
     // SAFETY: the timer is initialised, and the previous one is not asked for.
     unsafe { libc::syscall(libc::SYS_setitimer, libc::ITIMER_PROF, &raw const timer, 0usize) };
 }

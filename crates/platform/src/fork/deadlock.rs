@@ -4,10 +4,10 @@
 use std::io::{PipeReader, Read};
 use std::os::fd::AsRawFd;
 
+use crate::bounds::MAX_IDLE_TICKS;
+
 /// How often the parent looks at a silent child.
 const TICK_MILLIS: libc::c_int = 50;
-/// A child whose threads all sleep for so many ticks is deadlocked.
-const MAX_IDLE_TICKS: u32 = 4;
 
 /// Why a child has not sent what was expected.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -22,7 +22,7 @@ pub enum Silence {
 pub fn read_unless_deadlocked(child: libc::pid_t, reader: &mut PipeReader, len: usize) -> Result<Vec<u8>, Silence> {
     let (mut bytes, mut filled) = (vec![0; len], 0);
     let (mut idle_ticks, mut last) = (0, None);
-    while filled < len && idle_ticks < MAX_IDLE_TICKS {
+    while filled < len && idle_ticks < MAX_IDLE_TICKS.get() {
         let mut entry = libc::pollfd { fd: reader.as_raw_fd(), events: libc::POLLIN, revents: 0 };
         // SAFETY: there is one entry.
         if unsafe { libc::poll(&raw mut entry, 1, TICK_MILLIS) } > 0 {

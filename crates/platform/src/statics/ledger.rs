@@ -14,10 +14,8 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use super::snapshot::{append_words, bytes_in, may_own_memory, read, write_in_child};
 use super::symbols::CLIENT_STATICS;
+use crate::bounds::MAX_ACQUITTALS;
 use crate::fork::{self, Unsettled};
-
-/// A static that was suspected this often in vain is one that other threads keep changing.
-const MAX_ACQUITTALS: u8 = 8;
 
 /// An index into the statics of applications.
 type Index = usize;
@@ -85,7 +83,7 @@ impl Ledger {
             let overlap = at..at + (range.end - (range.start & !7)).div_ceil(8);
             at = overlap.end;
             let (before, after) = (&before[overlap.clone()], &after[overlap]);
-            if before == after || self.acquittals.get(&index).is_some_and(|count| *count >= MAX_ACQUITTALS) {
+            if before == after || self.acquittals.get(&index).is_some_and(|count| *count >= MAX_ACQUITTALS.get()) {
                 continue;
             }
             let original = bytes_in(range, before);

@@ -11,10 +11,8 @@ use object::read::elf::ElfFile64;
 use object::{NativeEndian, Object, ObjectSymbol, ReadCache, SymbolKind};
 
 use crate::allocator::arena;
+use crate::bounds::MAX_STATIC_BYTES;
 use crate::elf;
-
-/// Larger statics are buffers and tables, not lazily initialised values.
-const MAX_SIZE: u64 = 1 << 16;
 
 /// Crates whose statics do not carry a client's state.
 const INTERNAL_CRATES: [&str; 17] = [
@@ -101,7 +99,7 @@ fn from_symbols(writable: &[Range<usize>]) -> Option<ClientStatics> {
     let data = || executable.symbols().filter(|symbol| symbol.kind() == SymbolKind::Data);
     // `strip --discard-all` keeps the table, but drops the symbols of Rust's statics.
     data().find(|symbol| symbol.is_local() && elf::internal_statics().contains(&elf::relocate(symbol.address())))?;
-    let statics = data().filter(|symbol| (1..=MAX_SIZE).contains(&symbol.size())).filter_map(|symbol| {
+    let statics = data().filter(|symbol| (1..=MAX_STATIC_BYTES.get()).contains(&symbol.size())).filter_map(|symbol| {
         let start = elf::relocate(symbol.address());
         writable.iter().find(|range| range.contains(&start))?;
         let path = format!("{:#}", rustc_demangle::try_demangle(symbol.name().ok()?).ok()?);

@@ -11,14 +11,11 @@ use super::connection::{self, process_of};
 use super::patience::{Limits, Patience, TICK};
 use super::{Cluster, broken, died, failed};
 use crate::Result;
+use crate::bounds::{MAX_ADOPTION_TIME, MAX_CANCELS};
 use crate::digest::Bytes;
 use crate::orders::{self, Action, Escape, Order, Report, Wait};
 use crate::wire;
 
-/// A backend connects to the gate right after its greeting.
-const MAX_ADOPTION: Duration = Duration::from_secs(20);
-/// A statement that survives this many cancellations catches them.
-const MAX_CANCELS: usize = 16;
 /// The Unix time in milliseconds for steps that do not depend on it.
 pub const ANY_TIME: i64 = 1_000_000_000_000;
 
@@ -156,7 +153,7 @@ impl Backend {
         if !self.is_used {
             return Ok(Some(self));
         }
-        for _ in 0..MAX_CANCELS {
+        for _ in 0..MAX_CANCELS.get() {
             if self.wait().is_some_and(|wait| wait != Wait::Request) && self.unsent.is_empty() {
                 self.run(&Input::new(Action::Cancel, ANY_TIME))?;
             }
@@ -187,7 +184,7 @@ impl Backend {
 }
 
 fn adopt(cluster: &Cluster) -> Result<UnixStream> {
-    let deadline = Instant::now() + MAX_ADOPTION;
+    let deadline = Instant::now() + MAX_ADOPTION_TIME.get();
     while Instant::now() < deadline {
         match cluster.gate.accept() {
             Ok((control, _)) => return Ok(control),

@@ -23,7 +23,8 @@ use overtake_platform::refusal::Cause;
 use self::connection::Connection;
 use self::installation::Installation;
 use self::parent_folder::parent_folder;
-use self::patience::{Limits, MAX_WORK, TICK};
+use self::patience::{Limits, TICK};
+use crate::bounds::MAX_STATEMENT_TIME;
 use crate::{Result, orders};
 
 const LIBRARY: &[u8] = include_bytes!(concat!(env!("OUT_DIR"), "/gate.so"));
@@ -130,7 +131,7 @@ impl Cluster {
     fn launch(is_gated: bool) -> Result<Self> {
         let mut cluster = Self::spawn(Installation::find()?, is_gated)
             .map_err(|error| failed(format!("the server could not be started: {error}")))?;
-        let deadline = Instant::now() + MAX_WORK;
+        let deadline = Instant::now() + MAX_STATEMENT_TIME.get();
         while Connection::admin(&cluster).is_err() {
             if !matches!(cluster.supervisor.try_wait(), Ok(None)) || Instant::now() > deadline {
                 let folder = cluster.installation.folder.display().to_string();

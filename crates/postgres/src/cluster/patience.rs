@@ -7,9 +7,8 @@ use overtake_platform::Refusal;
 use overtake_stores::server::Overseer;
 
 use crate::Result;
+use crate::bounds::MAX_STATEMENT_TIME;
 
-/// How long the server may take to start, or for one step.
-pub const MAX_WORK: Duration = Duration::from_secs(120);
 /// How often a silent server is looked at.
 pub const TICK: Duration = Duration::from_millis(20);
 /// An interruption costs the whole server, which a check that has ended may still need for its counterexample.
@@ -44,8 +43,9 @@ impl Patience {
     /// Is called at least once a [`TICK`], with the length of the reply so far.
     pub fn check(&self, received: usize) -> Result<()> {
         let elapsed = self.start.elapsed();
-        if elapsed > MAX_WORK {
-            let evidence = format!("PostgreSQL has worked on one statement for {} s", MAX_WORK.as_secs());
+        if elapsed > MAX_STATEMENT_TIME.get() {
+            let evidence =
+                format!("PostgreSQL has worked on one statement for {} s", MAX_STATEMENT_TIME.get().as_secs());
             return Err(Refusal::limit(evidence, "use less data, and bound the loops in its functions"));
         }
         let Some(overseer) = &self.overseer else { return Ok(()) };

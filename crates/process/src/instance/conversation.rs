@@ -12,11 +12,9 @@ use super::channel::{Channel, Received};
 use super::patience::Patience;
 use super::start::Lineage;
 use super::{Instance, Process, Progress, State, Stop, executable, process_id, provenance, refusals};
+use crate::bounds::MAX_TURN_BYTES;
 use crate::turn::{Event, Reaction, Turn};
 use crate::wire::{Frame, HAS_CONNECTED, IS_CONFINED, Life, NEVER, Obstacle, Tag};
-
-/// The most bytes that a client may send to the servers in one turn, and that it may print.
-const MAX_TURN_BYTES: usize = 256 << 20;
 
 impl Instance {
     /// Runs one process until it stops.
@@ -74,8 +72,9 @@ impl Instance {
                 }
                 Tag::Data => {
                     sent += bytes.len();
-                    if sent > MAX_TURN_BYTES {
-                        let evidence = format!("the client has sent {} MiB without waiting", MAX_TURN_BYTES >> 20);
+                    if sent > MAX_TURN_BYTES.get() {
+                        let evidence =
+                            format!("the client has sent {} MiB without waiting", MAX_TURN_BYTES.get() >> 20);
                         return Err(refusals::never_yields(evidence));
                     }
                     if let Some(id) = state.connections.get(&words[0]) {
@@ -94,7 +93,7 @@ impl Instance {
                 Tag::Output => {
                     // The checker keeps the directives among it, so it counts as the client's memory.
                     printed += bytes.len();
-                    let limit = self.limits.memory.min(MAX_TURN_BYTES);
+                    let limit = self.limits.memory.min(MAX_TURN_BYTES.get());
                     if printed > limit {
                         return Err(refusals::too_much_output(limit));
                     }

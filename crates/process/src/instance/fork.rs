@@ -21,16 +21,13 @@ use super::child::Child;
 use super::start::Launch;
 use super::{inherited_locks, refusals};
 use crate::Closure;
+use crate::bounds::{MAX_FORKS, MAX_SECONDS_FOR_LOCKS};
 use crate::wire::IS_NEWEST_FIRST;
 
 /// Unoptimised libraries need a deep stack.
 const STACK_SIZE: usize = 16 << 20;
 /// The library reserves descriptors just above this.
 const MAX_STAND_IN: RawFd = 760;
-/// A child that has inherited a held lock is replaced. Noticing that takes a quarter of a second.
-const MAX_FORKS: usize = 240;
-/// Ends a child that spins on such a lock, or whose parent has died meanwhile.
-const MAX_SECONDS_FOR_LOCKS: u32 = 60;
 
 fn write(stream: RawFd, mut bytes: &[u8]) {
     // SAFETY: the child's standard streams stay open.
@@ -83,7 +80,7 @@ pub fn spawn(closure: &Closure, launch: &Launch, library: &str, streams: [OwnedF
     let allowance = Allowance::current();
     trim_heap();
     let attempts = move || {
-        for _ in 0..MAX_FORKS {
+        for _ in 0..MAX_FORKS.get() {
             if let Some(child) = fork(&job).map_err(failed)? {
                 return Ok(child);
             }
@@ -128,7 +125,7 @@ fn fork(job: &Job) -> io::Result<Option<Child>> {
 fn run_child(Job { closure, launch, library, streams }: &Job, servers: Addresses, parent: &PipeWriter) -> ! {
     // SAFETY: the call takes no pointer.
     let set_alarm = |seconds| unsafe { libc::alarm(seconds) };
-    set_alarm(MAX_SECONDS_FOR_LOCKS);
+    set_alarm(MAX_SECONDS_FOR_LOCKS.get());
     if inherited_locks::take_each(parent, launch.reports_origins).is_err() {
         exit_with(127);
     }

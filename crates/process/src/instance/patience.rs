@@ -3,17 +3,16 @@
 use std::time::{Duration, Instant};
 
 use overtake_platform::Refusal;
+use overtake_platform::bounds::MAX_CPU_TIME;
 use overtake_sim::runner::Allowance;
 use rustix::process::Pid;
 
 use super::channel::TICK;
 use super::{child, refusals};
+use crate::bounds::MAX_IDLE_PERIODS;
 
-const MAX_CPU_TIME: Duration = Duration::from_secs(20);
 /// How often the CPU time is read.
 const PERIOD: Duration = Duration::from_secs(1);
-/// How many periods a process may go without using the CPU.
-const MAX_IDLE_PERIODS: u32 = 60;
 
 /// The limits of the check, which apply across turns.
 #[derive(Clone)]
@@ -82,10 +81,10 @@ impl Patience {
         self.spent += used;
         self.idle_periods = if used.is_zero() { self.idle_periods + 1 } else { 0 };
         let evidence = match () {
-            () if self.spent > MAX_CPU_TIME => {
-                format!("has run for {} CPU seconds without waiting", MAX_CPU_TIME.as_secs())
+            () if self.spent > MAX_CPU_TIME.get() => {
+                format!("has run for {} CPU seconds without waiting", MAX_CPU_TIME.get().as_secs())
             }
-            () if self.idle_periods > MAX_IDLE_PERIODS => {
+            () if self.idle_periods > MAX_IDLE_PERIODS.get() => {
                 "is blocked in a system call that the checker does not control".into()
             }
             () => return Ok(()),

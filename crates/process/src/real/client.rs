@@ -18,11 +18,9 @@ use super::server::Servers;
 use super::zookeeper::sessions::{Sessions, granted_index};
 use super::{Result, Stop};
 use crate::Command;
+use crate::bounds::MAX_REAL_TURNS;
 use crate::instance::{Instance, Launch, refusals};
 use crate::turn::{ConnectionId, Event, Reaction, Rest, Turn};
-
-/// A program that runs alone is given up after this many turns.
-const MAX_TURNS: usize = 100_000;
 
 /// What the clients share.
 pub struct Stage {
@@ -235,7 +233,7 @@ impl Client {
     /// Returns its last reaction: it has exited, or it waits forever.
     pub fn run_alone(&mut self, origin: Option<u64>, stage: &mut Stage) -> Result<Reaction> {
         let (mut turn, mut log) = (Turn::default(), Vec::new());
-        for _ in 0..MAX_TURNS {
+        for _ in 0..MAX_REAL_TURNS.get() {
             let (reaction, _) = self.take_turn(&turn, stage)?;
             log.extend(reaction.log.iter().cloned());
             turn.events = self.exchange(stage)?;
@@ -250,7 +248,7 @@ impl Client {
                 Rest::Idle(None) | Rest::Exited(_) => return Ok(Reaction { log, ..reaction }),
             }
         }
-        let evidence = format!("{} has not ended on the real servers within {MAX_TURNS} turns", self.name);
+        let evidence = format!("{} has not ended on the real servers within {} turns", self.name, MAX_REAL_TURNS.get());
         Err(Refusal::limit(evidence, "bound its loops").into())
     }
 

@@ -3,14 +3,11 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::io::{ErrorKind, Read, Write};
 use std::net::{Ipv4Addr, TcpStream};
-use std::time::Duration;
 
 use super::kind::{Address, RealKind};
 use super::protocol::{Expect, Request};
 use super::{Result, Stop};
-
-/// How long a real server may take to send what it owes.
-pub const PATIENCE: Duration = Duration::from_secs(30);
+use crate::bounds::MAX_REPLY_TIME;
 
 pub struct Reply {
     pub bytes: Vec<u8>,
@@ -95,7 +92,7 @@ impl Link {
             fence.into_iter().try_for_each(|fence| self.send(fence, true))?;
             while self.asked.front().is_some_and(|(request, _)| request.expect == Expect::Reply) && !self.is_closed {
                 if !self.receive(true)? && !self.is_closed {
-                    let real = format!("none within {} s", PATIENCE.as_secs());
+                    let real = format!("none within {} s", MAX_REPLY_TIME.get().as_secs());
                     return Stop::unless_equal(
                         format!("the reply of {}", self.kind().simulated().title),
                         "a reply".into(),
@@ -133,8 +130,8 @@ impl Link {
             None => {
                 let stream = TcpStream::connect((Ipv4Addr::LOCALHOST, self.port))?;
                 stream.set_nodelay(true)?;
-                stream.set_read_timeout(Some(PATIENCE))?;
-                stream.set_write_timeout(Some(PATIENCE))?;
+                stream.set_read_timeout(Some(MAX_REPLY_TIME.get()))?;
+                stream.set_write_timeout(Some(MAX_REPLY_TIME.get()))?;
                 self.stream.insert(stream)
             }
         };

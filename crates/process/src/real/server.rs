@@ -17,10 +17,10 @@ use super::group::Group;
 use super::kind::{Address, Clock};
 use super::link::Link;
 use super::{Result, Stop};
+use crate::bounds::MAX_SERVER_START;
 
 const CLOCK_LIBRARY: &[u8] = include_bytes!(concat!(env!("OUT_DIR"), "/server-clock.so"));
 
-const MAX_START: Duration = Duration::from_secs(120);
 const POLL_PERIOD: Duration = Duration::from_millis(20);
 
 pub struct Server {
@@ -72,7 +72,9 @@ impl Server {
             }
             let failure = match () {
                 () if group.has_exited() => "has exited".into(),
-                () if begun.elapsed() > MAX_START => format!("is not ready after {} s", MAX_START.as_secs()),
+                () if begun.elapsed() > MAX_SERVER_START.get() => {
+                    format!("is not ready after {} s", MAX_SERVER_START.get().as_secs())
+                }
                 () => {
                     std::thread::sleep(POLL_PERIOD);
                     continue;

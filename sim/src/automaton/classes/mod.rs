@@ -18,11 +18,10 @@ use smallvec::SmallVec;
 use self::refine::Learner;
 use crate::automaton::bind::Bind;
 use crate::automaton::table::{NodeId, Table};
+use crate::bounds::MAX_EXPLORED_MEMBERS;
 use crate::names::{GONE, Id, PER_CLIENT, VisitIds, slot_of, who};
 use crate::runner::state::ProgramState;
 
-/// The number of members explored per class when states never repeat.
-const MAX_EXPLORED_MEMBERS: usize = 8;
 /// The first placeholder slot for dead owners.
 const NOBODY: u16 = 0xF00;
 
@@ -93,7 +92,7 @@ impl Classes {
     /// [assumed](Self::assumed) to be equivalent. Clients whose states never repeat need this.
     pub fn learn(table: &Table, effort: Effort, assumes_equivalence: bool) -> Option<Self> {
         let mut learner =
-            Learner::new(table, effort, if assumes_equivalence { MAX_EXPLORED_MEMBERS } else { usize::MAX });
+            Learner::new(table, effort, if assumes_equivalence { MAX_EXPLORED_MEMBERS.get() } else { usize::MAX });
         learner.settle().then(|| learner.into_classes())
     }
 

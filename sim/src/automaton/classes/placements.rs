@@ -5,11 +5,10 @@ use std::collections::BTreeSet;
 use super::label::Label;
 use super::{Live, NOBODY};
 use crate::automaton::bind::{Bind, OWN};
+use crate::bounds::MAX_PLACEMENTS;
 use crate::client::observation::Observation;
 use crate::names::{Id, PER_CLIENT, VisitIds, slot_of, who};
 
-/// The maximum number of placements to try. With more, all ids are treated as live.
-const MAX_PLACEMENTS: usize = 48;
 /// The gap between consecutive live or observed ids.
 const STEP: i64 = 1000;
 
@@ -41,7 +40,7 @@ fn orders(names: usize, live: &[u8], at: &[u8], all: u8) -> Option<Vec<Vec<i64>>
             }
         }
         done = next;
-        if done.len() > MAX_PLACEMENTS {
+        if done.len() > MAX_PLACEMENTS.get() {
             return None;
         }
     }
@@ -66,7 +65,7 @@ fn owners(names: usize, live: &[u8], all: u8) -> Option<Vec<Vec<u16>>> {
             }
         }
         done = next;
-        if done.len() > MAX_PLACEMENTS {
+        if done.len() > MAX_PLACEMENTS.get() {
             return None;
         }
     }
@@ -84,7 +83,7 @@ pub fn placements(
     let seqs = orders(names[0], &live.seq, &label.seq, label.all[0])?;
     let zxids = orders(names[1], &live.zxid, &label.zxid, label.all[1])?;
     let whos = owners(names[2], &live.who, label.all[2])?;
-    if seqs.len() * zxids.len() * whos.len() > MAX_PLACEMENTS {
+    if seqs.len() * zxids.len() * whos.len() > MAX_PLACEMENTS.get() {
         return None;
     }
     let mut binds = BTreeSet::new();

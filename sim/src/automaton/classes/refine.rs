@@ -15,20 +15,12 @@ use super::label::{Label, Output, add, differing, project};
 use super::placements::placements;
 use super::{Classes, Effort, Live, Member, key_of};
 use crate::automaton::table::{Faults, Known, Node, NodeId, Table};
+use crate::bounds::{MAX_OBSERVED, MAX_OBSERVED_EXPENSIVE, MAX_OBSERVED_THOROUGH, MAX_VISITS};
 use crate::client::observation::{IDLE_TIMER, Observation, Operation};
 use crate::names::{Id, VisitIds, slot_of};
 use crate::runner::Profile;
 use crate::runner::state::ProgramState;
 use crate::zookeeper::Request;
-
-/// The budget of replayed observations. Beyond it, states never repeat or learning costs more than it saves.
-const MAX_OBSERVED: u64 = 250_000;
-/// The budget for expensive runners, which start a whole runtime for each run.
-const MAX_OBSERVED_EXPENSIVE: u64 = 60_000;
-/// The budget for [`Effort::Thorough`].
-const MAX_OBSERVED_THOROUGH: u64 = 500_000;
-/// The budget of edge visits during refinement.
-const MAX_VISITS: usize = 30_000_000;
 
 /// The index of a label.
 type LabelId = u32;
@@ -120,7 +112,7 @@ impl<'t> Learner<'t> {
             self.flow();
             let is_parted = self.part();
             let observed = self.table.stats.observed.load(Ordering::Relaxed) - self.observed;
-            if self.table.error().is_some() || observed > self.max_observed() || self.visits > MAX_VISITS {
+            if self.table.error().is_some() || observed > self.max_observed() || self.visits > MAX_VISITS.get() {
                 return false;
             }
             if is_parted && !self.try_all() {
@@ -145,9 +137,9 @@ impl<'t> Learner<'t> {
 
     fn max_observed(&self) -> u64 {
         match self.effort {
-            _ if self.table.any_runner(Profile::is_expensive) => MAX_OBSERVED_EXPENSIVE,
-            Effort::Quick => MAX_OBSERVED,
-            Effort::Thorough => MAX_OBSERVED_THOROUGH,
+            _ if self.table.any_runner(Profile::is_expensive) => MAX_OBSERVED_EXPENSIVE.get(),
+            Effort::Quick => MAX_OBSERVED.get(),
+            Effort::Thorough => MAX_OBSERVED_THOROUGH.get(),
         }
     }
 
@@ -232,7 +224,7 @@ impl<'t> Learner<'t> {
         }
         self.class = self.shape.iter().map(|shape| shape.expect("each has one")).collect();
         let mut count = self.shapes.len() as u32;
-        while self.visits <= MAX_VISITS {
+        while self.visits <= MAX_VISITS.get() {
             let mut parts: FxHashMap<u32, Vec<Part>> = FxHashMap::default();
             let (mut class, before) = (self.class.clone(), count);
             let mut mine: FxHashMap<LabelId, (u32, u32, u32)> = FxHashMap::default();

@@ -13,6 +13,7 @@ use overtake_recipes::EventKind;
 use rustc_hash::{FxHashSet, FxHasher};
 
 use super::{EdgeKey, Known, Node, Replay, Table};
+use crate::bounds::{MAX_CONTINUATION_DEPTH, MAX_CONTINUATIONS};
 use crate::client::observation::{Observation, Operation};
 use crate::runner::RunReport;
 use crate::runner::history::History;
@@ -123,19 +124,17 @@ impl Table {
     /// Continuations of a history in breadth-first order: all of length one, and some longer ones. `known` holds the
     /// edges of the history's final node.
     fn after(&self, history: &History, known: &[Known]) -> Vec<Vec<Observation>> {
-        const MAX_CONTINUATIONS: usize = 12;
-        const DEPTH: usize = 4;
         let mut all: Vec<Vec<Observation>> = Vec::new();
         let mut open = VecDeque::from([(history.clone(), Vec::new(), known.to_vec())]);
         while let Some((history, before, known)) = open.pop_front() {
             for known in known {
-                if !before.is_empty() && all.len() >= MAX_CONTINUATIONS {
+                if !before.is_empty() && all.len() >= MAX_CONTINUATIONS.get() {
                     return all;
                 }
                 let mut next = self.extended(&history, &known.0);
                 let after: Vec<Observation> = before.iter().chain(next.observations.last()).cloned().collect();
                 all.push(after.clone());
-                if after.len() < DEPTH {
+                if after.len() < MAX_CONTINUATION_DEPTH.get() {
                     next.keep(&known.1.seq, &known.1.zxid, &known.1.who);
                     let known = self.nodes[known.1.to as usize].known.lock().expect("known edges").clone();
                     open.push_back((next, after, known));

@@ -9,6 +9,7 @@ use overtake_platform::environment::Usage;
 use super::substitution::equal_up_to_strings;
 use super::{Edge, Node, NodeId, Replay, Table};
 use crate::automaton::canonical::{Landing, landing, seen};
+use crate::bounds::HASH_ORDERS;
 use crate::runner::Cost;
 use crate::runner::ProgramError;
 use crate::runner::RunReport;
@@ -120,7 +121,6 @@ impl Table {
         program: u16,
         is_other: impl Fn(Replay) -> Result<bool, ProgramError>,
     ) -> Result<(), ProgramError> {
-        const ORDERS: u16 = 4;
         let program = &self.programs[usize::from(program)];
         // The first replays suffice, because a dependence on the order recurs.
         if !program.profile().own_randomness
@@ -129,7 +129,7 @@ impl Table {
         {
             return Ok(());
         }
-        for variant in 1..=ORDERS {
+        for variant in 1..=HASH_ORDERS.get() {
             if is_other(Replay::HashKeys(variant))? && !is_other(Replay::Exact)? {
                 program.learnt.learn_orders();
                 return Err(ProgramError::LearntMore { program: program.name().into() });

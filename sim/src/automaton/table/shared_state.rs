@@ -11,6 +11,9 @@ use overtake_platform::sandbox::Sandbox;
 
 use super::{Known, Node, Replay, Table, run};
 use crate::automaton::canonical::Landing;
+use crate::bounds::{
+    MAX_FRESH_THREAD_SAMPLES, MAX_MERGED_SAMPLES, MAX_SUSPENDED_SAMPLES, MERGED_WALK_LENGTH, MERGED_WALKS,
+};
 use crate::runner::history::History;
 use crate::runner::{ProgramError, RunRequest};
 
@@ -26,9 +29,6 @@ impl Table {
     /// A node stands for all histories with the same snapshot, but only one is extended. This extends a sample of the
     /// others, which hidden state could distinguish.
     fn run_merged(&self) {
-        const MAX_SAMPLES: usize = 1_000;
-        const WALKS: usize = 100;
-        const FURTHER: usize = 24;
         let merged: Vec<_> = self
             .repeated()
             .filter_map(|(node, known)| {
@@ -42,8 +42,8 @@ impl Table {
             let known = node.known.lock().expect("known edges").clone();
             known.into_iter().filter(|known| known.1.repeated.load(Ordering::Relaxed)).collect::<Vec<_>>()
         };
-        let step = merged.len().div_ceil(MAX_SAMPLES).max(1);
-        let every = merged.len().div_ceil(step * WALKS).max(1);
+        let step = merged.len().div_ceil(MAX_MERGED_SAMPLES.get()).max(1);
+        let every = merged.len().div_ceil(step * MERGED_WALKS.get()).max(1);
         for (number, (to, history)) in merged.iter().step_by(step).enumerate() {
             for (at, next) in edges(to).into_iter().enumerate() {
                 self.verify_edge(to, self.extended(history, &next.0), &next);
@@ -52,7 +52,7 @@ impl Table {
                 }
                 // Continue with a longer walk that rotates through the edges.
                 let (mut node, mut next, mut history) = (*to, next, history.clone());
-                for step in at..at + FURTHER {
+                for step in at..at + MERGED_WALK_LENGTH.get() {
                     let (mut longer, to) = (self.extended(&history, &next.0), &self.nodes[next.1.to as usize]);
                     longer.keep(&next.1.seq, &next.1.zxid, &next.1.who);
                     let after = edges(to);
@@ -97,10 +97,9 @@ impl Table {
 
     /// Replays the longest histories on new threads, whose thread-locals are fresh as in a new process.
     fn run_on_new_threads(&self) {
-        const MAX_SAMPLES: usize = 32;
         let mut longest: Vec<_> = self.repeated().collect();
         longest.order_by_key(|(node, known)| (Reverse(node.history.observations.len()), node.print, known.1.to));
-        for (node, known) in longest.iter().take(MAX_SAMPLES) {
+        for (node, known) in longest.iter().take(MAX_FRESH_THREAD_SAMPLES.get()) {
             let history = self.extended(&node.history, &known.0);
             let verify = || panics::catch(|| self.verify_edge(node, history, known));
             if let Err(unwind) = std::thread::scope(|scope| scope.spawn(verify).join().expect("panics are caught")) {
@@ -148,8 +147,7 @@ impl Table {
     /// a static count of lock holders.
     fn replay_while_suspended(&self) {
         // Take a small deterministic sample, and prefer clients that hold a mark.
-        const MAX_SAMPLES: usize = 8;
-        let some = |len: usize| (0..len).step_by(len.div_ceil(MAX_SAMPLES).max(1));
+        let some = |len: usize| (0..len).step_by(len.div_ceil(MAX_SUSPENDED_SAMPLES.get()).max(1));
         let order = |node: &Node| (node.key.marks.is_empty(), node.print);
         let mut quiescent: Vec<&Node> =
             self.nodes.iter().map(|(_, node)| node).filter(|node| !node.key.ended).collect();

@@ -23,15 +23,13 @@ use self::jitter::Jitter;
 use self::parking::ParkedClients;
 use super::{Edge, EdgeKey, Node, NodeId, Replay, Start, Table};
 use crate::automaton::canonical::{Landing, landing, landing_with_all};
+use crate::bounds::{EXTRA_REPLAYS, SECOND_REPLAYS, START_COST};
 use crate::client::learnt::Setup;
 use crate::client::observation::Observation;
 use crate::runner::history::History;
 use crate::runner::live_client::LocalTime;
 use crate::runner::state::ProgramState;
 use crate::runner::{Input, LiveClient, Program, ProgramError, Reordering, RunReport, RunSpec};
-
-/// What starting a client costs, in observations.
-const START_COST: u64 = 16;
 
 overtake_platform::internal_static! {
     static RUNS: AtomicUsize = AtomicUsize::new(0);
@@ -128,8 +126,8 @@ impl Tree {
             programs.iter().any(|program| program.learnt.shares_statics() && !program.profile().is_process);
         Self {
             growth: Mutex::new(Growth {
-                extra_replays: verify::EXTRA_REPLAYS,
-                second_replays: verify::SECOND_REPLAYS,
+                extra_replays: EXTRA_REPLAYS.get(),
+                second_replays: SECOND_REPLAYS.get(),
                 ..Growth::default()
             }),
             sites: Mutex::default(),
@@ -242,7 +240,7 @@ impl Table {
         }
         let mut client = self.spawn(launch, &history, Replay::Exact)?;
         let report = self.last_report(launch, &mut *client, start())?;
-        self.charge(START_COST, 1);
+        self.charge(START_COST.get(), 1);
         let input = (0, launch.reordering, Causes::at_start(launch));
         self.add_vertex(growth, launch, None, input, (history, client), report)
     }
@@ -286,7 +284,7 @@ impl Table {
         // The cost is that of the tree, and not of this process's luck with parking, so that every check repeats.
         let parent = &mut growth.vertices[place.vertex as usize];
         match parent.first_child {
-            Some(_) => self.charge(START_COST + u64::from(parent.depth), 1),
+            Some(_) => self.charge(START_COST.get() + u64::from(parent.depth), 1),
             None => self.charge(1, 0),
         }
         parent.first_child.get_or_insert(child);

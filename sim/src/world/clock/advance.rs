@@ -7,16 +7,11 @@ use super::idle::{Instant, Poll, Round};
 use super::scene::world_time;
 use super::selection::lower;
 use super::{ClientClock, Phase, START, Scene, Selection, Snapshot, Ticked};
+use crate::bounds::{
+    DEFAULT_WORK, INSTANTS_PER_OBSERVATION, MAX_BOUNDED_IDLE, MAX_IDLE, MAX_PROBES, MIN_PROBE_SPACING,
+};
 use crate::world::state::Row;
 use crate::world::{Fault, World};
-
-/// Work without a stated bound may always end after this long, and later only when a timer makes an instant busy.
-const USUAL_WORK: u64 = 60_000;
-/// How many probes a `work()` step gets, and how far apart they are at least.
-const MAX_PROBES: u64 = 16;
-const MIN_PROBE_SPACING: u64 = 1_000;
-/// This many idle instants cost as much as one observation of a client.
-const INSTANTS_PER_OBSERVATION: u32 = 8;
 
 /// The result of the step.
 #[derive(Debug)]
@@ -99,8 +94,8 @@ impl Scene<'_> {
 
     fn fast_forward(&self, advance: &mut Advance, waits: Waits, may_pause: bool) -> Option<()> {
         let (world, selection) = (self.world, self.selection);
-        let is_overtime =
-            !self.follows_trace() && waits.unbounded_work.is_some_and(|since| self.clock.now >= since + USUAL_WORK);
+        let is_overtime = !self.follows_trace()
+            && waits.unbounded_work.is_some_and(|since| self.clock.now >= since + DEFAULT_WORK.get());
         let (mut next_test, mut before_last) = (selection.stall_threshold, None);
         loop {
             let scene = advance.to.scene(world, selection);
@@ -154,8 +149,8 @@ impl Scene<'_> {
             }
             advance.to.clock.idle += 1;
             let idle = advance.to.clock.idle;
-            world.automaton.charge(idle.is_multiple_of(INSTANTS_PER_OBSERVATION).into());
-            if idle >= Selection::MAX_BOUNDED_IDLE {
+            world.automaton.charge(idle.is_multiple_of(INSTANTS_PER_OBSERVATION.get()).into());
+            if idle >= MAX_BOUNDED_IDLE.get() {
                 world.cuts_mut().cut_at(time);
                 return None;
             }
@@ -242,7 +237,7 @@ impl Scene<'_> {
                 }
             }
         }
-        instants.extend(waits.unbounded_work.map(|since| since + USUAL_WORK));
+        instants.extend(waits.unbounded_work.map(|since| since + DEFAULT_WORK.get()));
         if waits.is_bounded || waits.is_unbounded {
             let timestamps = self.clock.clients.iter().flat_map(|client| &client.timestamps);
             instants.extend(timestamps.map(|time| time + 1));
@@ -255,7 +250,7 @@ impl Scene<'_> {
         let range = match self.phase(slot) {
             _ if self.selection.sampled_shares.is_empty() => None,
             Phase::Running => {
-                self.work_since(slot).map(|since| (since, self.work_limit(slot).unwrap_or(since + USUAL_WORK)))
+                self.work_since(slot).map(|since| (since, self.work_limit(slot).unwrap_or(since + DEFAULT_WORK.get())))
             }
             Phase::Paused(since) => self.pause_limit(since).map(|limit| (since, limit)),
             Phase::Unstarted => self.selection.bounds.start_window.map(|window| (0, window)),
@@ -270,10 +265,10 @@ impl Scene<'_> {
     /// client's own arithmetic knows.
     fn next_probe(&self, slot: usize) -> Option<u64> {
         let since = self.work_since(slot).filter(|_| self.selection.probes_work)?;
-        let length = self.work_limit(slot).map_or(USUAL_WORK, |limit| limit.saturating_sub(since));
-        let spacing = (length / MAX_PROBES).max(MIN_PROBE_SPACING);
+        let length = self.work_limit(slot).map_or(DEFAULT_WORK.get(), |limit| limit.saturating_sub(since));
+        let spacing = (length / MAX_PROBES.get()).max(MIN_PROBE_SPACING.get());
         let next = ((self.clock.now - since) / spacing + 1) * spacing + 1;
-        (next < length && self.clock.now < since + USUAL_WORK.max(self.selection.bounds.work.unwrap_or(0)))
+        (next < length && self.clock.now < since + DEFAULT_WORK.get().max(self.selection.bounds.work.unwrap_or(0)))
             .then_some(since + next)
     }
 
@@ -314,7 +309,7 @@ impl Scene<'_> {
 
     /// Whether something that was pending in this state comes after `time`, and soon enough at the pace so far.
     fn has_deadline_within_reach(&self, time: u64, idle: u32) -> bool {
-        let reach = time + self.pace(time, idle) * u64::from(Selection::MAX_IDLE.saturating_sub(idle));
+        let reach = time + self.pace(time, idle) * u64::from(MAX_IDLE.get().saturating_sub(idle));
         let timers = self.slots().flat_map(|slot| self.timers(slot)).map(|timer| timer.1);
         self.expiries().chain(timers).any(|deadline| (time + 1..=reach).contains(&deadline))
     }
@@ -325,7 +320,7 @@ impl Scene<'_> {
             let (lease, mut cuts) = (self.lease_end(slot), self.world.cuts_mut());
             match lease {
                 Some(end) if end == self.clock.now => cuts.leased_work = cuts.leased_work.max(Some(end - since)),
-                _ => cuts.unleased_work |= self.clock.now >= since + USUAL_WORK,
+                _ => cuts.unleased_work |= self.clock.now >= since + DEFAULT_WORK.get(),
             }
         }
     }

@@ -3,14 +3,12 @@
 use std::hash::BuildHasher;
 
 use super::{ClientClock, Selection, Snapshot};
+use crate::bounds::MAX_STEPS_PER_IDLE_INSTANT;
 use crate::program::{Observation, Operation};
 use crate::world::{CallStatus, ClientState, Link, ServerState, World};
 use crate::zookeeper::Request;
 use overtake_stores::server::AnyRequest;
 use rustc_hash::FxBuildHasher;
-
-/// A client that takes more steps in one instant is not merely polling.
-const MAX_STEPS: usize = 64;
 
 /// The first request of an instant.
 #[derive(Clone, Debug)]
@@ -67,7 +65,7 @@ impl World {
     pub(super) fn run_instant(&self, selection: &Selection, state: &mut Snapshot) -> Instant {
         let data = state.services.data_print();
         let mut rounds = vec![Round::default(); state.clients.len()];
-        for _ in 0..MAX_STEPS {
+        for _ in 0..MAX_STEPS_PER_IDLE_INSTANT.get() {
             let mut has_moved = false;
             for (slot, round) in rounds.iter_mut().enumerate() {
                 let visible = self.visible_print(&state.clients[slot]);

@@ -4,16 +4,13 @@ use overtake_stores::server::{AnyExpiring, Deadline};
 use smallvec::SmallVec;
 
 use super::{Clock, Phase, START, Selection};
+use crate::bounds::START_DURING_WORK;
 use crate::names::OwnerId;
 use crate::program::{NodeId, Operation, ProgramState};
 use crate::runner::live_client::LocalTime;
 use crate::world::state::Row;
 use crate::world::store_effects::caller;
 use crate::world::{ClientState, ServerState, World};
-
-/// Without a stated start window, a late client does not wait beyond this time while another is in a `work()` of
-/// unstated length. It is longer than the usual lease, and shorter than the usual window of a rate limiter.
-const START_DURING_WORK: u64 = 45_000;
 
 /// A state whose values are not interned.
 #[derive(Clone, Debug)]
@@ -197,7 +194,7 @@ impl<'a> Scene<'a> {
             _ if self.slots().filter(is_unstarted).count() > self.selection.long_waits.into() => Some(0),
             Some(window) => Some(window),
             None if !self.slots().any(is_running) && !awaits_the_dead() => Some(self.clock.now),
-            None => self.slots().any(is_unbounded).then_some(START_DURING_WORK),
+            None => self.slots().any(is_unbounded).then_some(START_DURING_WORK.get()),
         }
     }
 

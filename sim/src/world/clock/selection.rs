@@ -2,6 +2,9 @@
 
 use std::collections::BTreeSet;
 
+use crate::bounds::{
+    DEFAULT_PAUSE, MAX_IDLE, MAX_IDLE_ALONE, MAX_RECORDED_TIMES, MAX_STALL_LOOKAHEAD, MAX_STALL_THRESHOLD,
+};
 use crate::program::NodeId;
 
 /// The bounds that a scenario states.
@@ -23,12 +26,9 @@ pub struct TimeBounds {
 }
 
 impl TimeBounds {
-    /// The longest pause if none is stated.
-    pub const DEFAULT_PAUSE: u64 = 120_000;
-
     /// The longest pause.
     pub fn longest_pause(&self) -> u64 {
-        self.pause.unwrap_or(Self::DEFAULT_PAUSE)
+        self.pause.unwrap_or(DEFAULT_PAUSE.get())
     }
 }
 
@@ -80,16 +80,13 @@ pub struct Selection {
 
 impl Selection {
     /// The highest [`stall_threshold`](Self::stall_threshold) and [`wait_idle`](Self::wait_idle).
-    pub const MAX_STALL_THRESHOLD: u32 = 1024;
-    /// The highest [`stall_lookahead`](Self::stall_lookahead). With a heartbeat each second, it covers the longest
-    /// timer of Node.
-    pub const MAX_STALL_LOOKAHEAD: u32 = 2_500_000;
+    pub const MAX_STALL_THRESHOLD: u32 = MAX_STALL_THRESHOLD.declared();
+    /// The highest [`stall_lookahead`](Self::stall_lookahead).
+    pub const MAX_STALL_LOOKAHEAD: u32 = MAX_STALL_LOOKAHEAD.declared();
     /// The [`max_idle`](Self::max_idle) of a search whose clients are never idle when they run alone.
-    pub const MAX_IDLE: u32 = 2 * Self::MAX_STALL_THRESHOLD;
+    pub const MAX_IDLE: u32 = MAX_IDLE.declared();
     /// That of a client that runs alone.
-    pub const MAX_IDLE_ALONE: u32 = 8 * Self::MAX_IDLE;
-    /// Any run is cut after this many.
-    pub(super) const MAX_BOUNDED_IDLE: u32 = 1 << 17;
+    pub const MAX_IDLE_ALONE: u32 = MAX_IDLE_ALONE.declared();
 
     /// The selection for random runs and replays, which need no bounds to be affordable.
     pub fn unlimited(bounds: TimeBounds) -> Self {
@@ -100,10 +97,10 @@ impl Selection {
             lengths: Vec::new(),
             long_waits: u8::MAX,
             waits_beside_pauses: true,
-            wait_idle: Self::MAX_STALL_THRESHOLD,
-            stall_threshold: Self::MAX_STALL_THRESHOLD,
-            stall_lookahead: Self::MAX_STALL_LOOKAHEAD,
-            max_idle: Self::MAX_IDLE + Self::MAX_IDLE_ALONE,
+            wait_idle: MAX_STALL_THRESHOLD.get(),
+            stall_threshold: MAX_STALL_THRESHOLD.get(),
+            stall_lookahead: MAX_STALL_LOOKAHEAD.get(),
+            max_idle: MAX_IDLE.get() + MAX_IDLE_ALONE.get(),
             reorderings: 1,
             reorders_everywhere: false,
             overtakes: None,
@@ -174,7 +171,7 @@ impl Cuts {
     /// How far into a pause or a `work()` step the other clients were followed, if that is less than its bound.
     /// `only_stated` leaves out the default bounds.
     pub fn short_wait(&self, bounds: TimeBounds, only_stated: bool) -> Option<u64> {
-        let pause = bounds.pause.or((!only_stated).then_some(TimeBounds::DEFAULT_PAUSE));
+        let pause = bounds.pause.or((!only_stated).then_some(DEFAULT_PAUSE.get()));
         let is_short = |(reached, bound): (Option<u64>, Option<u64>)| reached.filter(|_| reached < bound);
         [(self.in_pause, pause), (self.in_work, bounds.work)].into_iter().filter_map(is_short).min()
     }
@@ -194,10 +191,9 @@ impl Cuts {
 }
 
 fn note_among_earliest(times: &mut Vec<u64>, time: u64) {
-    const MAX_TIMES: usize = 24;
     if let Err(at) = times.binary_search(&time) {
         times.insert(at, time);
-        times.truncate(MAX_TIMES);
+        times.truncate(MAX_RECORDED_TIMES.get());
     }
 }
 

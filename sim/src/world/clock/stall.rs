@@ -8,23 +8,12 @@ use rustc_hash::FxBuildHasher;
 
 use super::idle::Instant;
 use super::{Scene, Snapshot};
+use crate::bounds::{
+    INSTANTS_AFTER_JUMP, MAX_INSTANTS_AFTER_JUMP, MAX_JUMP, MAX_MISSED_TICKS, MIN_JUMP, MISSED_SESSION, TIME_AFTER_JUMP,
+};
 use crate::program::Observation;
 use crate::world::ClientState;
 use crate::world::store_effects::caller;
-
-const HOUR: u64 = 3_600_000;
-/// The range of the jump into the future.
-const MIN_JUMP: u64 = HOUR;
-const MAX_JUMP: u64 = 366 * 24 * HOUR;
-/// A jump after which every client of ZooKeeper has missed its heartbeats for longer than its session lasts.
-const MISSED_SESSION: u64 = 120_000;
-/// How many ticks a periodic timer can catch up on at little cost.
-const MAX_MISSED_TICKS: u32 = 4096;
-/// After a far jump, the clients are followed for this many instants, and for this long. A timer may start a series of
-/// short waits before anything shows: a JVM that has open sockets polls its threads for 300 ms before it exits.
-const INSTANTS_AFTER_JUMP: usize = 8;
-const TIME_AFTER_JUMP: u64 = 1_000;
-const MAX_INSTANTS_AFTER_JUMP: usize = 128;
 
 /// What the clients do after a jump.
 #[derive(PartialEq, Eq)]
@@ -47,12 +36,12 @@ impl Scene<'_> {
     /// Whether the clients, which wake up every `pace` milliseconds, would still be idle when their long timers and the
     /// TTLs are over.
     pub(super) fn has_stalled(&self, pace: u64) -> bool {
-        let jump = |ticks: u32| pace.saturating_mul(ticks.into()).clamp(MIN_JUMP, MAX_JUMP);
-        let near = jump(self.selection.stall_lookahead.min(MAX_MISSED_TICKS));
+        let jump = |ticks: u32| pace.saturating_mul(ticks.into()).clamp(MIN_JUMP.get(), MAX_JUMP.get());
+        let near = jump(self.selection.stall_lookahead.min(MAX_MISSED_TICKS.get()));
         if self.after(near, 0).change().is_some() {
             return false;
         }
-        if self.selection.stall_lookahead <= MAX_MISSED_TICKS {
+        if self.selection.stall_lookahead <= MAX_MISSED_TICKS.get() {
             return true;
         }
         // A timer that keeps its phase may catch up on every tick that it has missed, without ever waiting.
@@ -64,7 +53,8 @@ impl Scene<'_> {
         }
         // A client may react to its missed heartbeats. Only a reaction that needs the far jump is due to a timer.
         let change = self.after(far, far).change();
-        change.is_none() || change == self.after(far, MISSED_SESSION).change() && self.stays_idle_for(MISSED_SESSION)
+        change.is_none()
+            || change == self.after(far, MISSED_SESSION.get()).change() && self.stays_idle_for(MISSED_SESSION.get())
     }
 
     /// Lets each client's next timer fire late.
@@ -94,8 +84,9 @@ impl Scene<'_> {
         for (clock, client) in future.clock.clients.iter_mut().zip(&future.clients) {
             clock.origin = future.clock.now - local(client);
         }
-        let instants = if self.selection.stall_lookahead <= MAX_MISSED_TICKS { 1 } else { MAX_INSTANTS_AFTER_JUMP };
-        let (mut timers, until) = (Vec::new(), future.clock.now + TIME_AFTER_JUMP);
+        let instants =
+            if self.selection.stall_lookahead <= MAX_MISSED_TICKS.get() { 1 } else { MAX_INSTANTS_AFTER_JUMP.get() };
+        let (mut timers, until) = (Vec::new(), future.clock.now + TIME_AFTER_JUMP.get());
         for instant in 1..=instants {
             match world.run_instant(self.selection, &mut future) {
                 Instant::Busy => return Future::Changed(self.outline(&future)),
@@ -107,7 +98,7 @@ impl Scene<'_> {
                 let next = |slot| scene.timers(slot).map(|timer| timer.1.saturating_sub(scene.clock.now)).min();
                 timers = scene.slots().map(next).collect();
             }
-            let goes_on = instant < instants && (instant < INSTANTS_AFTER_JUMP || scene.clock.now < until);
+            let goes_on = instant < instants && (instant < INSTANTS_AFTER_JUMP.get() || scene.clock.now < until);
             let Some(next) = goes_on.then(|| scene.next_timer()).flatten() else { break };
             drop(scene);
             future.clock.now = next;

@@ -1,10 +1,8 @@
 //! Finds out whether a server's clock shows in its replies or in its data.
 
 use super::{Ending, Solo, SoloRun, run_to_end};
+use crate::bounds::MAX_PROBED_POLLS;
 use crate::world::ServerData;
-
-/// A client that polls in vain this often has shown what its polls contain.
-const MAX_IDLE: u32 = 128;
 
 impl Solo {
     /// Runs the clients one after another, for so many observations each, and each again a millisecond later. Returns
@@ -30,7 +28,7 @@ impl Solo {
     /// A run that is not verified, and how often the tree of histories has branched so far.
     fn probe(&mut self, slot: usize, depth: u16, data: ServerData) -> Option<(SoloRun, u64)> {
         let (now, mut selection) = (data.now, self.selection());
-        (selection.depth, selection.max_idle) = (depth, MAX_IDLE);
+        (selection.depth, selection.max_idle) = (depth, MAX_PROBED_POLLS.get());
         let world = self.world(self.setup.clients[slot].clone(), data, selection);
         let run = run_to_end(&world, now, None);
         world.automaton.unpark();

@@ -3,11 +3,9 @@
 use rustc_hash::FxHashSet;
 
 use super::{SoloRun, start};
+use crate::bounds::MAX_SOLO_BRANCHES;
 use crate::world::clock::{ClockEvent, TimedStep};
 use crate::world::{Engine, Reductions, Step, World};
-
-/// The search ends with the outcomes that it has found after this many states that have alternatives.
-const MAX_BRANCHES: usize = 20_000;
 
 /// Which orders of a client's own concurrency are explored.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -39,7 +37,7 @@ pub(super) fn explore(world: &World, now: u64) -> Vec<SoloRun> {
     let mut engine = Engine::new(world, Reductions::NONE);
     let (mut open, mut known) = (vec![start(&mut engine, now)], FxHashSet::default());
     let (mut runs, mut enabled, mut branches) = (Vec::<SoloRun>::new(), Vec::new(), 0);
-    while let Some(state) = open.pop().filter(|_| branches < MAX_BRANCHES && world.error().is_none()) {
+    while let Some(state) = open.pop().filter(|_| branches < MAX_SOLO_BRANCHES.get() && world.error().is_none()) {
         if world.view(&state).everybody_is_done() {
             let run = SoloRun::of(&world.view(&state), false);
             if !runs.iter().any(|other| (&other.data, &other.output) == (&run.data, &run.output)) {

@@ -12,6 +12,7 @@ use super::{
     Budget, ClientSetup, Config, Engine, Reductions, Selection, ServerData, Setup, Step, StepKind, Ticks, TimeBounds,
     View, World,
 };
+use crate::bounds::{MAX_IDLE_ALONE, MAX_SOLO_STEPS};
 use crate::names::{Id, VisitIds, slot_of, who};
 use crate::program::{Automaton, Declared, End, Outcome, Output, ProgramError};
 use crate::runner::{Shortcut, Shortcuts};
@@ -44,7 +45,7 @@ pub enum Ending {
     Ended(Outcome),
     /// It waits forever, for this.
     Hangs(String),
-    /// It was still busy after [`Solo::MAX_STEPS`], or after too many idle instants.
+    /// It was still busy after [`MAX_SOLO_STEPS`], or after too many idle instants.
     Cut,
 }
 
@@ -101,9 +102,6 @@ impl SoloRun {
 }
 
 impl Solo {
-    /// A run is cut after this many steps. A request takes two.
-    pub const MAX_STEPS: usize = 10_000;
-
     /// Runs the clients of this setup, whose programs must support the shared clock.
     pub fn new(mut setup: Config) -> Self {
         setup.budget = Budget::NONE;
@@ -210,14 +208,14 @@ impl Solo {
         let mut selection = self.selection();
         (selection.overtakes, selection.reorderings) = (Some(orders.overtakes), orders.reorderings);
         selection.orders_only_peers = orders.orders_only_peers;
-        (selection.reorders_everywhere, selection.depth) = (true, (Self::MAX_STEPS / 2) as u16);
+        (selection.reorders_everywhere, selection.depth) = (true, (MAX_SOLO_STEPS.get() / 2) as u16);
         self.with_world(slot, data, selection, |world| interleavings::explore(world, data.now))
     }
 
     fn selection(&self) -> Selection {
         let mut selection = Selection::unlimited(TimeBounds::default());
         selection.stall_threshold = self.stall_threshold.unwrap_or(selection.stall_threshold);
-        selection.max_idle = Selection::MAX_IDLE_ALONE;
+        selection.max_idle = MAX_IDLE_ALONE.get();
         selection
     }
 
@@ -292,7 +290,7 @@ fn run_to_end(world: &World, now: u64, max_growth: Option<usize>) -> SoloRun {
     let (first_size, mut growth) = (measure::data_size(world, &state), 0);
     let mut last_effect = LastEffect::default();
     last_effect.note(world, &state);
-    for _ in 0..Solo::MAX_STEPS {
+    for _ in 0..MAX_SOLO_STEPS.get() {
         if world.view(&state).everybody_is_done() || world.error().is_some() || max_growth.is_some_and(|it| growth > it)
         {
             break;

@@ -6,17 +6,13 @@
 use overtake_platform::Refusal;
 
 use super::measure::data_size;
-use super::{Solo, SoloRun, next_step, start};
+use super::{SoloRun, next_step, start};
+use crate::bounds::{DEFAULT_SETUP_MEMORY, MAX_SHORT_SERIES, MAX_SOLO_STEPS};
 use crate::program::{Operation, ProgramError, ProgramState};
 use crate::runner::Allowance;
 use crate::world::clock::Scene;
 use crate::world::state::{Row, State};
 use crate::world::{CallStatus, ClientState, Engine, Reductions, World};
-
-/// A series is long after this many steps in one instant, or with this many requests in one call.
-const MAX_SHORT: usize = 64;
-/// The bytes that a setup may fill where no limit is known.
-const DEFAULT_MEMORY: usize = 4 << 30;
 
 struct Seeding<'a> {
     world: &'a World,
@@ -29,7 +25,7 @@ struct Seeding<'a> {
     steps_in_instant: usize,
 }
 
-/// Runs the client to its end, for as long as each [`Solo::MAX_STEPS`] steps add at least as many bytes of data.
+/// Runs the client to its end, for as long as each [`MAX_SOLO_STEPS`] steps add at least as many bytes of data.
 /// Outside long series, it has only that many steps.
 pub(super) fn run(world: &World, now: u64) -> SoloRun {
     let mut engine = Engine::new(world, Reductions::NONE);
@@ -39,11 +35,12 @@ pub(super) fn run(world: &World, now: u64) -> SoloRun {
     let mut size = data_size(world, &run.state);
     while run.take_steps() {
         let before = std::mem::replace(&mut size, data_size(world, &run.state));
-        if size < before + Solo::MAX_STEPS {
+        if size < before + MAX_SOLO_STEPS.get() {
             return run.into_result(true);
         }
-        if run.states >= Solo::MAX_STEPS {
-            let evidence = format!("the setup has taken {} steps that each keep a copy of their data", Solo::MAX_STEPS);
+        if run.states >= MAX_SOLO_STEPS.get() {
+            let evidence =
+                format!("the setup has taken {} steps that each keep a copy of their data", MAX_SOLO_STEPS.get());
             refuse(
                 world,
                 evidence,
@@ -57,7 +54,7 @@ pub(super) fn run(world: &World, now: u64) -> SoloRun {
 }
 
 fn ensure_memory(world: &World, data_size: usize) {
-    let limit = Allowance::current().memory().unwrap_or(DEFAULT_MEMORY);
+    let limit = Allowance::current().memory().unwrap_or(DEFAULT_SETUP_MEMORY.get());
     if world.bytes() + data_size > limit {
         let evidence = format!("the setup's requests and data need more than {} MiB of memory", limit >> 20);
         refuse(world, evidence, "create less data, or raise `--memory` (`Limits::memory` in a test)");
@@ -69,22 +66,25 @@ fn refuse(world: &World, evidence: String, help: &str) {
 }
 
 fn has_long_call(key: &ProgramState) -> bool {
-    key.calls().any(|(_, call, _)| call.data_requests() > MAX_SHORT)
+    key.calls().any(|(_, call, _)| call.data_requests() > MAX_SHORT_SERIES.get())
 }
 
 impl Seeding<'_> {
-    /// Takes [`Solo::MAX_STEPS`] steps. Returns `false` if the run is over before.
+    /// Takes [`MAX_SOLO_STEPS`] steps. Returns `false` if the run is over before.
     fn take_steps(&mut self) -> bool {
         let (world, mut enabled) = (self.world, Vec::new());
         let mut steps = 0;
         while !world.view(&self.state).everybody_is_done() && world.error().is_none() {
-            if steps >= Solo::MAX_STEPS {
+            if steps >= MAX_SOLO_STEPS.get() {
                 return true;
             }
             let key = world.clients.get(self.state.client(0)).key(&world.automaton);
             // The engine would try each of several open calls, and a real server would have to start over for that.
-            if world.setup.stores.has_real() || self.steps_in_instant > MAX_SHORT || key.is_some_and(has_long_call) {
-                let calls = self.serve_series((Solo::MAX_STEPS - steps).div_ceil(2));
+            if world.setup.stores.has_real()
+                || self.steps_in_instant > MAX_SHORT_SERIES.get()
+                || key.is_some_and(has_long_call)
+            {
+                let calls = self.serve_series((MAX_SOLO_STEPS.get() - steps).div_ceil(2));
                 steps += 2 * calls;
                 self.steps_in_instant += 2 * calls;
                 if calls > 0 {

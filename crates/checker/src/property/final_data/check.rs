@@ -1,6 +1,7 @@
 //! Runs a program against the final data.
 
 use overtake_platform::Refusal;
+use overtake_sim::bounds::MAX_SOLO_STEPS;
 use overtake_sim::program::{End, Outcome, ProgramError};
 use overtake_sim::world::{Ending, Ignored, Record, ServerData, Setup, Solo, View};
 use rustc_hash::FxHashMap;
@@ -54,7 +55,7 @@ impl FinalCheck {
             Ending::Ended(Outcome::Panicked(message)) => Some(format!("the check panicked: {message}")),
             Ending::Hangs(why) => Some(format!("the check never ends: {why}")),
             Ending::Cut => {
-                let evidence = format!("the check has not ended within {} steps", Solo::MAX_STEPS);
+                let evidence = format!("the check has not ended within {} steps", MAX_SOLO_STEPS.get());
                 let what = Refusal::limit(with_log(evidence, &run.logged), "bound the check's loops").to_string();
                 return Err(ProgramError::Limit { program: self.name.clone(), what });
             }

@@ -13,10 +13,9 @@ use super::renaming::Source;
 use super::renaming::server_ids::{self, Evidence};
 use super::results::{self, Returned};
 use super::twins::{Blur, blur_all};
+use crate::plan::bounds::final_data::MIN_SLACK;
 use crate::property::leniency::Leniency;
 
-/// Timestamps may always differ by this many milliseconds, because a server makes successive ones distinct.
-const MIN_SLACK: u64 = 10;
 /// A timestamp may have been rounded to seconds.
 pub(super) const ROUNDING: u64 = 1_000;
 
@@ -288,7 +287,7 @@ impl Contents {
     /// up to `skew`.
     pub fn slack(&self, length: u64, skew: u64) -> u64 {
         let elapsed = self.now + length + skew;
-        MIN_SLACK + if elapsed > 0 { elapsed + ROUNDING } else { 0 }
+        MIN_SLACK.get() + if elapsed > 0 { elapsed + ROUNDING } else { 0 }
     }
 
     /// Whether the group has a record with a TTL, or an empty node, whose value a comparison looks at.

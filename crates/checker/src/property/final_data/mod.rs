@@ -29,7 +29,6 @@ use overtake_sim::world::{View, World};
 pub(crate) use self::check::{FinalCheck, with_log};
 pub(crate) use self::effects::Effects;
 pub(crate) use self::groups::SKIPPED;
-pub(crate) use self::orders::STALL_THRESHOLD;
 pub(crate) use self::results::describe as describe_results;
 pub(crate) use self::serial::SerialOrders;
 use super::Property;

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use overtake_sim::bounds::{MAX_SOLO_STEPS, SOLO_STALL_THRESHOLD};
 use overtake_sim::program::{Declared, Outcome, Output, ProgramError};
 use overtake_sim::world::{Ending, Ignored, Interleavings, Measures, ServerData, Solo, SoloRun};
 use rustc_hash::FxHashMap;
@@ -9,9 +10,6 @@ use rustc_hash::FxHashMap;
 use super::check::with_log;
 use super::compare::Contents;
 use super::results::Returned;
-
-/// A client that polls this often in vain, with nothing pending, does not end without another client.
-pub(crate) const STALL_THRESHOLD: u32 = 128;
 
 /// One element of a serial order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -92,7 +90,7 @@ pub(super) struct Orders {
 impl Orders {
     pub fn new(solo: Solo, initial: ServerData, ignored: Ignored, aspect: Aspect) -> Self {
         let (stand_ins, data, indices, edges, measures, first_hang, has_tails) = Default::default();
-        let solo = solo.with_stall_threshold(STALL_THRESHOLD);
+        let solo = solo.with_stall_threshold(SOLO_STALL_THRESHOLD.get());
         let mut orders =
             Self { solo, stand_ins, ignored, data, indices, edges, measures, first_hang, aspect, has_tails };
         orders.intern(initial);
@@ -178,7 +176,7 @@ impl Orders {
                 return Some(Serial { data: data.map_or(from, |data| self.intern(data)), runs: vec![ended.into()] });
             }
             Ending::Hangs(why) => why,
-            Ending::Cut => format!("it is still running after {} steps", Solo::MAX_STEPS),
+            Ending::Cut => format!("it is still running after {} steps", MAX_SOLO_STEPS.get()),
         };
         self.first_hang.get_or_insert_with(|| (slot, with_log(why, &run.logged)));
         None

@@ -17,17 +17,13 @@ use super::pattern::{Pattern, Tolerance};
 use super::renaming::server_ids::{self, Evidence};
 use super::renaming::{Graph, Renaming, Source, Variable, order};
 use super::twins::{self, Blur};
+use crate::plan::bounds::final_data::{MAX_SHORT_RUN, SERIAL_GAP, SHORT_DELAY};
 use crate::property::leniency::Leniency;
 
 /// A stream of random numbers that no search uses.
 const OTHER_STREAM: u64 = 200;
 /// Further ones. If a random word recurs under these, it is a choice among few values.
 const FURTHER_STREAMS: [u64; 3] = [203, 204, 205];
-/// A delay that moves every timestamp in seconds, and lets little expire.
-pub(super) const SHORT_DELAY: u64 = 2_048;
-/// A time between two clients that changes what is computed from it, and lets hardly anything expire.
-const GAP: u64 = 7;
-const MINUTE: u64 = 60_000;
 
 /// How much freedom a serial order has.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -185,7 +181,7 @@ impl Reference {
             let Some(end) = outcomes.first().map(|it| self.plain.contents(it).now) else { return Ok(false) };
             let own = tails(&outcomes);
             all.extend(own.iter().flatten().copied());
-            for turns in schedules(groups, order, Some(end + SHORT_DELAY)) {
+            for turns in schedules(groups, order, Some(end + SHORT_DELAY.get())) {
                 if tails(&self.plain.outcomes(&turns, None)?) != own {
                     return Ok(true);
                 }
@@ -268,7 +264,7 @@ impl Reference {
             twin.iter().for_each(|twin| opaque.extend(expected.blur_times(twin)));
             // If requests take time, then those of two clients are further apart in some runs than in others.
             if setup.ticks.are_on() {
-                let twin = twin_of(&mut self.plain, &spaced(turns, GAP), breadth, at)?;
+                let twin = twin_of(&mut self.plain, &spaced(turns, SERIAL_GAP.get()), breadth, at)?;
                 twin.iter().for_each(|twin| opaque.extend(expected.blur_times(twin)));
             }
             opaque.extend(expected.opaque());
@@ -297,7 +293,11 @@ impl Reference {
             adjust(&mut moving);
             comparison = actual.compare(&moving, losses, Tolerance::free(slack));
             if query.accepts(&comparison) {
-                let delay = if slack < MINUTE { SHORT_DELAY } else { slack.min(1 << 32).next_power_of_two() };
+                let delay = if slack < MAX_SHORT_RUN.get() {
+                    SHORT_DELAY.get()
+                } else {
+                    slack.min(1 << 32).next_power_of_two()
+                };
                 let twin = twin_of(&mut self.plain, &delayed(turns, delay), breadth, at)?;
                 twin.iter().for_each(|twin| expected.find_moving_times(twin, delay));
                 adjust(&mut expected);

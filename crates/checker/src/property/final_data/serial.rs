@@ -13,16 +13,15 @@ use super::compare::{Contents, Guesses, Losses};
 use super::groups::{Group, any_order, contended, groups, has_struck, has_succeeded, is_complete, names, turns};
 use super::orders::{Aspect, Breadth, Serial, Turn, delayed};
 use super::printed::{self, Lines, Template};
-use super::reference::{Candidate, Found, Query, Reference, SHORT_DELAY, Timing};
+use super::reference::{Candidate, Found, Query, Reference, Timing};
 use super::results::{self, Returned};
 use super::writers::Writers;
 use super::{Judgement, explain};
+use crate::plan::bounds::final_data::{MAX_SERIAL_OVERTAKES, SHORT_DELAY};
 use crate::property::leniency::Leniency;
 
 /// How many names of each kind of data that was left out a message has.
 const MAX_NAMES: usize = 4;
-/// How many of a client's requests may overtake others in a serial run, before a violation is reported.
-const MAX_OVERTAKES: u8 = 2;
 
 /// All that the verdict on a final state depends on.
 #[derive(Clone, PartialEq, Eq, Hash)]
@@ -182,8 +181,8 @@ impl SerialOrders {
             return Ok(known.clone());
         }
         let near = |overtakes| Some(Interleavings::near_sending_order(overtakes));
-        let widest = Some(Interleavings::new(MAX_OVERTAKES, case.reorderings));
-        let breadths = [None, near(0), near(1), near(MAX_OVERTAKES), narrow(), widest];
+        let widest = Some(Interleavings::new(MAX_SERIAL_OVERTAKES.get(), case.reorderings));
+        let breadths = [None, near(0), near(1), near(MAX_SERIAL_OVERTAKES.get()), narrow(), widest];
         let groups = &case.lenient[..];
         let mut query = Query { breadths: &breadths, ..case.query(setup, actual) };
         let mut found = self.reference.find(query)?;
@@ -335,7 +334,7 @@ impl SerialOrders {
         }
         let mut templates = Vec::new();
         for turns in &all {
-            let later = self.lines(&delayed(turns, SHORT_DELAY), None)?;
+            let later = self.lines(&delayed(turns, SHORT_DELAY.get()), None)?;
             templates.extend(self.lines(turns, None)?.iter().zip(&later).flat_map(|(a, b)| Template::between(a, b)));
         }
         Ok(printed::excess(actual, &serial, &templates))

@@ -2,9 +2,9 @@
 
 use overtake_sim::world::ServerData;
 
+use crate::plan::bounds::final_data::TIMESTAMP_REACH;
+
 const DAY: i64 = 24 * 3_600_000;
-/// How far from the start of a run a timestamp can be, in milliseconds.
-const REACH: u64 = 400 * DAY as u64;
 
 /// A timestamp in a text.
 #[derive(Debug, PartialEq, Eq)]
@@ -26,7 +26,7 @@ pub(super) fn find(text: &str) -> Option<Timestamp> {
         |at: &usize| bytes[*at].is_ascii_digit() && (*at == 0 || !bytes[at - 1].is_ascii_alphanumeric());
     (0..bytes.len()).filter(begins_number).find_map(|start| {
         let (millis, rest) = unix_time(&text[start..]).or_else(|| iso_date(&text[start..]))?;
-        let is_near = millis.abs_diff(ServerData::START) <= REACH;
+        let is_near = millis.abs_diff(ServerData::START) <= TIMESTAMP_REACH.get();
         is_near.then_some(Timestamp { start, end: text.len() - rest.len(), millis })
     })
 }

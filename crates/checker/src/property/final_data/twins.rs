@@ -9,12 +9,7 @@ use super::matching::unpaired;
 use super::pattern::{JOINERS, Pattern, Tolerance, between};
 use super::renaming::server_ids::{self, Evidence};
 use super::renaming::{Source, Variable};
-
-/// Two random tokens share fewer bytes than this at their ends, even if they begin with a time as a UUID does.
-const MIN_ENCODED_LEN: usize = 16;
-
-/// A shorter random word may be an amount, whose sum must be right.
-const MIN_TOKEN_LEN: usize = 8;
+use crate::plan::bounds::final_data::{MIN_ENCODED_LEN, MIN_TOKEN_LEN};
 
 /// What a difference from a twin means.
 #[derive(Clone, Copy)]
@@ -36,7 +31,7 @@ impl Pattern {
         }
         let is_chance = matches!(blur, Blur::Chance);
         let may_blur = match blur {
-            Blur::Chance => self.len() >= MIN_TOKEN_LEN,
+            Blur::Chance => self.len() >= MIN_TOKEN_LEN.get(),
             Blur::Time => self.len() > 0,
             Blur::Ids(_) => false,
         };
@@ -75,7 +70,7 @@ impl Pattern {
     /// Takes every word that could be random for a wildcard.
     pub fn free_long_words(&mut self) {
         self.leaves_mut(&mut |leaf| {
-            if leaf.len() >= MIN_TOKEN_LEN {
+            if leaf.len() >= MIN_TOKEN_LEN.get() {
                 *leaf = Self::Any(None);
             }
         });
@@ -105,8 +100,9 @@ fn common_ends(word: &str, twin: &str, source: Source) -> Pattern {
     let is_equal = |(own, other): &(u8, u8)| own == other;
     let common = word.bytes().zip(twin.bytes()).take_while(is_equal).count()
         + word.bytes().rev().zip(twin.bytes().rev()).take_while(is_equal).count();
-    let is_encoded = common >= prefix.len() + suffix.len() + MIN_ENCODED_LEN;
-    let value = between(word, prefix, suffix).filter(|value| source == Source::Chance || value.len() >= MIN_TOKEN_LEN);
+    let is_encoded = common >= prefix.len() + suffix.len() + MIN_ENCODED_LEN.get();
+    let value =
+        between(word, prefix, suffix).filter(|value| source == Source::Chance || value.len() >= MIN_TOKEN_LEN.get());
     let variable = value.map(|value| Variable { source, value: value.into() });
     Pattern::AnyWord { prefix: prefix.into(), suffix: suffix.into(), is_encoded, variable }
 }
@@ -119,7 +115,7 @@ pub(super) fn unbind_choices(serial: &mut Contents, twins: Vec<Contents>) {
     for (stream, contents) in twins.iter().chain([&*serial]).enumerate() {
         for (group, pattern) in contents.named() {
             let mut words: Vec<_> = pattern.variables().into_iter().map(|variable| variable.value.as_str()).collect();
-            pattern.visit(&mut |part| words.extend(part.word().filter(|word| word.len() >= MIN_TOKEN_LEN)));
+            pattern.visit(&mut |part| words.extend(part.word().filter(|word| word.len() >= MIN_TOKEN_LEN.get())));
             words.into_iter().for_each(|word| _ = streams.entry((group, word)).or_default().insert(stream));
         }
     }

@@ -11,15 +11,9 @@ use overtake_sim::program::Context;
 
 use super::client::Client;
 use super::connection::next_exchange;
+use crate::bounds::{MAX_REJECTION_DELAY, MAX_URGENT_HEARTBEAT, MIN_SERVER_WAIT};
 use crate::transport::peer::{Acceptor, Incoming, Peer};
 use crate::transport::sequential;
-
-/// A driver that finds no server repeats its handshake every 500 ms, and otherwise every 10 s.
-const MAX_URGENT_HEARTBEAT: u64 = 1_000;
-/// A driver that rejects a server hangs up this soon after the handshake.
-const MAX_REACTION: u64 = 10;
-/// A client that fails later than this after its driver has hung up has waited for a server.
-const MIN_WAIT: u64 = 500;
 
 /// What the handshakes of a driver show. Times are the client's, in milliseconds.
 #[derive(Default)]
@@ -34,16 +28,18 @@ struct Handshakes {
 impl Handshakes {
     fn note(&self, now: u64) {
         match self.last.replace(Some(now)).map(|last| now.saturating_sub(last)) {
-            Some(1..=MAX_URGENT_HEARTBEAT) => self.urgent.set(self.urgent.get() + 1),
             Some(0) | None => {}
+            Some(gap) if gap <= MAX_URGENT_HEARTBEAT.get() => self.urgent.set(self.urgent.get() + 1),
             Some(_) => self.urgent.set(0),
         }
         self.hung_up.set(None);
     }
 
     fn show_a_rejection(&self, now: u64) -> bool {
-        let has_hung_up_at_once =
-            |last: u64| self.hung_up.get().is_some_and(|at| at <= last + MAX_REACTION && at + MIN_WAIT < now);
+        let has_hung_up_at_once = |last: u64| {
+            let is_rejection = |at: u64| at <= last + MAX_REJECTION_DELAY.get() && at + MIN_SERVER_WAIT.get() < now;
+            self.hung_up.get().is_some_and(is_rejection)
+        };
         self.urgent.get() > 1 || self.last.get().is_some_and(has_hung_up_at_once)
     }
 }

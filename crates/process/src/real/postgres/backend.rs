@@ -8,7 +8,7 @@ use std::collections::VecDeque;
 use std::io::{ErrorKind, Read, Write};
 use std::net::Shutdown;
 use std::os::unix::net::UnixStream;
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
 use overtake_postgres::stock::{Stock, Wait};
 use overtake_postgres::wire::{self, Fields};
@@ -16,13 +16,11 @@ use rustix::event::{PollFd, PollFlags, Timespec, poll};
 use rustix::process::{Pid, Signal, kill_process};
 
 use super::requests::{Kind, Request};
-use crate::real::link::PATIENCE;
+use crate::bounds::{MAX_REAL_STATEMENT_TIME, MAX_REPLY_TIME};
 use crate::real::{Result, Stop};
 
 /// How often the server is asked whether a silent backend waits.
 const POLL_PERIOD: Timespec = Timespec { tv_sec: 0, tv_nsec: 2_000_000 };
-/// How long a statement may work, as in a check.
-const MAX_WORK: Duration = Duration::from_secs(120);
 
 const TRANSACTION_CONTROL: [&str; 5] = ["begin", "start", "commit", "rollback", "call"];
 
@@ -118,10 +116,10 @@ impl Backend {
                     self.drain()?;
                     break;
                 }
-                Some(_) if last_work.elapsed() > PATIENCE => return Err(still_waits()),
+                Some(_) if last_work.elapsed() > MAX_REPLY_TIME.get() => return Err(still_waits()),
                 Some(_) => {}
-                None if begun.elapsed() > MAX_WORK => {
-                    let seconds = MAX_WORK.as_secs();
+                None if begun.elapsed() > MAX_REAL_STATEMENT_TIME.get() => {
+                    let seconds = MAX_REAL_STATEMENT_TIME.get().as_secs();
                     return Err(Stop::server_failed(format!("PostgreSQL has not ended a request within {seconds} s")));
                 }
                 None => last_work = Instant::now(),
@@ -180,7 +178,7 @@ impl Backend {
     /// Waits for what the server sends by itself, and returns whether the condition has come to hold.
     pub fn listen(&mut self, is_enough: impl Fn(&Self) -> bool) -> Result<bool> {
         let begun = Instant::now();
-        while !is_enough(self) && !self.has_exited() && begun.elapsed() < PATIENCE {
+        while !is_enough(self) && !self.has_exited() && begun.elapsed() < MAX_REPLY_TIME.get() {
             self.transfer(true)?;
         }
         Ok(is_enough(self))
@@ -263,6 +261,6 @@ impl Drop for Backend {
 }
 
 fn still_waits() -> Stop {
-    let seconds = PATIENCE.as_secs();
+    let seconds = MAX_REPLY_TIME.get().as_secs();
     Stop::Unforceable(format!("PostgreSQL's timers follow the real clock, and none has ended a wait in {seconds} s"))
 }

@@ -12,20 +12,16 @@ use super::screen::Job;
 use super::{Growth, Launch, Vertex, VertexId, fingerprint, inputs};
 use crate::automaton::canonical::{Landing, landing_with_all};
 use crate::automaton::table::{NodeId, Replay, Table};
+use crate::bounds::{MAX_EXTRA_DEPTH, MAX_PARKED_SAMPLES};
 use crate::names::{Id, VisitIds, slot_of};
 use crate::runner::history::History;
 use crate::runner::hosted::{HIGH_STREAM, LOW_STREAM};
 use crate::runner::{ProgramError, Reordering, Shortcut};
 
-/// The first leaves get more variants, because a dependence on the order of a hash map or a list recurs in all.
-pub(super) const EXTRA_REPLAYS: usize = 12;
+/// The further perturbations that the first leaves get.
 const EXTRA_VARIANTS: [u16; 3] = [1, 2, 3];
 /// The variant that polls the second of several ready things first. The others poll the last one first.
 const SECOND_FIRST: u16 = 1;
-/// How many further leaves get it.
-pub(super) const SECOND_REPLAYS: usize = 64;
-/// A longer history is too expensive for the extra variants.
-const MAX_EXTRA_DEPTH: usize = 48;
 
 /// By how much the wall clock of a process is set ahead to see whether it matters: 100 days, and an odd time of day.
 const WALL_SHIFT: i64 = 100 * 86_400_000 + 45_296_789;
@@ -152,7 +148,7 @@ impl Table {
             true => vec![LOW_STREAM as u16, HIGH_STREAM as u16],
             false => vec![0],
         };
-        if depth as usize <= MAX_EXTRA_DEPTH && growth.extra_replays >= EXTRA_VARIANTS.len() {
+        if depth as usize <= MAX_EXTRA_DEPTH.get() && growth.extra_replays >= EXTRA_VARIANTS.len() {
             growth.extra_replays -= EXTRA_VARIANTS.len();
             variants.extend(EXTRA_VARIANTS);
         }
@@ -406,11 +402,10 @@ impl Table {
     /// Clients that share statics run one at a time, so a static that counts lock holders would never see two. This
     /// replays some leaves while a client with a mark is parked.
     fn verify_beside_a_parked_client(&self) {
-        const MAX_SAMPLES: usize = 4;
         let growth = self.tree().growth();
         let sample = |wanted: &dyn Fn(&Vertex) -> bool| -> Vec<_> {
             let all = (0..growth.vertices.len() as VertexId).filter(|at| wanted(&growth.vertices[*at as usize]));
-            all.take(MAX_SAMPLES).map(|at| growth.path(at)).collect()
+            all.take(MAX_PARKED_SAMPLES.get()).map(|at| growth.path(at)).collect()
         };
         let is_marked = |vertex: &Vertex| {
             let key = &self.nodes[vertex.node as usize].key;

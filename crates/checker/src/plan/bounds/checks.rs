@@ -1,0 +1,34 @@
+//! The bounds of the checker's searches that are the same for every scenario.
+
+overtake_platform::bounds! {
+    "Lengths in random runs" {
+        /// Each free wait gets this many further lengths in one run, because each one is an instant to stop at.
+        SAMPLED_LENGTHS: usize = 3;
+        /// An endless worker is assumed to take this many observations, because the scheduler needs a run's length.
+        ENDLESS_LENGTH: u16 = 64;
+    }
+    "Checks after a search" {
+        /// A pass repeats this many sampled runs on its real servers, without restores, and no memo makes them cheap.
+        AUDITED_RUNS: u64 = 8;
+        /// One search follows this many different loops of a cut run, because each one needs a long replay.
+        MAX_LOOPS: usize = 8;
+        /// A loop whose clients' memory has not recurred after this many rounds is not proved to be endless.
+        MAX_LOOP_ROUNDS: usize = 8;
+        /// No state recurs under a clock, so a loop counts as endless after this many of its steps.
+        REPEATED_STEPS: usize = 4_096;
+    }
+    "Matching a stored trace" {
+        /// This many candidate runs are kept for each step, because reworded steps can match in many ways.
+        BEAM_WIDTH: usize = 48;
+        /// This many candidate runs are judged after the last step, because each needs the properties evaluated.
+        MAX_ENDINGS: usize = 5_000;
+        /// A replay inserts at most this many steps, because a client may declare its schema in an endless loop.
+        MAX_IMPLICIT_STEPS: usize = 512;
+    }
+    "Other commands" {
+        /// A margin is searched up to this many milliseconds unless more are stated, as far as the default pause.
+        MARGIN_LIMIT: u64 = 120_000;
+        /// The search for a linearization visits this many configurations of each object, because it is exponential.
+        MAX_CONFIGURATIONS: usize = 5_000_000;
+    }
+}
