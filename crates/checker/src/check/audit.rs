@@ -2,28 +2,22 @@
 
 use overtake_sim::world::{Reductions, World};
 
-use super::deepening::Deepened;
 use super::evaluate::Conclusion;
+use super::searched::Searched;
 use super::{Finding, Reason};
 use crate::finding::replay::replay;
 use crate::plan::bounds::AUDITED_RUNS;
-use crate::plan::log::Log;
 
-/// The result of a search, unless a server behaves differently in such a run.
-pub(super) fn audited(world: &World, deepened: Deepened, reductions: Reductions, log: &Log) -> Deepened {
-    if !world.view(world.initial()).servers().has_real() || matches!(deepened.conclusion, Conclusion::Undecided(_)) {
-        return deepened;
-    }
-    log.enter("audit");
-    let found_in = deepened.world_of_finding.as_ref().unwrap_or(world);
-    match &deepened.conclusion {
+/// The result of a search, unless a server behaves differently in such a run, and the outcome for the log.
+pub(super) fn audited(world: &World, searched: Searched, reductions: Reductions) -> (Searched, &'static str) {
+    let found_in = searched.world_of_finding.as_ref().unwrap_or(world);
+    match &searched.conclusion {
         Conclusion::Falsified(findings) => findings.iter().for_each(|finding| audit(found_in, finding)),
         _ => world.audit_samples(AUDITED_RUNS.get(), reductions),
     }
-    log.leave(if found_in.error().is_some() { "failed" } else { "the server behaves the same without restores" });
-    let Some(error) = found_in.error() else { return deepened };
+    let Some(error) = found_in.error() else { return (searched, "the server behaves the same without restores") };
     world.automaton().fail(error.clone());
-    Deepened::new(deepened.seen, Conclusion::Undecided(Reason::Client(error.clone())))
+    (Searched::new(searched.seen, Conclusion::Undecided(Reason::Client(error.clone()))), "failed")
 }
 
 fn audit(world: &World, finding: &Finding) {

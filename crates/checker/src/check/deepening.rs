@@ -1,66 +1,82 @@
 //! Checks production code by iterative deepening over the exact tree of its histories (Korf, 1985).
 //!
-//! Each [`Level`] is one exhaustive search within its bounds, and all levels share the tree. A pass reports the last
-//! level that was complete, which is at least that of the default bounds.
+//! Each [`Level`] is one exhaustive search within its bounds, and all levels share the tree. [`stages::levels`] has
+//! their order. This file has the state of that table, and decides what follows from the outcome of a level.
 
 mod conclusion;
-mod moving_clock;
+mod level;
+mod level_search;
 mod other_instants;
+mod overtakes;
+mod raising;
+mod side_searches;
 
 use std::time::Instant;
 
-use overtake_sim::world::{Cuts, Reductions, Ticks, World};
+use overtake_sim::world::{Cuts, Reductions, World};
 
-use self::moving_clock::{Moved, MovingClock};
+pub(crate) use self::level::Level;
+use self::level::{Purpose, Reach};
+use self::other_instants::Draws;
 use super::alone::Alone;
-use super::counterexample::{self, Finding, NoCounterexample};
-use super::coverage::{Coverage, FurtherRuns};
-use super::evaluate::{self, Conclusion, Objection};
+use super::evaluate::Conclusion;
 use super::inconclusive::Reason;
 use super::largest_factor::Factor;
-use super::levels::{DepthNeed, Level, Spent};
-use super::random_runs::{self, Sampled};
-use super::rounds::Round;
 use super::scouts::Scouts;
-use super::warnings::{Suspects, Warning};
-use super::{Options, audit, narration, timed_liveness};
-use crate::plan::log::{Log, StageBudget, counted};
-use crate::property::leniency::Leniency;
-use crate::scenario::Scenario;
+use super::searched::Searched;
+use super::warnings::Suspects;
+use super::{CheckError, Options, narration};
+use crate::plan::budgets::{self, Budget};
+use crate::plan::log::Log;
+use crate::plan::run::{Ran, State, run};
+use crate::plan::stages;
+use crate::scenario::{Policy, Scenario};
+use crate::search::Seen;
 use crate::search::space::WorldSpace;
-use crate::search::{Limits, Seen, Stopped};
+
+/// A level, and what its search may cost.
+#[derive(Clone)]
+struct Attempt {
+    level: Level,
+    budget: Budget,
+}
+
+impl Attempt {
+    fn is_required(&self) -> bool {
+        matches!(self.budget, Budget::Required)
+    }
+}
 
 /// A level that was searched completely, without a violation.
 struct Passed<'w> {
-    level: Level<'w>,
+    level: Level,
+    is_required: bool,
     cuts: Cuts,
     seen: Seen,
     space: WorldSpace<'w>,
 }
 
-/// The first complete level with the default bounds, and what the check had cost by then.
-struct DefaultLevel<'w> {
-    level: Level<'w>,
+/// A complete level with the default bounds, and what the levels had cost by then.
+#[derive(Clone)]
+struct DefaultLevel {
+    level: Level,
+    cuts: Cuts,
     cost: u64,
 }
 
+/// How the search of a level has ended.
+#[expect(clippy::large_enum_variant, reason = "a check has a few dozen outcomes")]
 enum Outcome<'w> {
     Passed(Box<Passed<'w>>),
-    /// The search must be repeated at this level.
-    Repeat(Box<Level<'w>>, &'static str),
+    /// The search must be repeated like this, for this reason.
+    Repeat(Attempt, &'static str),
     /// The search has reached the cost at which the random runs are due.
     Interrupted(Seen),
     OverBudget(Seen),
     Decided(Seen, Conclusion),
 }
 
-impl<'w> Outcome<'w> {
-    fn again(level: &Level<'w>, reason: &'static str) -> Self {
-        let mut level = level.clone();
-        level.name = "repeat";
-        Self::Repeat(Box::new(level), reason)
-    }
-
+impl Outcome<'_> {
     fn describe(&self) -> String {
         match self {
             Self::Passed(passed) => narration::complete(passed.seen.states, &passed.cuts),
@@ -72,136 +88,214 @@ impl<'w> Outcome<'w> {
     }
 }
 
-/// The result of all levels.
-pub(super) struct Deepened {
-    pub seen: Seen,
-    pub conclusion: Conclusion,
-    pub coverage: Option<Coverage>,
-    pub warnings: Vec<Warning>,
-    /// Whether the counterexamples of invariants are the shortest.
-    pub is_shortest: bool,
-    /// Where the traces replay, if a random run has found them or the search was repeated without a shortcut.
-    pub world_of_finding: Option<World>,
-    pub scenario_of_finding: Option<Scenario>,
+/// Why a level is to be continued by one of the table's interrupts.
+enum Pending {
+    RandomRuns(Seen),
+    Repetition,
+    LowerDepth,
 }
 
-impl Deepened {
-    pub fn new(seen: Seen, conclusion: Conclusion) -> Self {
-        let (coverage, warnings, world_of_finding, scenario_of_finding) = Default::default();
-        Self { seen, conclusion, coverage, warnings, is_shortest: true, world_of_finding, scenario_of_finding }
-    }
-}
-
-pub(super) struct Deepening<'a> {
+pub(crate) struct Deepening<'a> {
     scenario: &'a Scenario,
     world: &'a World,
     options: &'a Options,
     alone: &'a Alone,
     log: &'a Log,
     start: Instant,
-    /// The cost of the states of all levels so far.
-    states: u64,
-    /// The states of the largest search so far.
-    most_states: usize,
-    /// Searches for several streams of random numbers share the budget for raising bounds.
-    share: u64,
     /// Those of the options, without partial-order reduction once a property has read what that hides.
     reductions: Reductions,
     scouts: Scouts,
     suspects: Suspects,
-    warnings: Vec<Warning>,
+
+    /// The cost of the states of all levels so far.
+    states: u64,
+    /// The states of the largest search so far.
+    most_states: usize,
+    /// The factor of every cost at a gate. The streams of random numbers share the budgets, and processes are expensive.
+    weight: u64,
+
+    /// The last complete level that has raised a bound. A pass reports its bounds.
+    passed: Option<Passed<'a>>,
+    pending: Option<(Pending, Attempt)>,
+    /// The depth of the last complete level that was required.
+    required_depth: u16,
+    /// The first and the last complete level that have the default bounds, at most combined with pauses.
+    first_default: Option<DefaultLevel>,
+    last_default: Option<DefaultLevel>,
+    /// No optional level was abandoned before the required ones were complete.
+    may_deepen: bool,
+    /// None was abandoned after that.
+    is_raising: bool,
+    /// No level with more overtakes was abandoned.
+    may_overtake: bool,
+    draws: Draws,
     /// Whether the check has had its random runs.
     has_sampled: &'a mut bool,
+    /// How many runs with a moving clock have passed; `None` if nobody can tell the time.
+    moving_runs: Option<usize>,
+
+    /// Whether the counterexamples of invariants are the shortest.
     is_shortest: bool,
-    /// Those of a random run with a violation.
-    sampled: Option<(Scenario, World)>,
+    result: Option<Searched>,
+}
+
+impl State for Deepening<'_> {
+    fn log(&self) -> &Log {
+        self.log
+    }
+
+    fn is_decided(&self) -> bool {
+        self.result.is_some()
+    }
 }
 
 impl<'a> Deepening<'a> {
-    pub fn new(
+    pub(super) fn run(
         scenario: &'a Scenario,
         world: &'a World,
         options: &'a Options,
         alone: &'a Alone,
         has_sampled: &'a mut bool,
         log: &'a Log,
-    ) -> Self {
+    ) -> Result<Searched, CheckError> {
         let streams = if scenario.draws_numbers() { scenario.streams().len() as u64 } else { 1 };
-        let share = if scenario.has_processes() { scenario.policy().process_cost } else { streams };
-        Self {
+        let mut levels = Self {
             scenario,
             world,
             options,
             alone,
             log,
             start: Instant::now(),
-            states: 0,
-            most_states: 0,
-            share,
             reductions: options.reductions,
             scouts: Scouts::new(world, &options.limits),
             suspects: Suspects::default(),
-            warnings: Vec::new(),
+            states: 0,
+            most_states: 0,
+            weight: if scenario.has_processes() { scenario.policy().process_cost } else { streams },
+            passed: None,
+            pending: None,
+            required_depth: 0,
+            first_default: None,
+            last_default: None,
+            may_deepen: true,
+            is_raising: true,
+            may_overtake: true,
+            draws: Draws::default(),
             has_sampled,
+            moving_runs: None,
             is_shortest: true,
-            sampled: None,
+            result: None,
+        };
+        world.automaton().verify_on(options.limits.threads);
+        run(&stages::levels(), &mut levels)?;
+        world.automaton().unpark();
+        let mut searched = levels.result.take().expect("the last row decides");
+        searched.is_shortest &= levels.is_shortest;
+        if let Conclusion::Undecided(Reason::CutOff { factor, states, .. }) = &mut searched.conclusion {
+            (*factor, *states) = (Some(levels.largest_factor()), levels.most_states);
         }
+        Ok(searched)
     }
 
-    pub fn run(mut self) -> Deepened {
-        self.world.automaton().verify_on(self.options.limits.threads);
-        let (seen, mut conclusion, coverage) = self.deepen();
-        self.world.automaton().unpark();
-        if let Conclusion::Undecided(Reason::CutOff { factor, states, .. }) = &mut conclusion {
-            (*factor, *states) = (Some(self.largest_factor()), self.most_states);
-        }
-        self.log.leave(narration::conclusion(&conclusion));
-        if let Conclusion::Falsified(findings) = &conclusion
-            && self.is_due_to_frozen_clock(findings)
-            && let Some(deepened) = self.run_with_ticks()
-        {
-            return deepened;
-        }
-        let Self { warnings, is_shortest, sampled, .. } = self;
-        let (scenario_of_finding, world_of_finding) = sampled.unzip();
-        Deepened { seen, conclusion, coverage, warnings, is_shortest, world_of_finding, scenario_of_finding }
+    pub fn policy(&self) -> &'a Policy {
+        self.scenario.policy()
     }
 
-    fn is_due_to_frozen_clock(&self, findings: &[Finding]) -> bool {
-        let (scenario, world) = self.sampled.as_ref().map_or((self.scenario, self.world), |(it, world)| (it, world));
-        if scenario.time().ticks.are_on() {
-            return false;
-        }
-        self.log.enter("frozen clock");
-        let clock = MovingClock::new(scenario, self.alone, &self.options.limits, self.start, self.log);
-        let is_refuted = clock.refutes(world, findings);
-        self.log.leave(if is_refuted { "the counterexample needs it" } else { "the counterexample stands" });
-        is_refuted
+    /// The cost of all levels so far.
+    pub fn spent(&self) -> u64 {
+        self.world.automaton().observed() + self.states
     }
 
-    /// Searches again, without the shortcut of a frozen clock. Returns `None` if the setup fails at its new time.
-    fn run_with_ticks(&self) -> Option<Deepened> {
-        let scenario = self.scenario.clone().with_ticks(Ticks::AfterChanges);
-        loop {
-            let options = self.options.since(self.start);
-            self.log.enter("ticks");
-            self.log.describe("each change of a server takes 1 ms".into(), None);
-            let Ok(world) = options.limits.around(|| scenario.try_world_until(Some(&options.limits.end()))) else {
-                self.log.leave("the setup fails at its new time");
-                return None;
-            };
-            let mut deepened = Deepening::new(&scenario, &world, &options, self.alone, &mut false, self.log).run();
-            if let Some(reason) = narration::invalidation(&world) {
-                self.log.restart(reason);
-                continue;
+    pub fn weight(&self) -> u64 {
+        self.weight
+    }
+
+    fn last(&self) -> &Passed<'a> {
+        self.passed.as_ref().expect("the first level is required")
+    }
+
+    /// Ends the table, and returns the outcome of the current stage.
+    fn decide(&mut self, searched: Searched) -> Ran {
+        Ok(narration::conclusion(&self.result.insert(searched).conclusion))
+    }
+
+    /// Searches a level, and records what follows from its outcome.
+    pub fn search(&mut self, level: Level, budget: Budget) -> Ran {
+        let limit = match budget {
+            Budget::Required => budgets::required(self, level.shallower(self.scenario, self.alone).is_some()),
+            Budget::Optional(limit) => limit(self),
+        };
+        self.log.describe(narration::bounds(&level.selection, self.scenario.size()), Some(limit));
+        let (attempt, before) = (Attempt { level, budget }, self.spent());
+        let outcome = self.search_level(&attempt, limit.amount);
+        self.log.spend(self.spent() - before);
+        let description = outcome.describe();
+        match outcome {
+            Outcome::Passed(passed) => self.note_pass(*passed),
+            Outcome::Repeat(again, _) => self.pending = Some((Pending::Repetition, again)),
+            Outcome::Interrupted(seen) => self.pending = Some((Pending::RandomRuns(seen), attempt)),
+            Outcome::OverBudget(seen) => self.abandon(attempt, seen),
+            Outcome::Decided(seen, conclusion) => self.result = Some(Searched::new(seen, conclusion)),
+        }
+        Ok(description)
+    }
+
+    fn note_pass(&mut self, passed: Passed<'a>) {
+        match passed.level.purpose {
+            Purpose::Raise => {
+                if passed.is_required {
+                    self.required_depth = passed.level.selection.depth;
+                }
+                self.passed = Some(passed);
+                self.note_default_level();
             }
-            if matches!(deepened.conclusion, Conclusion::Proved) {
-                deepened = audit::audited(&world, deepened, options.reductions, self.log);
-            }
-            deepened.world_of_finding.get_or_insert(world);
-            deepened.scenario_of_finding.get_or_insert(scenario);
-            return Some(deepened);
+            Purpose::Overtake => self.passed = Some(passed),
+            Purpose::Side => {}
+            // A complete search with random instants does the job of the random runs.
+            Purpose::Drawn => (self.draws.has_passed, *self.has_sampled) = (true, true),
         }
+    }
+
+    fn note_default_level(&mut self) {
+        let last = self.last();
+        if matches!(last.level.reach, Reach::Default | Reach::Combined) {
+            let default = DefaultLevel { level: last.level.clone(), cuts: last.cuts.clone(), cost: self.spent() };
+            self.first_default.get_or_insert_with(|| default.clone());
+            self.last_default = Some(default);
+        }
+    }
+
+    fn abandon(&mut self, attempt: Attempt, seen: Seen) {
+        match (attempt.level.purpose, attempt.is_required()) {
+            // A pass claims nothing for these levels.
+            (Purpose::Side | Purpose::Drawn, _) => {}
+            (Purpose::Raise, true) => match attempt.level.shallower(self.scenario, self.alone) {
+                Some(level) => self.pending = Some((Pending::LowerDepth, Attempt { level, ..attempt })),
+                None => self.give_up(&attempt.level, seen),
+            },
+            (Purpose::Overtake, true) => self.give_up(&attempt.level, seen),
+            (Purpose::Overtake, false) => self.may_overtake = false,
+            // Every further level would include this one, and be more expensive still.
+            (Purpose::Raise, false) if self.last().level.covers_defaults(self.scenario) => self.is_raising = false,
+            // Only depth is optional before the required levels, which continue from the last complete one.
+            (Purpose::Raise, false) => {
+                self.may_deepen = false;
+                self.note_default_level();
+            }
+        }
+    }
+
+    /// A required level is over its budget, so there is no verdict.
+    fn give_up(&mut self, level: &Level, seen: Seen) {
+        let depths = (0..self.scenario.size()).map(|slot| level.selection.max_steps(slot));
+        let reason = Reason::OverBudget {
+            runs: self.world.automaton().runs(),
+            states: seen.states,
+            depth: depths.max().unwrap_or_default(),
+            has_covered_prompt: self.passed.is_some(),
+            factor: self.largest_factor(),
+        };
+        self.result = Some(Searched::new(seen, Conclusion::Undecided(reason)));
     }
 
     fn largest_factor(&self) -> Factor {
@@ -209,301 +303,21 @@ impl<'a> Deepening<'a> {
         Factor::largest(self.scenario, self.world, &selection, self.states > self.world.automaton().observed())
     }
 
-    fn over_budget(
-        &self,
-        seen: Seen,
-        level: &Level<'_>,
-        has_covered_prompt: bool,
-    ) -> (Seen, Conclusion, Option<Coverage>) {
-        let depths = (0..self.scenario.size()).map(|slot| level.selection.max_steps(slot));
-        let (runs, depth) = (self.world.automaton().runs(), depths.max().unwrap_or_default());
-        let (states, factor) = (seen.states, self.largest_factor());
-        (seen, Conclusion::Undecided(Reason::OverBudget { runs, states, depth, has_covered_prompt, factor }), None)
+    pub fn is_interrupted(&self) -> bool {
+        matches!(self.pending, Some((Pending::RandomRuns(_), _)))
     }
 
-    fn deepen(&mut self) -> (Seen, Conclusion, Option<Coverage>) {
-        let mut level = Level::first(self.scenario, self.alone);
-        let (mut passed, mut may_deepen, mut sides, mut default) = (None, true, Vec::new(), None);
-        loop {
-            match self.search(&level) {
-                Outcome::Decided(seen, conclusion) => return (seen, conclusion, None),
-                Outcome::Interrupted(_) => unreachable!("the random runs are part of the search"),
-                Outcome::Repeat(again, _) => {
-                    level = *again;
-                    continue;
-                }
-                Outcome::OverBudget(seen) if level.is_required => {
-                    if let Some(shallower) = level.shallower() {
-                        level = shallower;
-                        continue;
-                    }
-                    return self.over_budget(seen, &level, passed.is_some());
-                }
-                Outcome::OverBudget(_) if passed.as_ref().is_some_and(|it: &Passed<'_>| it.level.covers_defaults()) => {
-                    break;
-                }
-                Outcome::OverBudget(_) => may_deepen = false,
-                Outcome::Passed(complete) => passed = Some(*complete),
-            }
-            let last = passed.as_ref().expect("the first level is required");
-            let (clients, spent) = (self.scenario.size(), self.cost());
-            if last.level.is_default() {
-                sides = last.level.side_searches(&last.cuts, clients, spent.cost, spent.share);
-                default.get_or_insert_with(|| DefaultLevel { level: last.level.clone(), cost: self.spent() });
-            }
-            let need = match () {
-                () if !last.space.has_complete_run() && self.alone.endless().next().is_none() => DepthNeed::Required,
-                () if may_deepen => DepthNeed::Optional,
-                () => DepthNeed::Exhausted,
-            };
-            match last.level.next(&last.cuts, clients, spent, need) {
-                Some(next) => level = next,
-                None => break,
-            }
-        }
-        while let Some((side, gate)) = sides.pop() {
-            if gate.admits(side.name, self.log)
-                && let Outcome::Decided(seen, conclusion) = self.search_until_settled(side)
-            {
-                return (seen, conclusion, None);
-            }
-        }
-        let passed = passed.expect("the first level is required");
-        let default = default.unwrap_or_else(|| DefaultLevel { level: passed.level.clone(), cost: self.spent() });
-        self.raise_overtakes(passed, &default)
+    pub fn must_repeat(&self) -> bool {
+        matches!(self.pending, Some((Pending::Repetition, _)))
     }
 
-    /// Repeats the search of a level for as long as it asks for that.
-    fn search_until_settled(&mut self, mut level: Level<'a>) -> Outcome<'a> {
-        loop {
-            match self.search(&level) {
-                Outcome::Repeat(again, _) => level = *again,
-                outcome => return outcome,
-            }
-        }
+    pub fn must_lower_depth(&self) -> bool {
+        matches!(self.pending, Some((Pending::LowerDepth, _)))
     }
 
-    /// Comes last, because it multiplies the histories most. The other bounds stay as they are.
-    fn raise_overtakes(
-        &mut self,
-        mut passed: Passed<'a>,
-        default: &DefaultLevel<'a>,
-    ) -> (Seen, Conclusion, Option<Coverage>) {
-        let mut next = self.more_overtakes(&passed);
-        while let Some(level) = next.take() {
-            match self.search(&level) {
-                Outcome::Decided(seen, conclusion) => return (seen, conclusion, None),
-                Outcome::Repeat(again, _) => next = Some(*again),
-                Outcome::Interrupted(_) => unreachable!("the random runs are part of the search"),
-                Outcome::OverBudget(seen) if level.is_required => return self.over_budget(seen, &level, true),
-                Outcome::OverBudget(_) => {}
-                Outcome::Passed(complete) => {
-                    passed = *complete;
-                    next = self.more_overtakes(&passed);
-                }
-            }
-        }
-        if passed.cuts.overtakes
-            && passed.level.selection.overtakes == Some(0)
-            && self.scenario.time().overtakes.is_none()
-        {
-            self.log.enter("sending order");
-            self.suspects.add(Leniency::SendingOrder, &passed.level.selection);
-            self.log.leave("no search with an overtake is complete");
-        }
-        self.look_beyond(passed, default)
-    }
-
-    /// Tries times that the complete searches have left out. That can only add a counterexample.
-    fn look_beyond(&mut self, passed: Passed<'a>, default: &DefaultLevel<'a>) -> (Seen, Conclusion, Option<Coverage>) {
-        if passed.cuts.has_selected
-            && let Some((seen, conclusion)) = self.try_other_instants(default, &passed)
-        {
-            return (seen, conclusion, None);
-        }
-        self.world.automaton().unpark();
-        self.log.enter("moving clock");
-        let clock = MovingClock::new(self.scenario, self.alone, &self.options.limits, self.start, self.log);
-        let moving_runs = match clock.after_pass(self.world) {
-            Some(Moved::Violated(sampled)) => {
-                let (seen, conclusion) = self.falsified_by(*sampled, passed.seen);
-                self.log.leave(narration::conclusion(&conclusion));
-                return (seen, conclusion, None);
-            }
-            Some(Moved::Passed(runs)) => Some(runs),
-            None => None,
-        };
-        self.log.leave(match moving_runs {
-            Some(runs) => format!("no violation in {}", counted(runs as u64, "run")),
-            None => "not needed".into(),
-        });
-        self.log.enter("conclusion");
-        let concluded = self.conclude(passed, FurtherRuns { has_tried_other_instants: *self.has_sampled, moving_runs });
-        self.log.leave(narration::conclusion(&concluded.1));
-        concluded
-    }
-
-    fn falsified_by(&mut self, Sampled { scenario, world, finding }: Sampled, seen: Seen) -> (Seen, Conclusion) {
-        (self.is_shortest, self.sampled) = (false, Some((scenario, world)));
-        (Seen { stopped: Some(Stopped::Violation), ..seen }, Conclusion::Falsified(vec![finding]))
-    }
-
-    /// A strict scenario needs all orders. Those between several servers or sessions are too many to try, and the
-    /// search of a process is never exhaustive.
-    fn more_overtakes(&self, passed: &Passed<'a>) -> Option<Level<'a>> {
-        let has_peers = self.world.config().stores.iter().any(|server| server.instances() > 1);
-        let is_required = self.scenario.is_strict()
-            && !self.scenario.has_processes()
-            && !has_peers
-            && passed.cuts.overtakes_by_sessions.is_empty();
-        passed.level.with_more_overtakes(&passed.cuts, self.cost(), is_required)
-    }
-
-    /// What the observations and the states of a search may cost before the random runs, if that is less than its
-    /// budget.
-    fn budgets_before_random_runs(&self, budget: u64) -> Option<[u64; 2]> {
-        let (after, observed) = (self.scenario.policy().random_runs_after, self.world.automaton().observed());
-        let cost = if self.scenario.has_processes() { self.scenario.policy().process_cost } else { 1 };
-        let budgets = [(after / cost).saturating_sub(observed), after].map(|left| left.min(budget));
-        (self.may_sample() && budgets != [budget; 2]).then_some(budgets)
-    }
-
-    fn may_sample(&self) -> bool {
-        let is_wanted = self.scenario.policy().random_runs_after != u64::MAX && !self.options.limits.every_property;
-        is_wanted && !*self.has_sampled
-    }
-
-    /// Interrupts the search of a level for the random runs, unless a probe of the clients restarts the check.
-    fn sample(&mut self, stage: &'static str, level: &Level<'a>, seen: Seen, budget: StageBudget) -> Outcome<'a> {
-        self.log.enter(stage);
-        let outcome = self.sample_unlogged(level, seen, budget);
-        self.log.leave(outcome.describe());
-        outcome
-    }
-
-    fn sample_unlogged(&mut self, level: &Level<'a>, seen: Seen, budget: StageBudget) -> Outcome<'a> {
-        self.world.automaton().probe_longest_histories();
-        if let Some(error) = self.world.error() {
-            return Outcome::Decided(seen, Conclusion::Undecided(Reason::Client(error.clone())));
-        }
-        *self.has_sampled = true;
-        self.world.automaton().unpark();
-        let limits = self.options.limits.since(self.start);
-        let mut selection = level.selection.clone();
-        other_instants::draw_start(&mut selection, &self.world.cuts(), 0);
-        let Some(sampled) = random_runs::sample(self.scenario, self.alone, &selection, budget, &limits, self.log)
-        else {
-            return Outcome::again(level, "no violation");
-        };
-        let (seen, conclusion) = self.falsified_by(sampled, seen);
-        Outcome::Decided(seen, conclusion)
-    }
-
-    fn spent(&self) -> u64 {
-        self.world.automaton().observed() + self.states
-    }
-
-    fn cost(&self) -> Spent<'a> {
-        Spent { cost: self.spent(), share: self.share, log: self.log }
-    }
-
-    fn search(&mut self, level: &Level<'a>) -> Outcome<'a> {
-        self.log.enter(level.name);
-        let before = self.spent();
-        let outcome = self.search_unlogged(level);
-        self.log.spend(self.spent() - before);
-        self.log.leave(outcome.describe());
-        let Outcome::Interrupted(seen) = outcome else { return outcome };
-        let budget = StageBudget::new("random_budget", self.scenario.policy().random_budget);
-        self.sample("random runs", level, seen, budget)
-    }
-
-    fn search_unlogged(&mut self, level: &Level<'a>) -> Outcome<'a> {
-        let (world, automaton) = (self.world, self.world.automaton());
-        let learnt = || (automaton.orders_of_lists(), automaton.names_return(), automaton.reordering_sites());
-        let (before, budget) = (learnt(), level.budget(self.spent(), self.share));
-        self.log.describe(narration::bounds(&level.selection, self.scenario.size()), Some(budget));
-        let budget = budget.amount;
-        let until_random_runs = self.budgets_before_random_runs(budget);
-        let ([of_observations, of_states], mut selection) =
-            (until_random_runs.unwrap_or([budget; 2]), level.selection.clone());
-        selection.max_observed = automaton.observed() + of_observations;
-        world.select(selection.clone());
-
-        // One thread meets the clients in the same order every time.
-        let limits = Limits { threads: 1, ..self.options.limits.since(self.start) };
-        let states_per_observation = self.scenario.policy().states_per_observation;
-        let max_states = (of_states * states_per_observation) as usize;
-        let capped =
-            Limits { states: Some(limits.states.map_or(max_states, |it| it.min(max_states))), ..limits.clone() };
-        let space = WorldSpace::new(world, self.reductions, self.scenario.all_properties());
-        let space = space.observing_at_most(selection.max_observed);
-        let recall = self.scouts.send(world, self.reductions);
-        let seen = space.breadth_first(&capped);
-        drop(recall);
-        if space.leaves_out(seen.reached) {
-            self.reductions.deliver_first = false;
-            return Outcome::again(level, "a property reads what the partial-order reduction hides");
-        }
-        self.most_states = self.most_states.max(seen.states);
-        self.states += seen.states as u64 / states_per_observation;
-        self.suspects.note(world, &selection);
-        let is_over_budget =
-            space.is_over_budget() || seen.stopped == Some(Stopped::States) && seen.states >= max_states;
-        if is_over_budget && seen.violated == 0 && world.error().is_none() {
-            return if until_random_runs.is_some() { Outcome::Interrupted(seen) } else { Outcome::OverBudget(seen) };
-        }
-
-        let cuts = world.cuts();
-        selection.max_observed = u64::MAX;
-        world.select(selection);
-        let options = Options { limits, reductions: self.reductions };
-        match self.evaluate(level, &options, &Round { concrete: world, searched: world, seen: &seen, space: &space }) {
-            Err(Objection::Violated(findings)) => Outcome::Decided(seen, Conclusion::Falsified(findings)),
-            Err(Objection::Undecided(reason)) => Outcome::Decided(seen, Conclusion::Undecided(reason)),
-            _ if learnt() != before => {
-                Outcome::again(level, "a client is sensitive to something that the search did not vary")
-            }
-            // A run that seemed to have stalled has not, or not at the time at which a replay says so.
-            Err(Objection::Spurious) => match level.with_full_stall_test() {
-                Some(patient) => Outcome::again(&patient, "a counterexample does not replay"),
-                None => Outcome::Decided(seen, Conclusion::Undecided(Reason::Irreproducible)),
-            },
-            Ok(()) => Outcome::Passed(Box::new(Passed { level: level.clone(), cuts, seen, space })),
-        }
-    }
-
-    fn evaluate(&mut self, level: &Level<'_>, options: &Options, round: &Round<'_>) -> Result<(), Objection> {
-        let is_checkable = || evaluate::clients_are_checkable(options, round);
-        is_checkable()?;
-        let findings = match round.seen.violated {
-            0 => {
-                evaluate::search_is_complete(round)?;
-                timed_liveness::counterexamples(self.scenario, round, options)
-            }
-            _ => counterexample::short_paths(self.scenario, round, options).map(|(findings, is_shortest)| {
-                self.is_shortest = is_shortest;
-                findings
-            }),
-        };
-        // The clients' behaviour was recorded beside parked clients, and with renamed ids.
-        match &findings {
-            // A pass claims nothing for these histories.
-            Ok(findings) if findings.is_empty() && level.has_drawn_instants() => {}
-            Ok(findings) if findings.is_empty() => self.world.automaton().run_again(),
-            Ok(findings) => findings.iter().for_each(|finding| self.verify(finding)),
-            Err(NoCounterexample::Irreproducible) if !self.world.automaton().names_return() => {
-                self.world.automaton().disable_renumbering();
-                return Err(Objection::Spurious);
-            }
-            Err(_) => {}
-        }
-        is_checkable()?;
-        Some(findings?).filter(|findings| !findings.is_empty()).map_or(Ok(()), |found| Err(Objection::Violated(found)))
-    }
-
-    fn verify(&self, finding: &Finding) {
-        let states = finding.taken.iter().map(|taken| &taken.state[..]);
-        self.world.verify_run(std::iter::once(self.world.initial()).chain(states));
+    /// Searches the pending level.
+    pub fn resume(&mut self) -> Ran {
+        let (_, Attempt { level, budget }) = self.pending.take().expect("a level is pending");
+        self.search(level, budget)
     }
 }

@@ -6,8 +6,9 @@ use overtake_sim::program::ProgramError;
 
 use super::counterexample::{self, Finding, NoCounterexample};
 use super::inconclusive::Reason;
+use super::one_search::Scope;
 use super::rounds::Round;
-use super::{Options, Scope, growth, vacuity};
+use super::{Options, growth, vacuity};
 use crate::scenario::Scenario;
 use crate::search::Stopped;
 

@@ -8,9 +8,9 @@ use overtake_sim::runner::Shortcuts;
 use overtake_sim::world::World;
 
 use super::counterexample::{Finding, finding};
-use super::deepening::Deepened;
 use super::evaluate::Conclusion;
 use super::inconclusive::Reason;
+use super::searched::Searched;
 use crate::finding::matching::equivalent;
 use crate::finding::replay::judge;
 use crate::finding::stored::property;
@@ -18,7 +18,7 @@ use crate::finding::trace::Trace;
 use crate::scenario::Scenario;
 
 /// The result with exact traces; `None` if it may be due to the fixed counters.
-pub(super) fn confirm(scenario: &Scenario, mut result: Deepened) -> Option<Deepened> {
+pub(super) fn confirm(scenario: &Scenario, mut result: Searched) -> Option<Searched> {
     let findings = match &mut result.conclusion {
         Conclusion::Falsified(findings) => &mut findings[..],
         Conclusion::Proved if !result.warnings.is_empty() => &mut [],

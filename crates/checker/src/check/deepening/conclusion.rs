@@ -7,7 +7,9 @@ use super::{Deepening, Passed};
 use crate::check::coverage::{Coverage, FurtherRuns};
 use crate::check::evaluate::Conclusion;
 use crate::check::inconclusive::Reason;
+use crate::check::searched::Searched;
 use crate::check::{Vacuity, has_results, vacuity};
+use crate::plan::run::Ran;
 use crate::property::final_data::SERIALIZABLE;
 use crate::property::leniency::Leniency;
 use crate::property::{Kind, Property, everybody_is_done, is_default_goal, no_writes};
@@ -20,12 +22,14 @@ const RESULTS: &str = "the declared results are those of a serial order";
 const EVERYBODY_ENDS: &str = "everybody ends";
 
 impl Deepening<'_> {
-    pub(super) fn conclude(
-        &mut self,
-        passed: Passed<'_>,
-        further: FurtherRuns,
-    ) -> (Seen, Conclusion, Option<Coverage>) {
-        let Passed { level, cuts, seen, space } = passed;
+    pub fn conclude(&mut self) -> Ran {
+        let passed = self.passed.take().expect("the first level is required");
+        let searched = self.judge(passed);
+        self.decide(searched)
+    }
+
+    fn judge(&mut self, Passed { level, cuts, seen, space, .. }: Passed<'_>) -> Searched {
+        let further = FurtherRuns { has_tried_other_instants: *self.has_sampled, moving_runs: self.moving_runs };
         let (world, scenario) = (self.world, self.scenario);
         let limits = Limits { threads: 1, ..self.options.limits.since(self.start) };
         if !scenario.is_read_only() && no_writes::is_empty(world) {
@@ -33,7 +37,7 @@ impl Deepening<'_> {
         }
         let confirmed = self.suspects.confirm(scenario, world, &level.selection, self.reductions, &limits);
         if let Some(error) = world.error().filter(|error| **error != ProgramError::Stopped) {
-            return (seen, Conclusion::Undecided(Reason::Client(error.clone())), None);
+            return Searched::new(seen, Conclusion::Undecided(Reason::Client(error.clone())));
         }
         world.select(level.selection.clone());
         let mut coverage = Coverage::new(scenario, world, &level.selection, &cuts, further);
@@ -42,15 +46,18 @@ impl Deepening<'_> {
         let conclusion = match confirmed.undecided {
             _ if !confirmed.findings.is_empty() => Conclusion::Falsified(confirmed.findings),
             Some(reason) => Conclusion::Undecided(reason),
-            _ if !vacuous.is_empty() => return (seen, Conclusion::Undecided(Reason::Vacuous(vacuous)), None),
+            _ if !vacuous.is_empty() => return Searched::new(seen, Conclusion::Undecided(Reason::Vacuous(vacuous))),
             _ if scenario.is_strict() && !coverage.is_exhaustive => {
-                return (seen, Conclusion::Undecided(Reason::NotExhaustive(coverage.lines().to_vec())), None);
+                return Searched::new(seen, Conclusion::Undecided(Reason::NotExhaustive(coverage.lines().to_vec())));
             }
             _ => Conclusion::Proved,
         };
-        self.warnings = confirmed.warnings;
         let is_pass = matches!(conclusion, Conclusion::Proved);
-        (seen, conclusion, is_pass.then_some(coverage))
+        Searched {
+            coverage: is_pass.then_some(coverage),
+            warnings: confirmed.warnings,
+            ..Searched::new(seen, conclusion)
+        }
     }
 
     /// What keeps the search from being a pass. The properties that a pass has merely not tested go to the coverage.

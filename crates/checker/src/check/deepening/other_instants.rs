@@ -1,15 +1,23 @@
-//! Waits of random lengths, for a pass that rests on selected instants.
+//! Tries times that the complete levels have left out. That can only add a counterexample.
 //!
 //! A client can compare the time with thresholds that are neither timers nor stored, so no selection knows them. One
 //! random run seldom has both the right length and the right place of a pause. A cheap search is therefore repeated
-//! with a few random lengths at a time, each of which is tried at every place.
+//! with a few random lengths at a time, each of which is tried at every place. An expensive one gets random runs.
 
 use overtake_sim::program::Program;
 use overtake_sim::world::{Cuts, Selection};
 
-use super::{Conclusion, Deepening, DefaultLevel, Outcome, Passed, Seen};
-use crate::plan::gate::Gate;
-use crate::plan::log::StageBudget;
+use super::level::{Level, Purpose};
+use super::{Deepening, DefaultLevel, Pending};
+use crate::check::evaluate::Conclusion;
+use crate::check::inconclusive::Reason;
+use crate::check::moving_clock::{Moved, MovingClock};
+use crate::check::random_runs::{self, Sampled};
+use crate::check::searched::Searched;
+use crate::plan::budgets::Budget;
+use crate::plan::log::{StageBudget, counted};
+use crate::plan::run::Ran;
+use crate::search::{Seen, Stopped};
 
 /// How many lengths one search adds to each pause and each `work()`.
 const LENGTHS: u32 = 4;
@@ -25,7 +33,7 @@ fn fraction(index: u32) -> f64 {
 }
 
 /// Adds the start time with this index, if anything happens after the first millisecond.
-pub(super) fn draw_start(selection: &mut Selection, cuts: &Cuts, index: u32) {
+fn draw_start(selection: &mut Selection, cuts: &Cuts, index: u32) {
     let span = cuts.wake_ups.iter().chain(&cuts.deadlines).copied().max().unwrap_or(0);
     let offset = (span as f64 * fraction(index)) as u64;
     if let (Err(at), 1..) = (selection.start_offsets.binary_search(&offset), offset) {
@@ -39,62 +47,120 @@ fn draw_lengths(selection: &mut Selection, search: u32) {
     selection.sampled_shares = (search * LENGTHS..(search + 1) * LENGTHS).map(share).collect();
 }
 
-impl<'a> Deepening<'a> {
-    /// Looks for a violation between the instants of a pass, unless random runs have done so.
-    pub(super) fn try_other_instants(
-        &mut self,
-        default: &DefaultLevel<'a>,
-        passed: &Passed<'_>,
-    ) -> Option<(Seen, Conclusion)> {
-        let budget = self.scenario.policy().instants_budget;
-        if *self.has_sampled || budget == 0 {
-            return None;
+/// The searches with drawn instants so far.
+#[derive(Default)]
+pub(super) struct Draws {
+    searches: u32,
+    /// Whether the last one was complete.
+    pub has_passed: bool,
+    /// What the levels had cost before the first one, and before the last one.
+    spent_before_first: u64,
+    spent_before_last: u64,
+    /// A process that reads the wall clock is started anew for each start time, so all searches share one.
+    has_expensive_starts: bool,
+}
+
+impl Deepening<'_> {
+    fn first_default(&self) -> &DefaultLevel {
+        self.first_default.as_ref().expect("the default bounds are required")
+    }
+
+    pub fn cost_of_first_default_level(&self) -> u64 {
+        self.first_default().cost
+    }
+
+    fn rests_on_selected_instants(&self) -> bool {
+        self.last().cuts.has_selected && self.policy().instants_budget > 0
+    }
+
+    pub fn wants_drawn_instants(&self) -> bool {
+        self.rests_on_selected_instants() && !*self.has_sampled
+    }
+
+    pub fn wants_more_drawn_instants(&self) -> bool {
+        let has_lengths =
+            self.scenario.budget().interrupts > 0 || self.last().cuts.has_work || self.has_stated_start_window();
+        self.draws.has_passed && self.draws.searches < if has_lengths { MAX_SEARCHES } else { MAX_SEARCHES_OF_STARTS }
+    }
+
+    /// The cost of these searches after one more, which would cost about as much as the last one.
+    pub fn expected_cost_of_draws(&self) -> u64 {
+        (self.spent() - self.draws.spent_before_first) + (self.spent() - self.draws.spent_before_last)
+    }
+
+    pub fn search_drawn_instants(&mut self, budget: Budget) -> Ran {
+        let search = self.draws.searches;
+        if search == 0 {
+            self.draws.spent_before_first = self.spent();
+            self.draws.has_expensive_starts =
+                self.scenario.has_processes() && self.world.setup().programs.iter().any(Program::reads_wall_clock);
         }
-        let limit = StageBudget::new("instants_budget", budget);
-        let is_cheap =
-            Gate::below(limit, "the cost of the default bounds", default.cost).admits("drawn instants", self.log);
-        let searched = if is_cheap { self.search_drawn_instants(default, &passed.cuts, limit) } else { None };
-        if searched.is_some() || !self.may_sample() {
-            return searched;
+        self.draws = Draws { searches: search + 1, has_passed: false, spent_before_last: self.spent(), ..self.draws };
+        let mut level = Level { purpose: Purpose::Drawn, ..self.first_default().level.clone() };
+        draw_lengths(&mut level.selection, search);
+        draw_start(&mut level.selection, &self.last().cuts, if self.draws.has_expensive_starts { 0 } else { search });
+        self.search(level, budget)
+    }
+
+    pub(super) fn may_sample(&self) -> bool {
+        let is_wanted = self.policy().random_runs_after != u64::MAX && !self.options.limits.every_property;
+        is_wanted && !*self.has_sampled
+    }
+
+    pub fn wants_random_instants(&self) -> bool {
+        self.rests_on_selected_instants() && self.may_sample()
+    }
+
+    pub fn run_default_bounds_at_random(&mut self, budget: StageBudget) -> Ran {
+        self.run_at_random(self.first_default().level.selection.clone(), self.last().seen.clone(), budget)
+    }
+
+    pub fn run_at_random_then_repeat(&mut self, budget: StageBudget) -> Ran {
+        let Some((Pending::RandomRuns(seen), attempt)) = self.pending.take() else {
+            unreachable!("the precondition holds")
+        };
+        let selection = attempt.level.selection.clone();
+        self.pending = Some((Pending::Repetition, attempt));
+        self.run_at_random(selection, seen, budget)
+    }
+
+    /// `seen` has the statistics for a verdict of these runs.
+    fn run_at_random(&mut self, mut selection: Selection, seen: Seen, budget: StageBudget) -> Ran {
+        // The runs would be in vain if a probe of the clients restarts the check.
+        self.world.automaton().probe_longest_histories();
+        if let Some(error) = self.world.error() {
+            return self.decide(Searched::new(seen, Conclusion::Undecided(Reason::Client(error.clone()))));
         }
-        // Single runs reach their ends, however large the search is.
-        match self.sample("random runs after a pass", &default.level, passed.seen.clone(), limit) {
-            Outcome::Decided(seen, conclusion) => Some((seen, conclusion)),
-            _ => None,
+        *self.has_sampled = true;
+        self.world.automaton().unpark();
+        let limits = self.options.limits.since(self.start);
+        draw_start(&mut selection, &self.world.cuts(), 0);
+        match random_runs::sample(self.scenario, self.alone, &selection, budget, &limits, self.log) {
+            Some(sampled) => self.decide(falsified_by(sampled, seen)),
+            None => Ok("no violation".into()),
         }
     }
 
-    fn search_drawn_instants(
-        &mut self,
-        default: &DefaultLevel<'a>,
-        cuts: &Cuts,
-        budget: StageBudget,
-    ) -> Option<(Seen, Conclusion)> {
-        let scenario = self.scenario;
-        let has_lengths = scenario.budget().interrupts > 0 || cuts.has_work || scenario.time().start_window.is_some();
-        // A process that reads the wall clock is started anew for each start time.
-        let has_expensive_starts =
-            scenario.has_processes() && self.world.setup().programs.iter().any(Program::reads_wall_clock);
-        let (first, searches) = (self.spent(), if has_lengths { MAX_SEARCHES } else { MAX_SEARCHES_OF_STARTS });
-        for search in 0..searches {
-            let name = if search == 0 { "drawn instants" } else { "more drawn instants" };
-            let level = default.level.with_drawn_instants(name, |selection| {
-                draw_lengths(selection, search);
-                draw_start(selection, cuts, if has_expensive_starts { 0 } else { search });
-            });
-            let before = self.spent();
-            match self.search_until_settled(level) {
-                Outcome::Decided(seen, conclusion) => return Some((seen, conclusion)),
-                Outcome::Passed(_) => *self.has_sampled = true,
-                _ => break,
+    pub fn run_with_moving_clock(&mut self) -> Ran {
+        self.world.automaton().unpark();
+        let clock = MovingClock::new(self.scenario, self.alone, &self.options.limits, self.start, self.log);
+        match clock.after_pass(self.world) {
+            Some(Moved::Violated(sampled)) => self.decide(falsified_by(*sampled, self.last().seen.clone())),
+            Some(Moved::Passed(runs)) => {
+                self.moving_runs = Some(runs);
+                Ok(format!("no violation in {}", counted(runs as u64, "run")))
             }
-            // The next search would cost about as much as this one.
-            let expected = 2 * self.spent() - before - first;
-            let gate = Gate::at_most(budget, "the expected cost of these searches", expected);
-            if search + 1 == searches || !gate.admits("more drawn instants", self.log) {
-                break;
-            }
+            None => Ok("not needed".into()),
         }
-        None
+    }
+}
+
+fn falsified_by(Sampled { scenario, world, finding }: Sampled, seen: Seen) -> Searched {
+    let seen = Seen { stopped: Some(Stopped::Violation), ..seen };
+    Searched {
+        is_shortest: false,
+        world_of_finding: Some(world),
+        scenario_of_finding: Some(scenario),
+        ..Searched::new(seen, Conclusion::Falsified(vec![finding]))
     }
 }

@@ -8,6 +8,8 @@ overtake_platform::bounds! {
         ENDLESS_LENGTH: u16 = 64;
     }
     "Checks after a search" {
+        /// A proof with at most this many states is searched again without its shortcuts, which multiplies them.
+        MAX_STATES_TO_RECHECK: usize = 2_000;
         /// A pass repeats this many sampled runs on its real servers, without restores, and no memo makes them cheap.
         AUDITED_RUNS: u64 = 8;
         /// One search follows this many different loops of a cut run, because each one needs a long replay.

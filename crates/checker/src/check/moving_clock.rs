@@ -13,7 +13,7 @@ use overtake_sim::world::{Engine, Reductions, Selection, Solo, Ticks, World};
 
 use crate::check::Finding;
 use crate::check::alone::Alone;
-use crate::check::levels::Level;
+use crate::check::deepening::Level;
 use crate::check::narration;
 use crate::check::random_runs::{Sampled, confirmed, monitored, within_limits};
 use crate::finding::shape::Shape;
