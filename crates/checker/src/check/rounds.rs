@@ -14,30 +14,14 @@ use overtake_sim::runner::Profile;
 use overtake_sim::world::{Reductions, World};
 
 use super::Options;
+use crate::plan::bounds::rounds::{
+    BUDGETS_FOR_LARGE_QUOTIENT, LARGE_QUOTIENT, MAX_CONCRETE_STATES, MAX_DOUBTED_ROUNDS, MAX_LEARNING_ROUNDS,
+    MAX_OPAQUE_DEPTH, MAX_ROUND_OBSERVATIONS, ROUND_CAPS, ROUND_CAPS_FOR_MINIMISING,
+};
 use crate::plan::log::{Log, StageBudget, counted};
 use crate::property::Property;
 use crate::search::space::WorldSpace;
 use crate::search::{Limits, Seen, Stopped};
-
-/// The numbers of states after which the first rounds stop to learn. Later rounds have no cap.
-const CAPS: &[usize] = &[250_000, 250_000];
-/// Where the smallest state space is wanted, learning starts early.
-const CAPS_FOR_MINIMISING: &[usize] = &[500, 20_000, 100_000];
-/// The cap in [`Phase::Concrete`].
-const MAX_CONCRETE_STATES: usize = 4_000_000;
-/// A capped round also stops after replaying this many observations, because a client's state may never repeat.
-const MAX_OBSERVATIONS: u64 = 60_000;
-/// An opaque client whose paths get longer than this counts as one that never repeats its behaviour.
-const MAX_OPAQUE_DEPTH: usize = 400;
-/// Learning is abandoned after this many rounds.
-const MAX_LEARNING_ROUNDS: usize = 16;
-/// A quotient with this many states is large: its concrete states are unlikely to fit into [`MAX_CONCRETE_STATES`].
-const LARGE_QUOTIENT: usize = 250_000;
-/// Giving up on a large quotient would lose the proof, so exact learning may then spend its budget this many times.
-const BUDGETS_FOR_LARGE_QUOTIENT: usize = 8;
-/// In so many rounds, a violation in half-learnt classes leads to more learning instead of a search for its path.
-const MAX_DOUBTED_ROUNDS: usize = 8;
-const MAX_ROUNDS: usize = 8 * MAX_LEARNING_ROUNDS;
 
 /// Which client states may be merged. The phases follow each other in this order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -113,7 +97,7 @@ pub(super) struct Rounds<'a> {
     start: Instant,
     phase: Phase,
     classes: Option<World>,
-    caps: std::slice::Iter<'static, usize>,
+    caps: std::vec::IntoIter<usize>,
     max_observations: u64,
     /// Whether a round over classes has reached [`LARGE_QUOTIENT`].
     is_quotient_large: bool,
@@ -124,7 +108,10 @@ pub(super) struct Rounds<'a> {
 
 impl<'a> Rounds<'a> {
     pub fn new(concrete: &'a World, properties: &'a [Property], options: &'a Options) -> Self {
-        let caps = if options.reductions.forget_gone { CAPS_FOR_MINIMISING } else { CAPS };
+        let caps = match options.reductions.forget_gone {
+            true => Vec::from(ROUND_CAPS_FOR_MINIMISING.get()),
+            false => Vec::from(ROUND_CAPS.get()),
+        };
         Self {
             concrete,
             properties,
@@ -132,8 +119,8 @@ impl<'a> Rounds<'a> {
             start: Instant::now(),
             phase: Phase::Exact,
             classes: None,
-            caps: caps.iter(),
-            max_observations: MAX_OBSERVATIONS,
+            caps: caps.into_iter(),
+            max_observations: MAX_ROUND_OBSERVATIONS.get(),
             is_quotient_large: false,
             doubted: 0,
             may_doubt: true,
@@ -145,7 +132,8 @@ impl<'a> Rounds<'a> {
     /// Also returns the quotient world, if that round searched one.
     pub fn run<T>(mut self, log: &Log, evaluate: impl Fn(&Round<'_>) -> Option<T>) -> (Seen, T, Option<World>) {
         let mut allowance = self.next_allowance(self.is_opaque());
-        for number in 0..MAX_ROUNDS {
+        // Rounds that are repeated or doubted learn nothing, so this bound only ends a loop that is a bug.
+        for number in 0..8 * MAX_LEARNING_ROUNDS.get() {
             log.enter("round");
             log.describe(self.describe(), allowance.cap().map(|cap| StageBudget::new("states", cap as u64)));
             let outcome = self.round_on_partial_knowledge(allowance, &evaluate);
@@ -158,7 +146,9 @@ impl<'a> Rounds<'a> {
                     continue;
                 }
                 Outcome::Capped(_) if self.phase == Phase::Concrete => self.phase = Phase::Approximate,
-                Outcome::Capped(states) => self.is_quotient_large |= self.classes.is_some() && states >= LARGE_QUOTIENT,
+                Outcome::Capped(states) => {
+                    self.is_quotient_large |= self.classes.is_some() && states >= LARGE_QUOTIENT.get()
+                }
                 Outcome::Refine => {}
             }
             self.learn(number - self.doubted);
@@ -185,18 +175,16 @@ impl<'a> Rounds<'a> {
     }
 
     fn next_allowance(&mut self, is_final: bool) -> Allowance {
-        let cap = if self.phase == Phase::Concrete || is_final {
-            Some(MAX_CONCRETE_STATES)
-        } else {
-            self.caps.next().copied()
-        };
+        let cap =
+            if self.phase == Phase::Concrete || is_final { Some(MAX_CONCRETE_STATES.get()) } else { self.caps.next() };
         let cap = cap.filter(|cap| self.options.limits.states.is_none_or(|limit| *cap < limit));
         if is_final { Allowance::Final(cap) } else { cap.map_or(Allowance::Unlimited, Allowance::Capped) }
     }
 
     fn learnt(&self) -> Option<World> {
         let effort = if self.is_minimising() { Effort::Thorough } else { Effort::Quick };
-        let budgets = if self.is_quotient_large && self.phase == Phase::Exact { BUDGETS_FOR_LARGE_QUOTIENT } else { 1 };
+        let budgets =
+            if self.is_quotient_large && self.phase == Phase::Exact { BUDGETS_FOR_LARGE_QUOTIENT.get() } else { 1 };
         // The automaton keeps the runs of a failed attempt, so the next one continues from there.
         let mut attempts = (0..budgets).take_while(|attempt| *attempt == 0 || self.concrete.error().is_none());
         attempts.find_map(|_| self.concrete.learnt(effort, self.phase == Phase::Approximate))
@@ -206,17 +194,17 @@ impl<'a> Rounds<'a> {
     fn doubt(&mut self) {
         let classes = self.learnt();
         self.doubted += 1;
-        self.may_doubt = classes.is_some() && self.doubted < MAX_DOUBTED_ROUNDS;
+        self.may_doubt = classes.is_some() && self.doubted < MAX_DOUBTED_ROUNDS.get();
         self.classes = classes.or(self.classes.take());
     }
 
     fn learn(&mut self, round: usize) {
-        self.classes = self.learnt().filter(|_| round < MAX_LEARNING_ROUNDS && self.phase != Phase::Concrete);
+        self.classes = self.learnt().filter(|_| round < MAX_LEARNING_ROUNDS.get() && self.phase != Phase::Concrete);
         if self.classes.is_some() {
             return;
         }
         // The concrete states may still be finite, so they get as many observations as learning had.
-        self.max_observations = 6 * MAX_OBSERVATIONS;
+        self.max_observations = 6 * MAX_ROUND_OBSERVATIONS.get();
         if self.phase == Phase::Exact {
             self.phase = Phase::Concrete;
         }
@@ -288,7 +276,7 @@ impl<'a> Rounds<'a> {
         let limits = self.options.limits.since(self.start);
         // One thread learns in the same order every time.
         let threads = if cap.is_some() { 1 } else { limits.threads };
-        let depth = self.is_opaque().then_some(MAX_OPAQUE_DEPTH);
+        let depth = self.is_opaque().then_some(MAX_OPAQUE_DEPTH.get());
         let limits = Limits { states: cap.or(limits.states), threads, depth, ..limits };
         let search = |reductions| {
             let space = WorldSpace::new(world, reductions, self.properties);

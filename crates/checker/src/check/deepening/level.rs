@@ -1,5 +1,6 @@
 //! The bounds of one search of the iterative deepening.
 
+use overtake_sim::bounds::{MAX_IDLE, MAX_IDLE_ALONE, MAX_STALL_LOOKAHEAD, MAX_STALL_THRESHOLD};
 use overtake_sim::world::Selection;
 
 use crate::check::alone::Alone;
@@ -52,7 +53,7 @@ impl Level {
         }
         // Clients that start at different times wake up in different instants.
         let idle_together = alone.idle.saturating_mul(alone.lengths.len() as u32);
-        selection.max_idle = Selection::MAX_IDLE + idle_together.min(Selection::MAX_IDLE_ALONE);
+        selection.max_idle = MAX_IDLE.get() + idle_together.min(MAX_IDLE_ALONE.get());
         selection.reorderings = settings.reorderings.unwrap_or(1);
         selection.overtakes = Some(0);
         selection.is_monotone = scenario.all_properties().iter().all(Property::is_monotone);
@@ -76,7 +77,7 @@ impl Level {
     pub(super) fn with_full_stall_test(&self) -> Option<Self> {
         let mut next = self.clone();
         (next.selection.stall_threshold, next.selection.stall_lookahead) =
-            (Selection::MAX_STALL_THRESHOLD, Selection::MAX_STALL_LOOKAHEAD);
+            (MAX_STALL_THRESHOLD.get(), MAX_STALL_LOOKAHEAD.get());
         (next.selection != self.selection).then_some(next)
     }
 

@@ -14,18 +14,11 @@ use crate::check::inconclusive::Reason;
 use crate::check::moving_clock::{Moved, MovingClock};
 use crate::check::random_runs::{self, Sampled};
 use crate::check::searched::Searched;
+use crate::plan::bounds::{DRAWN_LENGTHS, DRAWN_OCTAVES, MAX_DRAWN_SEARCHES, MAX_DRAWN_SEARCHES_OF_STARTS};
 use crate::plan::budgets::Budget;
 use crate::plan::log::{StageBudget, counted};
 use crate::plan::run::Ran;
 use crate::search::{Seen, Stopped};
-
-/// How many lengths one search adds to each pause and each `work()`.
-const LENGTHS: u32 = 4;
-const MAX_SEARCHES: u32 = 12;
-/// The same if the only free waits are late starts, whose range is the length of a run.
-const MAX_SEARCHES_OF_STARTS: u32 = 2;
-/// The shortest length is the range of its wait, halved so often.
-const OCTAVES: f64 = 10.0;
 
 /// A sequence of fractions in which every prefix is evenly spread (Weyl, 1916).
 fn fraction(index: u32) -> f64 {
@@ -43,8 +36,9 @@ fn draw_start(selection: &mut Selection, cuts: &Cuts, index: u32) {
 
 /// Thresholds come in every order of magnitude, so the lengths are spread over their logarithm.
 fn draw_lengths(selection: &mut Selection, search: u32) {
-    let share = |index| (f64::from(u16::MAX) * (-OCTAVES * fraction(index)).exp2()) as u16;
-    selection.sampled_shares = (search * LENGTHS..(search + 1) * LENGTHS).map(share).collect();
+    let (lengths, octaves) = (DRAWN_LENGTHS.get(), f64::from(DRAWN_OCTAVES.get()));
+    let share = |index| (f64::from(u16::MAX) * (-octaves * fraction(index)).exp2()) as u16;
+    selection.sampled_shares = (search * lengths..(search + 1) * lengths).map(share).collect();
 }
 
 /// The searches with drawn instants so far.
@@ -80,7 +74,8 @@ impl Deepening<'_> {
     pub fn wants_more_drawn_instants(&self) -> bool {
         let has_lengths =
             self.scenario.budget().interrupts > 0 || self.last().cuts.has_work || self.has_stated_start_window();
-        self.draws.has_passed && self.draws.searches < if has_lengths { MAX_SEARCHES } else { MAX_SEARCHES_OF_STARTS }
+        let max_searches = if has_lengths { MAX_DRAWN_SEARCHES } else { MAX_DRAWN_SEARCHES_OF_STARTS };
+        self.draws.has_passed && self.draws.searches < max_searches.get()
     }
 
     /// The cost of these searches after one more, which would cost about as much as the last one.

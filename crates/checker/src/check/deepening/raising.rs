@@ -1,5 +1,6 @@
 //! When each bound of the last complete level is raised, and to what. Each precondition precedes its level.
 
+use overtake_sim::bounds::MAX_STALL_THRESHOLD;
 use overtake_sim::world::Selection;
 
 use super::level::{Level, Purpose, Reach, start_offsets};
@@ -95,8 +96,7 @@ impl Deepening<'_> {
 
     pub fn wants_longer_waits(&self) -> bool {
         self.may_raise(|Passed { level, cuts, .. }| {
-            let may_stall_later =
-                cuts.stalled.is_some() && level.selection.stall_threshold < Selection::MAX_STALL_THRESHOLD;
+            let may_stall_later = cuts.stalled.is_some() && level.selection.stall_threshold < MAX_STALL_THRESHOLD.get();
             level.selection.waits_beside_pauses
                 && level.reach < Reach::LongerWaits
                 && (cuts.wait_idle || may_stall_later)
@@ -105,7 +105,7 @@ impl Deepening<'_> {
 
     pub fn with_longer_waits(&self) -> Level {
         self.raised(Reach::LongerWaits, |it| {
-            (it.wait_idle, it.stall_threshold) = (Selection::MAX_STALL_THRESHOLD, Selection::MAX_STALL_THRESHOLD);
+            (it.wait_idle, it.stall_threshold) = (MAX_STALL_THRESHOLD.get(), MAX_STALL_THRESHOLD.get());
         })
     }
 

@@ -9,13 +9,11 @@ use overtake_sim::world::{ClientSetup, Imagined, View, World};
 
 use super::messages::{Untested, Vacuity};
 use super::{client_states, ever_sets};
+use crate::plan::bounds::RANDOMISED_STATES;
 use crate::property::final_data::Judges;
 use crate::property::{Guard, Kind, Property, unused_requirement};
 use crate::search::Seen;
 use crate::search::space::WorldSpace;
-
-/// A property must fail in one of this many randomised states.
-const RANDOMISED_STATES: usize = 20_000;
 
 pub(super) fn find(properties: &[Property], world: &World, seen: &Seen, space: &WorldSpace<'_>) -> Vec<Vacuity> {
     let (goals, checks): (Vec<_>, Vec<_>) = properties.iter().enumerate().partition(|(_, it)| it.is_sometimes());
@@ -107,5 +105,6 @@ fn unfalsifiable<'w>(property: &Property, world: &World, randomised: impl Fn() -
     let fails = |view: &View<'_>| applies(view) && !holds(view);
     // A property may panic in an unreachable state, which shows that it depends on the state.
     let can_fail = |state: Vec<u32>| panics::catch(|| fails(&world.view(&state))).unwrap_or(true);
-    (!randomised().take(RANDOMISED_STATES).any(can_fail)).then_some(Untested::Unfalsifiable(RANDOMISED_STATES))
+    let states = RANDOMISED_STATES.get();
+    (!randomised().take(states).any(can_fail)).then_some(Untested::Unfalsifiable(states))
 }

@@ -7,9 +7,21 @@ overtake_platform::bounds! {
         /// An endless worker is assumed to take this many observations, because the scheduler needs a run's length.
         ENDLESS_LENGTH: u16 = 64;
     }
+    "Searches with drawn instants" {
+        /// One search adds this many lengths to each pause and each `work()`, because each one multiplies its runs.
+        DRAWN_LENGTHS: u32 = 4;
+        /// A pass has at most this many such searches, so that a check that costs almost nothing ends soon too.
+        MAX_DRAWN_SEARCHES: u32 = 12;
+        /// The same if the only free waits are late starts, whose range is only the length of a run.
+        MAX_DRAWN_SEARCHES_OF_STARTS: u32 = 2;
+        /// The shortest length is the range of its wait, halved this often, which is about 0.1 s of the default pause.
+        DRAWN_OCTAVES: u32 = 10;
+    }
     "Checks after a search" {
         /// A proof with at most this many states is searched again without its shortcuts, which multiplies them.
         MAX_STATES_TO_RECHECK: usize = 2_000;
+        /// A property must fail in one of this many randomised states, because one that cannot fail tests nothing.
+        RANDOMISED_STATES: usize = 20_000;
         /// A pass repeats this many sampled runs on its real servers, without restores, and no memo makes them cheap.
         AUDITED_RUNS: u64 = 8;
         /// One search follows this many different loops of a cut run, because each one needs a long replay.

@@ -15,6 +15,7 @@ mod checks;
 pub(crate) mod experiment;
 pub(crate) mod final_data;
 mod policy;
+pub(crate) mod rounds;
 
 use overtake_platform::bound::Entry;
 
@@ -24,6 +25,8 @@ pub use self::policy::Policy;
 const TABLES: &[&[Entry]] = &[
     // The default bounds and the budgets of a check of production code.
     policy::TABLE,
+    // The search of a model.
+    rounds::TABLE,
     // The checker's other searches, and replays.
     checks::TABLE,
     // The comparison with serial orders.
