@@ -2,7 +2,7 @@
 
 use clap::{Arg, ArgMatches, Args, FromArgMatches};
 use overtake_checker::scenario::time_flags::TimeFlag;
-use overtake_checker::{Diagnostic, Scenario, Setting};
+use overtake_checker::{Diagnostic, Feature, Scenario, Setting};
 use overtake_sim::world::{Budget, Fault};
 
 use super::exit::{Exit, Failure, Outcome};
@@ -118,9 +118,8 @@ impl<const PAUSES: bool> Bounds<PAUSES> {
             scenario = with_clients(scenario, clients).map_err(Failure::bad_input)?;
         }
         for &(flag, count) in &self.faults {
-            if flag == Flag::Pauses && !scenario.counts_pauses() {
-                let help = "use `--expiries` or `--key-expiries` to let sessions or keys expire during a pause";
-                return Err(only_production(flag.name(), &scenario, help));
+            if flag == Flag::Pauses {
+                scenario.require(Feature::Pauses).map_err(Failure::bad_input)?;
             }
             if count > Budget::MOST.into() {
                 let [given, one] = [count, 1].map(|count| source.set(Setting::Fault(flag.name()), count));
@@ -131,9 +130,7 @@ impl<const PAUSES: bool> Bounds<PAUSES> {
             scenario = flag.apply(scenario, count as u8);
         }
         for (flag, value) in &self.times {
-            if !scenario.has_clock() {
-                return Err(only_production(flag.name, &scenario, &format!("remove `--{}`", flag.name)));
-            }
+            scenario.require_for_flag(Feature::TimeBound, Setting::Time(flag.name)).map_err(Failure::bad_input)?;
             let setting = source.name(Setting::Time(flag.name));
             let invalid = |why| Failure::new(Exit::Usage, format!("invalid value for {setting}: {why}"));
             scenario = flag.apply(scenario, value).map_err(invalid)?;
@@ -175,12 +172,6 @@ impl Bounds {
         }
         Ok(bounds)
     }
-}
-
-fn only_production(flag: &str, scenario: &Scenario, help: &str) -> Failure {
-    let name = scenario.name();
-    let evidence = format!("`--{flag}` applies only to production code: {name:?} already covers pauses at every point");
-    Failure::bad_input(Diagnostic::new("invalid scenario", evidence, help).to_string())
 }
 
 impl<const PAUSES: bool> Args for Bounds<PAUSES> {

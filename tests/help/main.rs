@@ -11,6 +11,8 @@ mod production;
 mod scenarios;
 mod support;
 mod threads;
+#[cfg(all(feature = "process", target_os = "linux", target_arch = "x86_64", target_env = "gnu"))]
+mod unsupported;
 mod vacuity;
 
 #[cfg(feature = "own-allocator")]

@@ -8,6 +8,7 @@ use std::sync::atomic::Ordering;
 use overtake_sim::world::{Budget, Fault};
 
 use crate::decide::{Decided, decide};
+use crate::plan::support::Feature;
 use crate::scenario::Scenario;
 use crate::search::Limits;
 
@@ -59,6 +60,7 @@ pub fn frontier(
     limits: &Limits,
     mut started: impl FnMut(Budget),
 ) -> Result<Frontier, String> {
+    scenario.require(Feature::Frontier)?;
     let mut frontier = Frontier::default();
     for budget in budgets(scenario.that_may_strike(bounds), most) {
         if frontier.breaking.iter().any(|(smaller, _)| within(*smaller, budget)) {

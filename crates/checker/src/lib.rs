@@ -45,5 +45,7 @@ pub use finding::trace::Trace;
 pub use overtake_platform::Diagnostic;
 #[doc(hidden)]
 pub use overtake_platform::advice::{Setting, Source};
+#[doc(hidden)]
+pub use plan::support::{Feature, RunnerKind};
 pub use property::Property;
 pub use scenario::{Expected, Scenario, scenario};

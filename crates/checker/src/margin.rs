@@ -11,6 +11,7 @@ use overtake_sim::world::{Fault, seconds};
 
 use crate::check::{Checked, Finding, Options, Reason, Verdict, check};
 use crate::plan::bounds::MARGIN_LIMIT;
+use crate::plan::support::Feature;
 use crate::scenario::Scenario;
 
 /// The quantity that a margin measures.
@@ -242,7 +243,8 @@ impl<'a> Checker<'a> {
 }
 
 fn without_untimed_faults(scenario: &Scenario) -> Result<Scenario, String> {
-    scenario.require_clock("margin").map_err(|error| error.to_string())?;
+    scenario.validate().map_err(|error| error.to_string())?;
+    scenario.require(Feature::Margin)?;
     let budget = [Fault::KeyExpiry, Fault::Expiry].into_iter().fold(scenario.budget(), |all, it| all.with(it, 0));
     // With this bound stated, every check combines a pause with a late start and long work.
     let long_waits = scenario.time().long_waits.unwrap_or(1);

@@ -50,6 +50,8 @@ pub enum Setting {
     HitWhile,
     /// The data that the comparison with serial orders leaves out.
     Ignore,
+    /// The program that creates the initial data.
+    Setup,
     /// The program that judges the final data.
     Check,
     /// That this default property of commands is off. This has no method.
@@ -81,6 +83,7 @@ impl Setting {
             Self::Depth => "client-depth",
             Self::HitWhile => "hit-while",
             Self::Ignore => "ignore",
+            Self::Setup => "setup",
             Self::Check => "check",
             Self::Without(_) => "without",
             Self::Strict => "strict",

@@ -54,7 +54,7 @@ export interface Faults {
   sweeps?: number;
   /** ZooKeeper leader elections, or restarts of a single server. */
   elections?: number;
-  /** ZooKeeper followers that drop out and resynchronise. */
+  /** Only 0 is accepted: a check has a single ZooKeeper server, and no follower that could resynchronise. */
   resyncs?: number;
   /** Keys that expire at any moment before their TTL ends. */
   keyExpiries?: number;
@@ -70,7 +70,7 @@ export interface Faults {
   nodeReturns?: number;
   /** Restarts of a memcached or hash table node, which lose its data. */
   nodeRestarts?: number;
-  /** Queue messages that are redelivered while their consumer is still working. */
+  /** Only 0 is accepted: a check has no queue whose messages could be redelivered. */
   redeliveries?: number;
   /** Injects faults only while a client has this mark, such as `"holds"` for a critical section. */
   hitWhile?: string;

@@ -18,7 +18,9 @@ def test_every_flag_of_run_is_a_keyword():
     assert {"redis", "verbose", "client_depth"} <= flags
     # `run` itself refuses `--config`.
     keywords = {_flags.RENAMED.get(flag, flag) for flag in flags - {"help", "config"}}
-    assert keywords == Options.__annotations__.keys() - {"args", "env"}
+    # No command can suffer these faults, so the help omits them.
+    hidden = {"redeliveries", "resyncs"}
+    assert keywords | hidden == Options.__annotations__.keys() - {"args", "env"}
 
 
 def test_keywords_become_keys_and_flags():

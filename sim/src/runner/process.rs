@@ -67,7 +67,8 @@ impl Runner for ProcessRunner {
     }
 
     fn run(&self, request: &RunRequest<'_>) -> Result<RunReport, ProgramError> {
-        let evidence = "a command runs only under the shared clock, which `odds` and timed hunts do not use";
+        // The checker refuses known processes beforehand. This is for a closure that moves to one during a campaign.
+        let evidence = "a process runs only under the shared clock, which `odds` and timed hunts do not use";
         Err(request.refuse(&Refusal::unsupported(evidence, "use `check`, `margin`, or `hunt` with another search")))
     }
 

@@ -11,7 +11,7 @@ use overtake_checker::odds::pauses::{Harm, TIMEOUTS, harm};
 use overtake_checker::odds::{Estimate, Method, Odds, Sample, Study};
 use overtake_checker::search::Limits;
 use overtake_checker::simulation::Timing;
-use overtake_checker::{Options, Verdict, check};
+use overtake_checker::{Feature, Options, Verdict, check};
 use overtake_sim::time::{Distribution, duration};
 use overtake_sim::world::Fault;
 use serde_json::{Value, json};
@@ -55,6 +55,8 @@ fn of_chance(line: &CommandLine, chance: f64, asking: &Asking) -> Outcome {
 
 fn of_scenario(line: &CommandLine, name: &str, bounds: &Bounds<false>, asking: &Asking) -> Outcome {
     let scenario = bounds.apply(line.scenario(name)?)?;
+    // `answer` would refuse too, but its errors are reported as inconclusive.
+    scenario.require(Feature::Odds).map_err(Failure::bad_input)?;
     let (mut study, parameters) = asking.study(&scenario)?;
     let mut reproduce = format!("{} odds {} --clients {}", line.program, quoted(scenario.name()), scenario.size());
     for (fault, max) in scenario.budget().iter().filter(|(fault, _)| bounds.sets(*fault)) {

@@ -1,10 +1,10 @@
 //! `replay --real`: forces a trace on real servers, and reports whether they confirm it.
 
-use overtake_checker::Trace;
 use overtake_checker::check::guarded;
 use overtake_checker::finding::replay::replay;
 use overtake_checker::finding::stored::Run;
 use overtake_checker::finding::trace::excerpt;
+use overtake_checker::{Feature, Trace};
 use overtake_process::real::{self, Confirmation, Place, Recording, Stop};
 use serde_json::json;
 
@@ -16,9 +16,7 @@ const CHECK_PASSES: &str = "the check passes";
 
 /// `run` violates the trace's property.
 pub(super) fn confirm(run: &Run, trace: &Trace) -> Outcome<Real> {
-    if !run.scenario.has_only_commands() {
-        return Err(super::needs_commands(&trace.scenario));
-    }
+    run.scenario.require(Feature::RealReplay).map_err(Failure::bad_input)?;
     let steps: Vec<_> = run.taken.iter().map(|taken| taken.text.clone()).collect();
     let confirmation = guarded(|| {
         let recording = Recording::start();

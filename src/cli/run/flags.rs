@@ -4,6 +4,10 @@ use std::ffi::OsString;
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::path::{Component, Path, PathBuf};
 
+use clap::Arg;
+use overtake_checker::{Feature, RunnerKind};
+use overtake_sim::world::Fault;
+
 use super::config_file;
 use super::config_keys::{DefaultProperty, Definition, Words};
 use super::servers::Servers;
@@ -18,6 +22,7 @@ use crate::cli::{CommandLine, check, files};
 use crate::traces::slug;
 
 #[derive(Debug, clap::Args)]
+#[command(mut_args(hide_if_unsupported))]
 pub struct Running {
     /// The command of one client, after `--`
     #[arg(last = true, required = true)]
@@ -74,6 +79,13 @@ pub struct Running {
     /// Also write the JSON to this file
     #[arg(long, value_name = "FILE", help_heading = "Output")]
     json_to: Option<PathBuf>,
+}
+
+/// The flag of a fault that no command can suffer still parses, so that it is refused with the reason.
+fn hide_if_unsupported(flag: Arg) -> Arg {
+    let fault = Fault::ALL.into_iter().find(|fault| flag.get_id() == fault.name());
+    let is_unsupported = fault.is_some_and(|fault| !RunnerKind::Command.supports(Feature::Fault(fault)));
+    if is_unsupported { flag.hide(true) } else { flag }
 }
 
 impl Running {

@@ -27,6 +27,29 @@ fn run_names_flags() {
 }
 
 #[test]
+fn a_fault_that_no_command_can_suffer_is_hidden_and_refused() {
+    let help = folder().run(&["run", "--help"]).out;
+    for (fault, reason) in [("redeliveries", "cannot reach a queue"), ("resyncs", "a single ZooKeeper server")] {
+        let flag = format!("--{fault}");
+        assert!(help.contains("--crashes") && !help.contains(&flag), "{help}");
+        expect_without_rust(&run(&format!("{flag} 1"), "atomic"), 5, &["fault cannot occur", &flag, reason]);
+    }
+    let count = scenario("count", "command = './client racy'\nresyncs = 1");
+    for (head, name) in [("", "`resyncs`"), ("package = 'python'", "`resyncs=…`"), ("package = 'node'", "`resyncs: …`")]
+    {
+        expect_without_rust(&with_config(&format!("{head}\n{count}")).run(&["list"]), 5, &[name]);
+    }
+}
+
+#[test]
+fn a_subcommand_that_draws_its_own_times_refuses_commands() {
+    let folder = with_config(&scenario("count", "command = './client racy'"));
+    expect_without_rust(&folder.run(&["odds", "count"]), 5, &["`odds` cannot run", "use `check`"]);
+    let hunt = folder.run(&["hunt", "count", "--search", "timed", "--runs", "3"]);
+    expect_without_rust(&hunt, 5, &["`hunt --search timed` cannot run", "`hunt --search random`"]);
+}
+
+#[test]
 fn a_file_names_keys() {
     let folder = with_config(&scenario("count", "command = './client racy'"));
     let advice = ["`ignore = [\"PATTERN\"]`", "`check = \"CMD\"`"];

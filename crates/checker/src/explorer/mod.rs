@@ -19,6 +19,7 @@ use crate::finding::replay::{Stale, Taken, enabled, judge, replay};
 use crate::finding::stored::{Replayed, replay_stored};
 use crate::finding::trace::Trace;
 use crate::hunt::reveals_nondeterminism;
+use crate::plan::support::Feature;
 use crate::property::{Kind, Property};
 use crate::scenario::Scenario;
 use crate::story::{advice, headline, linked_page};
@@ -60,6 +61,7 @@ pub fn explore_with_wording(
     wording: fn(&str) -> String,
     ready: impl FnOnce(&str),
 ) -> Result<Infallible, ExploreError> {
+    scenario.require(Feature::Explore).map_err(ExploreError::Scenario)?;
     // Only runs reveal how production code must be run, for example in processes.
     let reproduced = match trace {
         _ if !scenario.has_clock() => None,

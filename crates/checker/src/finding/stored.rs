@@ -5,6 +5,7 @@ use super::matching::{Matched, Tolerance, closest, equivalent};
 use super::replay::{Stale, Taken, judge};
 use super::shape::is_same_message;
 use super::trace::{Trace, excerpt};
+use crate::plan::support::Feature;
 use crate::property::Property;
 use crate::property::final_data::comparable;
 use crate::scenario::Scenario;
@@ -144,6 +145,7 @@ pub(crate) fn translate(scenario: &Scenario, trace: &Trace) -> Translated {
 
 /// Replays a trace within the bounds that the scenario has.
 pub(crate) fn replay_in(scenario: &Scenario, translated: &Translated) -> Result<Replay<Run>, String> {
+    scenario.require(Feature::Replay)?;
     let scenario = &scenario.clone().with_ticks(recorded_ticks(&translated.trace));
     let replay = replay_with_either_seed(scenario, translated)?;
     // Releases without a clock fired timers at any moment, and their traces do not say so.

@@ -20,7 +20,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use overtake_platform::Diagnostic;
+use overtake_platform::Refusal;
 use overtake_sim::program::ProgramError;
 use overtake_sim::time::Rng;
 use overtake_sim::world::{Engine, Reductions};
@@ -152,11 +152,7 @@ fn hunt_until(
     observer: Observer<'_>,
     deadline: &Deadline,
 ) -> Result<(Hunted, Progress), Trouble> {
-    if let (Strategy::Timed, Some(flag)) = (sampling.strategy, hunt.scenario.time_flags().first()) {
-        let evidence = format!("a timed hunt draws its own times, and cannot keep the bound `{flag}`");
-        let help = "remove the bound, or use `--search random`";
-        return Err(Trouble::Mismatch(Diagnostic::new("invalid scenario", evidence, help).to_string()));
-    }
+    hunt.scenario.require(sampling.strategy.feature()).map_err(Trouble::Mismatch)?;
     // A timed hunt draws its own times, and a stored hunt continues with the runs that it began with.
     if hunt.scenario.has_clock() && (sampling.strategy == Strategy::Timed || Progress::is_clockless(hunt, deadline)?) {
         let (scenario, repair) = (hunt.scenario.without_clock(), hunt.repair.map(Scenario::without_clock));
@@ -313,6 +309,12 @@ impl Shared<'_> {
                 lengths.longest = lengths.longest.max(run.steps.len() as u64);
                 lengths.limited += u64::from(run.ended == Ended::CutOff);
                 match (run.ended, world.error()) {
+                    // A timed hunt cannot run a closure that needs a process. Counting its runs as cut off hides that.
+                    (Ended::Error, Some(error))
+                        if self.sampling.strategy == Strategy::Timed && is_unsupported(error) =>
+                    {
+                        return Err(Trouble::Broken(error.message(scenario.wording())));
+                    }
                     (Ended::Error, Some(ProgramError::Limit { .. } | ProgramError::TooManySessions { .. })) => {
                         tally.outgrown += 1;
                     }
@@ -344,6 +346,12 @@ impl Shared<'_> {
         self.hunt.watched.states.store(progress.tally.steps as usize, Ordering::Relaxed);
         progress.write(&self.hunt.folder)
     }
+}
+
+/// Whether a client has done something that the simulation lacks, as opposed to exceeding one of its limits.
+fn is_unsupported(error: &ProgramError) -> bool {
+    let limit = Refusal::limit("", "").diagnostic.headline;
+    matches!(error, ProgramError::Limit { what, .. } if !what.starts_with(limit))
 }
 
 /// The seed of a run.

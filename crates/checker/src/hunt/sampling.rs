@@ -3,6 +3,8 @@
 use std::fmt;
 use std::str::FromStr;
 
+use crate::plan::support::Feature;
+
 /// The strategy that picks the next step of a run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
@@ -13,6 +15,16 @@ pub enum Strategy {
     Pct(u8),
     /// Virtual time with frequent faults.
     Timed,
+}
+
+impl Strategy {
+    pub(super) fn feature(self) -> Feature {
+        match self {
+            Self::Random => Feature::RandomHunt,
+            Self::Pct(_) => Feature::PctHunt,
+            Self::Timed => Feature::TimedHunt,
+        }
+    }
 }
 
 /// One of several interleaved parts of a hunt, written as `2/8`. Shard `i/n` has every `n`th run, starting at run `i -

@@ -52,6 +52,7 @@ pub(super) fn exact(
     max_states: usize,
 ) -> Result<Option<f64>, String> {
     let world = scenario.without_clock().world()?;
+    let ensure_no_error = || world.error().map_or(Ok(()), |error| Err(error.to_string()));
     let clients = scenario.size() as u32;
     let mut engine = Engine::new(&world, Reductions { renumber: true, ..Reductions::NONE });
     let mut monitor = Monitor::new(&mut engine, scenario.all_properties());
@@ -60,6 +61,8 @@ pub(super) fn exact(
     let mut chain = Chain { engine, monitor, numbers: FxHashMap::default(), states: Vec::new() };
     let arrived = if every.is_some() { 0 } else { (1 << clients) - 1 };
     let start = chain.number(State { row: initial, missed, arrived }, 0);
+    // A client that is refused at its start leaves no step enabled, which would count as a safe end.
+    ensure_no_error()?;
     let mut next: Vec<Next> = vec![Vec::new(); 2];
     while next.len() < chain.states.len() + 2 {
         let (state, steps) = chain.states[next.len() - 2].clone();
@@ -98,9 +101,7 @@ pub(super) fn exact(
         let sum: f64 = ways.iter().map(|(rate, _)| rate).sum();
         ways.iter_mut().for_each(|(rate, _)| *rate /= sum);
         next.push(ways);
-        if let Some(error) = world.error() {
-            return Err(error.to_string());
-        }
+        ensure_no_error()?;
         if next.len() > max_states {
             return Ok(None);
         }

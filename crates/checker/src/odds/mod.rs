@@ -86,7 +86,8 @@ impl<'a> Question<'a> {
     /// Computes the probability.
     ///
     /// # Errors
-    /// If the runs are too few for an estimate, the computation was interrupted, or a client is not checkable.
+    /// If the runs are too few for an estimate, the computation was interrupted, or a client is not checkable or
+    /// runs in a process.
     pub fn answer(&self) -> Result<Odds, String> {
         Study::of(self.clone()).answer().map(|(odds, _)| odds)
     }

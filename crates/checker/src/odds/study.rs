@@ -10,6 +10,7 @@ use overtake_sim::world::{Budget, Engine, Fault, Reductions};
 use super::estimate::{Weights, arrivals, shuffled, weighted};
 use super::{Estimate, Method, Odds, Question, exact};
 use crate::decide::decide;
+use crate::plan::support::Feature;
 use crate::scenario::Scenario;
 use crate::search::Limits;
 use crate::simulation::conditions::Conditions;
@@ -91,6 +92,7 @@ impl<'a> Study<'a> {
 
     /// Computes the probability; see [`Question::answer`].
     pub fn answer(&self) -> Result<(Odds, Sample), String> {
+        self.question.scenario.require(Feature::Odds)?;
         let scenario = self.scenario();
         if self.approach == Approach::Auto
             && let Some(probability) = self.exact(&scenario)?

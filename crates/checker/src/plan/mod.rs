@@ -20,3 +20,4 @@ pub(crate) mod gate;
 pub(crate) mod log;
 pub(crate) mod run;
 pub(crate) mod stages;
+pub(crate) mod support;

@@ -12,6 +12,7 @@ use crate::finding::stored::{
 };
 use crate::finding::trace::{Trace, excerpt};
 use crate::output::escape::terminal;
+use crate::plan::support::Feature;
 use crate::scenario::{Expected, Scenario};
 
 /// The result of a trace as a regression test.
@@ -113,6 +114,7 @@ impl Guarded {
 /// If a search is needed and cannot start.
 pub fn judge_scenario(scenarios: &[Scenario], replay: &Replay<Run>, options: &Options) -> Result<Guarded, String> {
     let declared = scenario_of(scenarios, &replay.trace)?;
+    declared.require(Feature::Guard)?;
     Guarded::judge(replay, declared.expected(), || search(&declared, &replay.trace, options))
 }
 

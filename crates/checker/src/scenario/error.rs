@@ -7,6 +7,7 @@ use overtake_platform::advice::{Setting, Source};
 use overtake_sim::world::{Budget, MOST_CLIENTS};
 
 use super::MOST_SERVERS;
+use crate::plan::support::Unsupported;
 
 /// Why a scenario is refused before any client runs.
 #[derive(Clone, Debug)]
@@ -45,11 +46,10 @@ pub(super) enum Mistake {
         faults: &'static str,
         lack: Lack,
     },
-    /// This method states a bound on time, and the clients are models.
-    NoClock(&'static str),
     TimeTooLong(&'static str),
-    /// This method runs a program under the clock, and the scenario has models.
-    NeedsProductionCode(&'static str),
+    /// The scenario states this bound on time, and a timed hunt would ignore it.
+    BoundInTimedHunt(Setting),
+    Unsupported(Unsupported),
     /// What the setup program has done, as the predicate of a sentence.
     SetupFailed(String),
     /// Why the setup program cannot be checked, as a whole message with its own help.
@@ -73,10 +73,6 @@ impl fmt::Display for ScenarioError {
         let (name, source) = (&self.scenario, self.source);
         let invalid =
             |evidence: &str, help: &str| Diagnostic::new("invalid scenario", format!("{name:?} {evidence}"), help);
-        let remove_or_host = |method: &str| {
-            let server = source.name(Setting::Server("redis"));
-            format!("remove `.{method}(…)`, or run production code with {server} or another server")
-        };
         let diagnostic = match &self.mistake {
             Mistake::NothingToModify { modifier, target } => invalid(
                 &format!("calls `.{modifier}` before it has anything to apply it to"),
@@ -114,18 +110,21 @@ impl fmt::Display for ScenarioError {
                 &format!("allows {count} {faults}, and the maximum is {}", Budget::MOST),
                 &format!("allow fewer, starting with {}", source.set(Setting::Fault(faults), 1)),
             ),
-            Mistake::NoClock(method) => invalid(
-                &format!("calls `.{method}(…)`, but its clients are models, whose steps may take any time"),
-                &remove_or_host(method),
-            ),
             Mistake::TimeTooLong(method) => {
                 let setting = source.name(Setting::Time(method));
                 invalid(&format!("passes more than a year to {setting}"), "pass a shorter time")
             }
-            Mistake::NeedsProductionCode(method) => invalid(
-                &format!("calls `.{method}(…)`, which needs production code, but has models"),
-                &remove_or_host(method),
-            ),
+            Mistake::BoundInTimedHunt(bound) => {
+                // The bound of a built-in scenario usually comes from a flag.
+                let bound = if source == Source::Rust { Source::Flags } else { source }.name(*bound);
+                let random = if source == Source::Library { "`Strategy::Random`" } else { "`--search random`" };
+                Diagnostic::new(
+                    "invalid scenario",
+                    format!("a timed hunt draws its own times, and cannot keep the bound {bound}"),
+                    format!("remove the bound, or use {random}"),
+                )
+            }
+            Mistake::Unsupported(unsupported) => unsupported.diagnostic(name, source),
             Mistake::SetupFailed(evidence) => Diagnostic::new(
                 "setup failed",
                 format!("the setup of {name:?} {evidence}"),

@@ -6,6 +6,7 @@ use overtake_sim::world::{Budget, Fault};
 
 use super::error::{Lack, Mistake};
 use super::{Scenario, TimeSettings};
+use crate::plan::support::Feature;
 
 /// The builder's calls about faults. [`Scenario::budget`] resolves them.
 #[derive(Clone, Debug, Default)]
@@ -97,7 +98,8 @@ impl Scenario {
 
     /// The reason why this kind of fault can never occur, whatever the programs do, or `None` if it can.
     pub fn cannot_strike(&self, fault: Fault) -> Option<&'static str> {
-        self.lack_for(fault).map(|lack| lack.evidence)
+        let unsupported = self.unsupported(Feature::Fault(fault)).map(|unsupported| unsupported.reason());
+        unsupported.or_else(|| Some(self.lack_for(fault)?.evidence))
     }
 
     fn lack_for(&self, fault: Fault) -> Option<Lack> {
@@ -177,8 +179,10 @@ impl Scenario {
 
     pub(super) fn impossible_fault(&self) -> Option<Mistake> {
         let mut allowed = self.budget().iter().filter(|(_, count)| *count > 0);
-        let (fault, lack) = allowed.find_map(|(fault, _)| Some((fault, self.lack_for(fault)?)))?;
-        Some(Mistake::ImpossibleFault { faults: self.fault_names(fault).1, lack })
+        allowed.find_map(|(fault, _)| match self.unsupported(Feature::Fault(fault)) {
+            Some(unsupported) => Some(Mistake::Unsupported(unsupported)),
+            None => Some(Mistake::ImpossibleFault { lack: self.lack_for(fault)?, faults: self.fault_names(fault).1 }),
+        })
     }
 
     /// The maximum number of keys that expire at any point, whatever their TTL. This is how fencing is checked. For

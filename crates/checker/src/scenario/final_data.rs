@@ -5,7 +5,7 @@ use overtake_sim::world::{Ignored, Setup, World};
 
 use super::Scenario;
 use super::auxiliary::Auxiliary;
-use super::error::Mistake;
+use crate::plan::support::{Feature, RunnerKind, Unsupported};
 use crate::property::final_data::{self, Effects, FinalCheck, Judges, SerialOrders};
 use crate::property::leniency::Leniency;
 
@@ -176,18 +176,15 @@ impl Scenario {
         leniency.into_iter().fold(scenario, |scenario, leniency| scenario.property(leniency.property()))
     }
 
-    /// Finds a method that only applies to production code in a scenario of models.
-    pub(super) fn needs_production_code(&self) -> Option<Mistake> {
-        let has_models = self.any_runner(|profile| !profile.shared_clock);
-        let is_model = |it: &Option<Auxiliary>| {
-            it.as_ref().is_some_and(|it| has_models || !self.auxiliary_program(it).profile().shared_clock)
+    /// Finds a program or a comparison that the runner of a client, or that of the program itself, does not support.
+    pub(super) fn unsupported_final_data(&self) -> Option<Unsupported> {
+        let with_program = |feature, program: &Option<Auxiliary>| {
+            let own = RunnerKind::of(&self.auxiliary_program(program.as_ref()?));
+            Unsupported::find(feature, self.runners().chain([own]))
         };
-        let methods = [
-            ("setup", is_model(&self.setup.program)),
-            ("final_check", is_model(&self.final_data.check)),
-            ("serializable", self.final_data.is_serializable && has_models),
-        ];
-        methods.into_iter().find(|(_, is_wrong)| *is_wrong).map(|(method, _)| Mistake::NeedsProductionCode(method))
+        with_program(Feature::Setup, &self.setup.program)
+            .or_else(|| with_program(Feature::FinalCheck, &self.final_data.check))
+            .or_else(|| self.unsupported(Feature::Serializable).filter(|_| self.final_data.is_serializable))
     }
 
     pub(super) fn attach_judges(&self, world: &mut World, end: Option<&End>) {

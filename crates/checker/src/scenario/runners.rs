@@ -8,6 +8,7 @@ use overtake_sim::runner::Profile;
 use overtake_sim::world::ClientSetup;
 
 use super::{Group, Scenario};
+use crate::plan::support::RunnerKind;
 
 impl Scenario {
     /// Runs the clients' closures as production code on this host runtime.
@@ -82,7 +83,12 @@ impl Scenario {
     /// Whether every client is a command, as opposed to a closure.
     #[doc(hidden)]
     pub fn has_only_commands(&self) -> bool {
-        self.groups.iter().all(|group| group.program.profile().is_process)
+        self.runners().all(|runner| runner == RunnerKind::Command)
+    }
+
+    /// The runner of each group.
+    pub(super) fn runners(&self) -> impl Iterator<Item = RunnerKind> {
+        self.groups.iter().map(|group| RunnerKind::of(&self.program_of(group)))
     }
 
     /// Whether the runner of any group passes the test.

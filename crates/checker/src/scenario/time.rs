@@ -2,10 +2,11 @@
 
 use std::time::Duration;
 
+use overtake_platform::advice::Setting;
 use overtake_sim::world::{Ticks, TimeBounds};
 
 use super::error::Mistake;
-use super::{Policy, Scenario, ScenarioError};
+use super::{Policy, Scenario};
 use crate::property::Property;
 
 /// The longest time that a bound can state. Servers add it to their clocks.
@@ -52,16 +53,16 @@ impl TimeSettings {
         ]
     }
 
-    /// The name of a method that was called.
-    fn first_stated(&self) -> Option<&'static str> {
+    /// One of the bounds that the scenario states.
+    pub fn first_stated(&self) -> Option<Setting> {
+        let times = self.times().map(|(method, time)| (Setting::Time(method), time.is_some()));
         let counts = [
-            ("long_waits", self.long_waits.is_some()),
-            ("reorderings", self.reorderings.is_some()),
-            ("overtakes", self.overtakes.is_some()),
-            ("depth", self.depth.is_some()),
+            (Setting::Time("long_waits"), self.long_waits.is_some()),
+            (Setting::Time("reorderings"), self.reorderings.is_some()),
+            (Setting::Time("overtakes"), self.overtakes.is_some()),
+            (Setting::Depth, self.depth.is_some()),
         ];
-        let all = self.times().into_iter().map(|(method, time)| (method, time.is_some())).chain(counts);
-        all.filter(|(_, is_stated)| *is_stated).map(|(method, _)| method).next()
+        times.into_iter().chain(counts).find(|(_, is_stated)| *is_stated).map(|(setting, _)| setting)
     }
 }
 
@@ -211,11 +212,6 @@ impl Scenario {
         Self { is_strict: false, ..self }
     }
 
-    pub(crate) fn require_clock(&self, method: &'static str) -> Result<(), ScenarioError> {
-        self.validate()?;
-        self.reject((!self.has_clock()).then_some(Mistake::NoClock(method)))
-    }
-
     pub(crate) fn is_strict(&self) -> bool {
         self.is_strict
     }
@@ -235,9 +231,7 @@ impl Scenario {
     }
 
     pub(super) fn invalid_time(&self) -> Option<Mistake> {
-        if let Some((method, _)) = self.time.times().into_iter().find(|(_, time)| *time > Some(MAX_TIME)) {
-            return Some(Mistake::TimeTooLong(method));
-        }
-        self.time.first_stated().filter(|_| !self.has_clock() && !self.is_clockless).map(Mistake::NoClock)
+        let (method, _) = self.time.times().into_iter().find(|(_, time)| *time > Some(MAX_TIME))?;
+        Some(Mistake::TimeTooLong(method))
     }
 }

@@ -75,7 +75,7 @@ impl TimeFlag {
         },
         Self {
             name: "client-depth",
-            help: "Steps for which each client is followed [default: 16, more if cheap]",
+            help: "Steps for which each client is followed [default: 16 more than it needs alone, more if cheap]",
             method: Method::Depth,
         },
     ];

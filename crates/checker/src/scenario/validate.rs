@@ -1,14 +1,17 @@
 //! Finds the mistakes in a finished scenario. Builder methods never fail, so that their order does not matter.
 
+use overtake_platform::advice::{Setting, Source};
 use overtake_sim::world::{Budget, MOST_CLIENTS};
 
 use super::error::{Mistake, ScenarioError};
 use super::{MOST_SERVERS, Scenario};
+use crate::plan::support::{Feature, Unsupported};
 
 impl Scenario {
     /// Validates the settings, and that the scenario makes a claim which a search can test.
     pub(crate) fn validate(&self) -> Result<(), ScenarioError> {
         self.validate_settings()?;
+        self.reject(self.unsupported(Feature::Check).map(Mistake::Unsupported))?;
         self.reject(self.impossible_fault())?;
         self.reject((!self.judged).then_some(Mistake::NoProperty))
     }
@@ -21,8 +24,36 @@ impl Scenario {
         self.reject(self.invalid_node())?;
         self.reject(self.excessive_fault())?;
         self.reject(self.invalid_time())?;
-        self.reject(self.needs_production_code())?;
+        self.reject(self.unsupported_bound().or_else(|| self.unsupported_final_data()).map(Mistake::Unsupported))?;
         self.reject(self.inapplicable_property())
+    }
+
+    /// Looks the feature up in the table of `plan/support.rs`.
+    ///
+    /// # Errors
+    /// If the runner of a client lacks the feature, or the feature would ignore a bound of the scenario.
+    #[doc(hidden)]
+    pub fn require(&self, feature: Feature) -> Result<(), String> {
+        let ignored = self.time.first_stated().filter(|_| feature == Feature::TimedHunt).map(Mistake::BoundInTimedHunt);
+        let mistake = self.unsupported(feature).map(Mistake::Unsupported).or(ignored);
+        self.reject(mistake).map_err(|error| error.to_string())
+    }
+
+    /// Like [`require`](Self::require), for a feature that this flag adds to the scenario.
+    #[doc(hidden)]
+    pub fn require_for_flag(&self, feature: Feature, flag: Setting) -> Result<(), String> {
+        let unsupported = self.unsupported(feature).map(|it| it.spelled(Source::Flags.name(flag)));
+        self.reject(unsupported.map(Mistake::Unsupported)).map_err(|error| error.to_string())
+    }
+
+    pub(super) fn unsupported(&self, feature: Feature) -> Option<Unsupported> {
+        Unsupported::find(feature, self.runners())
+    }
+
+    fn unsupported_bound(&self) -> Option<Unsupported> {
+        // A world without the shared clock reads no bound on time.
+        let bound = self.time.first_stated().filter(|_| !self.is_clockless)?;
+        Some(self.unsupported(Feature::TimeBound)?.spelled(self.wording.name(bound)))
     }
 
     pub(super) fn reject(&self, mistake: Option<Mistake>) -> Result<(), ScenarioError> {

@@ -19,7 +19,9 @@ test("every flag of `run` is an option", () => {
   const renamed = { check: "invariant", serial: "oneProcess" };
   const camelCase = (flag) => flag.replace(/-(.)/g, (_, letter) => letter.toUpperCase());
   const names = wanted.map((flag) => renamed[flag] ?? camelCase(flag));
-  assert.deepEqual(Object.keys(OPTIONS).sort(), [...names, "args", "env"].sort());
+  // No command can suffer these faults, so the help omits them.
+  const hidden = ["redeliveries", "resyncs"];
+  assert.deepEqual(Object.keys(OPTIONS).sort(), [...names, ...hidden, "args", "env"].sort());
 });
 
 test("every option has a type", () => {

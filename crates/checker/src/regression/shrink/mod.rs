@@ -16,6 +16,7 @@ use crate::check::guarded;
 use crate::decide::Decided;
 use crate::finding::stored::{Replayed, Run, property, replay_in, translate};
 use crate::finding::trace::{Trace, excerpt};
+use crate::plan::support::Feature;
 use crate::property::Property;
 use crate::scenario::Scenario;
 use crate::search::Limits;
@@ -77,6 +78,7 @@ pub(crate) fn shrink_or_stop(
     trace: &Trace,
     limits: &Limits,
 ) -> Result<(Shrunk, bool), String> {
+    scenario.require(Feature::Shrink)?;
     let allowance = &Allowance::new(limits);
     let replay = replay_in(scenario, &translate(scenario, trace))?;
     let property = property(scenario, &replay.trace.violates)?;
