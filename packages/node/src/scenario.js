@@ -3,10 +3,8 @@
 
 const path = require("node:path");
 const { scenarioKeys } = require("./options.js");
-const { groupsFor, orders } = require("./orders.js");
 
 const CLIENT = path.join(__dirname, "client/main.js");
-const MAX_ORDERS = 120;
 /** A replay needs the mode of the test run. The file may be uploaded, so it gets no text from the environment. */
 const MODES = ["test", "development", "production"];
 /** Node's flags that change how modules load or behave, unlike those of the test runner and the debugger. */
@@ -34,13 +32,9 @@ function clientTables({ groups, options }, command, mayOmit) {
       return { name: areNamed ? names[at] : undefined, command: command("client", `${at}`), count };
     });
   }
-  const serial = [];
-  for (const order of orders(groupsFor({ groups, options }, mayOmit).map(({ count }) => count), mayOmit)) {
-    if (serial.push(command("serial", ...order.map(String))) > MAX_ORDERS) {
-      throw new RangeError(`the calls have more than ${MAX_ORDERS} serial orders; give \`oneProcess\` fewer calls`);
-    }
-  }
-  return [{ command: command("together"), serial }];
+  const kinds = groups.flatMap(({ count }, group) => Array(count).fill(group));
+  const calls = { kinds, serial: command("serial"), "may-omit": mayOmit ? "all" : "none" };
+  return [{ command: command("together"), calls }];
 }
 
 /**

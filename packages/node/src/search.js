@@ -20,6 +20,7 @@ const runner = "__vitest_worker__" in globalThis ? require("./runners/vitest.js"
 const ERRORS = { 1: Violation, 3: Inconclusive, 6: NotCheckable, 130: Inconclusive };
 /** The binary takes a setup that it refuses for bad input. */
 const [BAD_INPUT, REFUSED_SETUP] = [5, /note:\s+in\s+the\s+setup\s+of/];
+const TOO_MANY_ORDERS = /these\s+\d+\s+calls\s+have\s+more\s+than\s+\d+\s+serial\s+orders/;
 
 /**
  * How the checks of each test have ended, in the order of their calls. `null` stands for one that is still running.
@@ -115,6 +116,7 @@ async function search(plan, { place, modules }, earlier, signal) {
     for (const notice of report?.notices ?? []) show(name, notice);
     return { text, report, traces: tracesIn(report) };
   }
+  if (exit === BAD_INPUT && TOO_MANY_ORDERS.test(text)) throw new RangeError(text);
   const message = typeof exit === "number" ? text : `the binary was killed by ${exit}\n${text}`;
   const Kind = exit === BAD_INPUT && REFUSED_SETUP.test(text) ? NotCheckable : (ERRORS[`${exit}`] ?? OvertakeError);
   throw new Kind(message, { report, traces: tracesIn(report) });

@@ -37,6 +37,7 @@ class Job(TypedDict):
     parts: dict[str, bytes]
     """Packed lists of calls: "setup", "invariant", and either "calls" for one process or a number for each kind."""
     kinds: list[int]
+    """For each call, the first one that is interchangeable with it. The command may tell more calls apart."""
     migrates: bool
     may_fail: bool
     may_leave_out: bool

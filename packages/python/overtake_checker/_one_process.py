@@ -2,6 +2,8 @@
 
 import asyncio
 import inspect
+import os
+import re
 import sys
 from collections.abc import Sequence
 from concurrent.futures import ThreadPoolExecutor
@@ -11,7 +13,6 @@ from ._background import has_threads, wait_for_threads
 from ._calls import Call
 from ._job import A_CALL_SKIPS, SUCCEEDED, Job
 from ._marks import Skipped, tell
-from ._orders import sorted_by_kind
 from ._outcome import Outcome, finished, started
 from ._refusal import refuse
 from ._results import result_text
@@ -19,6 +20,7 @@ from ._tasks import UserTasks
 from ._tracebacks import describe
 
 _LEFT_OUT = "<left out>"
+_RANDOM_WORD = re.compile(r"(?=[\w+/-]*\d)[\w+/-]{8,}")
 
 
 class _End(NamedTuple):
@@ -27,7 +29,12 @@ class _End(NamedTuple):
 
 
 def run_calls(job: Job, calls: Sequence[Call], order: Sequence[str] | None) -> int:
-    """Returns the exit code. `order` is one of `serial_orders`, or None to run the calls concurrently."""
+    """Returns the exit code.
+
+    `order` is None to run the calls concurrently. Otherwise it has the indices of the calls, as the command has planned
+    them. A call whose index ends with "?" runs, but its result does not count.
+    """
+    kinds = _planned_kinds(job)
     ends = asyncio.run(_ends(job, calls, order))
     errors = [end.error for end in ends if end.error is not None]
     failures = [error for error in errors if not isinstance(error, Skipped)]
@@ -40,15 +47,28 @@ def run_calls(job: Job, calls: Sequence[Call], order: Sequence[str] | None) -> i
     elif errors and not job["may_leave_out"]:
         refuse(A_CALL_SKIPS)
     elif job["may_leave_out"] or any(end.text != "None" for end in ends):
-        tell(f"result {_listed(job, [end.text for end in ends])}")
+        tell(f"result {_listed(job, sorted_by_kind([end.text for end in ends], kinds))}")
     return 0
+
+
+def _planned_kinds(job: Job) -> list[int]:
+    """The serial orders never swap calls of one kind. A file of 0.1.3 lists its orders, and its job has their kinds."""
+    planned = os.environ.get("OVERTAKE_CALL_KINDS")
+    return [int(kind) for kind in planned.split(",")] if planned else job["kinds"]
+
+
+def sorted_by_kind(texts: Sequence[str], kinds: Sequence[int]) -> list[str]:
+    """Sorts the results of each kind among its places, by what is not random in them."""
+    pairs = sorted(zip(texts, kinds, strict=True), key=lambda pair: (_RANDOM_WORD.sub("", pair[0]), pair[0]))
+    rest = {kind: [text for text, its in pairs if its == kind] for kind in kinds}
+    return [rest[kind].pop(0) for kind in kinds]
 
 
 def _listed(job: Job, texts: Sequence[str]) -> str:
     shown = {_LEFT_OUT: "<failed or skipped>" if job["may_fail"] else "<skipped>"}
     if set(texts) <= {"None", _LEFT_OUT}:
         shown["None"] = SUCCEEDED
-    return ", ".join(shown.get(text, text) for text in sorted_by_kind(texts, job["kinds"]))
+    return ", ".join(shown.get(text, text) for text in texts)
 
 
 async def _ends(job: Job, calls: Sequence[Call], order: Sequence[str] | None) -> list[_End]:

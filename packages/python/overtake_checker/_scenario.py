@@ -12,7 +12,6 @@ from . import _django, _flags, _private, _toml
 from ._binary import WITHHELD
 from ._calls import Call, as_call, kinds
 from ._job import JOB, DjangoSettings, Job
-from ._orders import plan
 from ._packing import pack, user_modules
 from ._shared_memory import refuse_shared_variables
 
@@ -72,8 +71,13 @@ class Scenario:
             keys["env"] = self.env
         clients: list[dict[str, object]] = []
         if "calls" in job["parts"]:
-            job["kinds"], orders = plan(self.kinds, job["may_leave_out"], job["may_fail"])
-            clients.append({"command": [*start, "together"], "serial": [[*start, "serial", *it] for it in orders]})
+            calls = {
+                "kinds": self.kinds,
+                "serial": [*start, "serial"],
+                "may-omit": "some" if job["may_leave_out"] else "none",
+                "may-discard": job["may_fail"],
+            }
+            clients.append({"command": [*start, "together"], "calls": calls})
         else:
             counts = Counter(self.kinds)
             is_named = len({self.calls[kind].name for kind in counts}) == len(counts) > 1

@@ -9,7 +9,7 @@ import shop
 
 from overtake_checker._calls import as_call, call, kinds
 from overtake_checker._folder import claimed, slug
-from overtake_checker._orders import plan, serial_orders, sorted_by_kind
+from overtake_checker._one_process import sorted_by_kind
 from overtake_checker._packing import pack
 
 LOCK = threading.Lock()
@@ -69,15 +69,7 @@ def test_only_calls_with_the_same_arguments_are_interchangeable():
     assert kinds(calls) == [0, 1, 0, 3, 4, 5, 6]
 
 
-def test_serial_orders():
-    assert list(serial_orders([0, 0, 2], False, False)) == [["0", "1", "2"], ["0", "2", "1"], ["2", "0", "1"]]
-    assert list(serial_orders([0, 0], True, False)) == [["0"], ["0", "1"]]
-    assert list(serial_orders([0], True, True)) == [["0"], ["0?"]]
-
-
-def test_calls_are_interchanged_only_if_the_orders_are_many():
-    assert plan([0, 0], False, False) == ([0, 1], [["0", "1"], ["1", "0"]])
-    assert plan([0, 0, 0, 0], False, False) == ([0, 0, 0, 0], [["0", "1", "2", "3"]])
+def test_results_of_one_kind_are_sorted_without_their_random_words():
     texts = ["('0a1b2c3d4e', 2)", "other", "('f9e8d7c6b5', 1)"]
     assert sorted_by_kind(texts, [0, 1, 0]) == texts[::-1]
 

@@ -10,6 +10,7 @@ use overtake_sim::program::Program;
 use serde::{Deserialize, Deserializer, Serialize};
 
 use super::locks::nobody_takes_anothers_lock;
+use super::serial_orders::{Calls, KINDS_VARIABLE};
 use super::servers::Servers;
 use crate::cli::bounds::Bounds;
 use crate::cli::exit::{Failure, Outcome};
@@ -94,6 +95,8 @@ pub struct Client {
     command: Words,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     serial: Vec<Words>,
+    /// The packages give this instead of `serial`.
+    calls: Option<Calls>,
     count: Option<usize>,
     may_fail: Option<bool>,
     #[serde(default)]
@@ -138,6 +141,20 @@ impl Words {
     }
 }
 
+impl Client {
+    /// Turns `calls` into the commands of `serial`.
+    fn with_serial_orders(mut self) -> Outcome<Self> {
+        let Some(calls) = self.calls.take() else { return Ok(self) };
+        if !self.serial.is_empty() {
+            return Err(Failure::bad_input("give either `serial` or `calls` in a `[[scenario.client]]` table"));
+        }
+        let plan = calls.plan()?;
+        self.env.insert(KINDS_VARIABLE.into(), plan.kinds());
+        self.serial = plan.commands.into_iter().map(Words::List).collect();
+        Ok(self)
+    }
+}
+
 impl Definition {
     fn groups(&self) -> Outcome<Vec<Client>> {
         match (&self.command, &self.client[..]) {
@@ -145,6 +162,7 @@ impl Definition {
                 name: None,
                 command: command.clone(),
                 serial: self.serial.clone(),
+                calls: None,
                 count: Some(self.clients.unwrap_or(DEFAULT_CLIENTS)),
                 may_fail: None,
                 spared: false,
@@ -154,7 +172,9 @@ impl Definition {
             (None, [_, ..]) if !self.serial.is_empty() => Err(Failure::bad_input(
                 "give `serial` in the `[[scenario.client]]` table of the client that it replaces",
             )),
-            (None, [_, ..]) if self.clients.is_none() => Ok(self.client.clone()),
+            (None, [_, ..]) if self.clients.is_none() => {
+                self.client.iter().cloned().map(Client::with_serial_orders).collect()
+            }
             _ => Err(Failure::bad_input("give either `command` and `clients`, or `[[scenario.client]]` tables")),
         }
     }

@@ -4,6 +4,7 @@ mod config_file;
 mod config_keys;
 mod flags;
 mod locks;
+mod serial_orders;
 mod servers;
 
 pub(super) use config_file::load;

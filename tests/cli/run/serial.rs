@@ -1,5 +1,6 @@
 //! `--serial`: one client's concurrent calls against the same calls one after another.
 
+use super::config::{scenario, with_config};
 use super::{SERIAL, expect, run};
 
 const TWICE: &str = "--clients 1 --deny-warnings --serial './client twice'";
@@ -28,4 +29,17 @@ fn any_of_several_orders_may_match() {
 #[test]
 fn a_command_that_cannot_run_is_no_pass() {
     expect(&run("--clients 1 --serial ./missing", "atomic-threads"), 6, &["./missing"]);
+}
+
+#[test]
+fn the_orders_of_a_package_are_planned_from_its_calls() {
+    let script = "./client atomic; echo overtake: result $OVERTAKE_CALL_KINDS in $0 $1";
+    let check = |order: &str, more: &str| {
+        let calls = format!("calls = {{ kinds = [0, 0], serial = ['sh', '-c', '{script}'] }}");
+        let client = format!("[[scenario.client]]\ncommand = ['sh', '-c', '{script}', {order}]\n{calls}\n{more}");
+        with_config(&scenario("calls", &client)).run(&["check", "calls"])
+    };
+    expect(&check("'1', '0'", ""), 0, &[SERIAL]);
+    expect(&check("'1', '1'", ""), 1, &["0,1 in 1 1"]);
+    expect(&check("'1', '0'", "serial = ['./client']"), 5, &["either `serial` or `calls`"]);
 }

@@ -1,4 +1,4 @@
-// The entry point of each client, setup and invariant. Usage: node main.js JOB TEST_FILE ROLE [GROUP…]
+// The entry point of each client, setup and invariant. Usage: node main.js JOB TEST_FILE ROLE [INDEX…]
 //
 // A function cannot be sent to another process with what it closes over. So this one loads the test file again, with a
 // stand-in for the test runner that runs only the way to one call of `check`.
@@ -8,10 +8,10 @@ const fs = require("node:fs");
 const path = require("node:path");
 const errors = require("../errors.js");
 const { difference, fingerprintOf } = require("../fingerprint.js");
-const { groupsFor } = require("../orders.js");
 const { watchConnections } = require("./connections.js");
 const { errorLine, exit, fail, refuse } = require("./failure.js");
 const { client } = require("./marks.js");
+const { plannedOrder } = require("./order.js");
 const { roles } = require("./roles.js");
 const { watchTimers } = require("./timers.js");
 
@@ -19,7 +19,7 @@ const NOT_REACHED =
   "a client loaded the test file again, but did not reach this `check`; " +
   "the way to it must not depend on chance, on the environment or on other tests";
 
-const [jobFile, testFile, role, ...groups] = process.argv.slice(2);
+const [jobFile, testFile, role, ...indices] = process.argv.slice(2);
 /** @type {import("../types.js").Job} */
 const job = JSON.parse(fs.readFileSync(jobFile, "utf8"));
 /** @type {import("../types.js").StandIn} */
@@ -48,7 +48,8 @@ async function arrive(plan) {
   if (differs) refuse(differs);
   stage = "running";
   standIn.arrive();
-  await roles[role]({ ...plan, groups: groupsFor(plan, job.mayGiveUp) }, groups.map(Number), job.mayGiveUp).catch(fail);
+  const { groups, order } = plannedOrder(plan, indices.map(Number));
+  await roles[role]({ ...plan, groups }, order, job.mayGiveUp).catch(fail);
   stage = "ended";
   releaseTimers();
   releaseConnections();

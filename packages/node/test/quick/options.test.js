@@ -48,7 +48,8 @@ test("bad input is named", async () => {
   for (const [clients, options, message] of cases) {
     await assert.rejects(check(clients, options), { name: "TypeError", message });
   }
-  await assert.rejects(check([1, 2, 3, 4, 5, 6].map((n) => call(idle, n)), { redis: true, oneProcess: true }), /120/);
+  const six = [1, 2, 3, 4, 5, 6].map((n) => call(idle, n));
+  await assert.rejects(check(six, { redis: true, oneProcess: true }), { name: "RangeError", message: /120/ });
   await assert.rejects(guard(idle, { redis: true }), /path of a trace/);
   await assert.rejects(guard("missing.trace", idle, { redis: true }), /cannot read the trace/);
   await assert.rejects(guard(__filename, idle, { redis: true }), /is not a trace/);

@@ -4,7 +4,7 @@ const { test } = require("node:test");
 
 const source = path.dirname(require.resolve("overtake-checker"));
 const { Conversation } = require(`${source}/client/conversation.js`);
-const { orders } = require(`${source}/orders.js`);
+const { plannedOrder } = require(`${source}/client/order.js`);
 const { resultText, sorted } = require(`${source}/value-text.js`);
 
 class ObjectId {
@@ -82,10 +82,23 @@ test("generated ids do not decide the order of results", () => {
   assert.deepEqual(sorted(["Ab-cD_efGh n=2", "zk3x9qwv1p n=1"]), ["zk3x9qwv1p n=1", "Ab-cD_efGh n=2"]);
 });
 
-test("identical calls have one serial order", () => {
-  assert.deepEqual([...orders([3], false)], [[0, 0, 0]]);
-  assert.deepEqual([...orders([2, 1], false)], [[0, 0, 1], [0, 1, 0], [1, 0, 0]]);
-  assert.deepEqual([...orders([1, 1], true)], [[], [0], [0, 1], [1], [1, 0]]);
+/** The plan of one process that calls "a" so many times, and then "b". */
+function callsOf(count) {
+  return { groups: [{ call: "a", count }, { call: "b", count: 1 }], options: { oneProcess: true } };
+}
+
+test("the kinds that the binary has planned become the groups", (t) => {
+  t.after(() => delete process.env.OVERTAKE_CALL_KINDS);
+  process.env.OVERTAKE_CALL_KINDS = "0,0,0,1";
+  assert.deepEqual(plannedOrder(callsOf(3), [0, 3, 1, 2]), { groups: callsOf(3).groups, order: [0, 1, 0, 0] });
+  process.env.OVERTAKE_CALL_KINDS = "0,1,2";
+  const groups = ["a", "a", "b"].map((call) => ({ call, count: 1 }));
+  assert.deepEqual(plannedOrder(callsOf(2), [2, 1, 0]), { groups, order: [2, 1, 0] });
+});
+
+test("the orders in a file of 0.1.3 name single calls only if there are at most three", () => {
+  assert.equal(plannedOrder(callsOf(2), [2, 1, 0]).groups.length, 3);
+  assert.deepEqual(plannedOrder(callsOf(3), [0, 1, 0, 0]), { groups: callsOf(3).groups, order: [0, 1, 0, 0] });
 });
 
 test("a connection to Redis waits for each reply of a pipeline, however it is split", () => {
