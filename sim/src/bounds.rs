@@ -8,7 +8,8 @@ const HOUR: u64 = 3_600_000;
 
 overtake_platform::bounds! {
     "Lengths of waits" {
-        /// The longest pause unless one is stated, which outlasts the usual leases and session timeouts.
+        /// The longest pause, and the longest margin that is tried, unless a length is stated; it outlasts the usual
+        /// leases and session timeouts.
         DEFAULT_PAUSE: u64 = 120_000;
         /// Work of unstated length may always end after this long, which outlasts the usual lease, and later only
         /// when a timer makes an instant busy.
@@ -61,10 +62,9 @@ overtake_platform::bounds! {
     "Clients that run alone" {
         /// A run is cut after this many steps, two for each request, because the client may be an endless worker.
         MAX_SOLO_STEPS: usize = 10_000;
-        /// A client that polls this often with nothing pending does not end without another client.
+        /// A client that polls this often with nothing pending has shown what its polls contain, and does not end
+        /// without another client.
         SOLO_STALL_THRESHOLD: u32 = 128;
-        /// A client that polls in vain this often has shown whether its polls contain the time.
-        MAX_PROBED_POLLS: u32 = 128;
         /// The search for a client's outcomes ends after this many branching states, because its tasks can interleave
         /// in exponentially many ways.
         MAX_SOLO_BRANCHES: usize = 20_000;

@@ -7,10 +7,10 @@ use std::fmt;
 use std::time::{Duration, Instant};
 
 use overtake_platform::advice::Setting;
+use overtake_sim::bounds::DEFAULT_PAUSE;
 use overtake_sim::world::{Fault, seconds};
 
 use crate::check::{Checked, Finding, Options, Reason, Verdict, check};
-use crate::plan::bounds::MARGIN_LIMIT;
 use crate::plan::support::Feature;
 use crate::scenario::Scenario;
 
@@ -43,7 +43,7 @@ impl Dimension {
             Self::Work => scenario.time().work,
             Self::Skew => scenario.time().skew,
         };
-        stated.unwrap_or_default().max(Duration::from_millis(MARGIN_LIMIT.get()))
+        stated.unwrap_or_default().max(Duration::from_millis(DEFAULT_PAUSE.get()))
     }
 
     fn bounded(self, scenario: Scenario, length: u64) -> Scenario {
@@ -216,7 +216,7 @@ pub fn margins(scenario: &Scenario, options: &Options) -> Result<Margins, String
 pub fn margin(scenario: &Scenario, dimension: Dimension, options: &Options) -> Result<Margin, String> {
     let (mut base, checker) = (without_untimed_faults(scenario)?, Checker::new(options));
     if dimension != Dimension::Work && base.time().work.is_none() {
-        let long_work = checker.check(&Dimension::Work.bounded(base.clone(), MARGIN_LIMIT.get()))?;
+        let long_work = checker.check(&Dimension::Work.bounded(base.clone(), DEFAULT_PAUSE.get()))?;
         if matches!(long_work.verdict, Verdict::Falsified(_)) {
             base = without_default_work(base);
         }
@@ -306,7 +306,7 @@ mod tests {
 
     /// The ends of the bisection and its number of checks, if lengths from `threshold` on break the scenario.
     fn bisection(threshold: u64) -> (Option<u64>, u64, usize) {
-        let (mut survived, mut broken, mut checks) = (None, MARGIN_LIMIT.get(), 1);
+        let (mut survived, mut broken, mut checks) = (None, DEFAULT_PAUSE.get(), 1);
         while let Some(length) = next_length(survived, broken) {
             if length >= threshold {
                 broken = length
@@ -320,7 +320,7 @@ mod tests {
 
     #[test]
     fn every_threshold_is_found_to_the_millisecond() {
-        for threshold in 0..=MARGIN_LIMIT.get() {
+        for threshold in 0..=DEFAULT_PAUSE.get() {
             let (survived, broken, checks) = bisection(threshold);
             assert_eq!((survived, broken), (threshold.checked_sub(1), threshold));
             assert!(checks <= 30, "{checks} checks for {threshold}");

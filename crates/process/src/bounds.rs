@@ -20,8 +20,6 @@ overtake_platform::bounds! {
         MAX_SERVER_START: Duration = Duration::from_secs(120);
         /// A real server that has not sent an expected reply within this time differs from the simulated one.
         MAX_REPLY_TIME: Duration = Duration::from_secs(30);
-        /// How long a statement may work, as in a check.
-        MAX_REAL_STATEMENT_TIME: Duration = Duration::from_secs(120);
         /// A program that runs alone is abandoned after this many turns, because it may be an endless worker.
         MAX_REAL_TURNS: usize = 100_000;
     }

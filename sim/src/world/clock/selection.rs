@@ -79,15 +79,6 @@ pub struct Selection {
 }
 
 impl Selection {
-    /// The highest [`stall_threshold`](Self::stall_threshold) and [`wait_idle`](Self::wait_idle).
-    pub const MAX_STALL_THRESHOLD: u32 = MAX_STALL_THRESHOLD.declared();
-    /// The highest [`stall_lookahead`](Self::stall_lookahead).
-    pub const MAX_STALL_LOOKAHEAD: u32 = MAX_STALL_LOOKAHEAD.declared();
-    /// The [`max_idle`](Self::max_idle) of a search whose clients are never idle when they run alone.
-    pub const MAX_IDLE: u32 = MAX_IDLE.declared();
-    /// That of a client that runs alone.
-    pub const MAX_IDLE_ALONE: u32 = MAX_IDLE_ALONE.declared();
-
     /// The selection for random runs and replays, which need no bounds to be affordable.
     pub fn unlimited(bounds: TimeBounds) -> Self {
         let skew = bounds.skew as i64;

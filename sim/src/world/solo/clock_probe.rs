@@ -1,7 +1,7 @@
 //! Finds out whether a server's clock shows in its replies or in its data.
 
 use super::{Ending, Solo, SoloRun, run_to_end};
-use crate::bounds::MAX_PROBED_POLLS;
+use crate::bounds::SOLO_STALL_THRESHOLD;
 use crate::world::ServerData;
 
 impl Solo {
@@ -28,7 +28,7 @@ impl Solo {
     /// A run that is not verified, and how often the tree of histories has branched so far.
     fn probe(&mut self, slot: usize, depth: u16, data: ServerData) -> Option<(SoloRun, u64)> {
         let (now, mut selection) = (data.now, self.selection());
-        (selection.depth, selection.max_idle) = (depth, MAX_PROBED_POLLS.get());
+        (selection.depth, selection.max_idle) = (depth, SOLO_STALL_THRESHOLD.get());
         let world = self.world(self.setup.clients[slot].clone(), data, selection);
         let run = run_to_end(&world, now, None);
         world.automaton.unpark();

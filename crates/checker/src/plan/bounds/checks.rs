@@ -40,8 +40,6 @@ overtake_platform::bounds! {
         MAX_IMPLICIT_STEPS: usize = 512;
     }
     "Other commands" {
-        /// A margin is searched up to this many milliseconds unless more are stated, as far as the default pause.
-        MARGIN_LIMIT: u64 = 120_000;
         /// The search for a linearization visits this many configurations of each object, because it is exponential.
         MAX_CONFIGURATIONS: usize = 5_000_000;
     }

@@ -1,5 +1,7 @@
 //! The default bounds and the budgets of a check of production code.
 
+use overtake_sim::bounds::MAX_MISSED_TICKS;
+
 overtake_platform::bounds! {
     /// How far a check of production code goes where its scenario states no bound.
     ///
@@ -31,7 +33,7 @@ overtake_platform::bounds! {
         /// endless poller is cheap.
         short_patience: u32 = 32;
         /// The stall lookahead unless a violation depends on it, which is as far as one cheap jump goes.
-        short_foresight: u32 = 4_096;
+        short_foresight: u32 = MAX_MISSED_TICKS.declared();
         /// The last stages allow this many long waits: first a pair, then enough for every client of a usual scenario.
         more_long_waits: [u8; 2] = [2, 8];
         /// This many of the earliest wake-up times select further start times, because their pairs grow quadratically.

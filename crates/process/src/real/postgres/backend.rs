@@ -10,13 +10,14 @@ use std::net::Shutdown;
 use std::os::unix::net::UnixStream;
 use std::time::Instant;
 
+use overtake_postgres::bounds::MAX_STATEMENT_TIME;
 use overtake_postgres::stock::{Stock, Wait};
 use overtake_postgres::wire::{self, Fields};
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
 use rustix::process::{Pid, Signal, kill_process};
 
 use super::requests::{Kind, Request};
-use crate::bounds::{MAX_REAL_STATEMENT_TIME, MAX_REPLY_TIME};
+use crate::bounds::MAX_REPLY_TIME;
 use crate::real::{Result, Stop};
 
 /// How often the server is asked whether a silent backend waits.
@@ -118,8 +119,8 @@ impl Backend {
                 }
                 Some(_) if last_work.elapsed() > MAX_REPLY_TIME.get() => return Err(still_waits()),
                 Some(_) => {}
-                None if begun.elapsed() > MAX_REAL_STATEMENT_TIME.get() => {
-                    let seconds = MAX_REAL_STATEMENT_TIME.get().as_secs();
+                None if begun.elapsed() > MAX_STATEMENT_TIME.get() => {
+                    let seconds = MAX_STATEMENT_TIME.get().as_secs();
                     return Err(Stop::server_failed(format!("PostgreSQL has not ended a request within {seconds} s")));
                 }
                 None => last_work = Instant::now(),
