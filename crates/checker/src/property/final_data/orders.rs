@@ -89,10 +89,19 @@ pub(super) struct Orders {
 
 impl Orders {
     pub fn new(solo: Solo, initial: ServerData, ignored: Ignored, aspect: Aspect) -> Self {
-        let (stand_ins, data, indices, edges, measures, first_hang, has_tails) = Default::default();
         let solo = solo.with_stall_threshold(SOLO_STALL_THRESHOLD.get());
-        let mut orders =
-            Self { solo, stand_ins, ignored, data, indices, edges, measures, first_hang, aspect, has_tails };
+        let mut orders = Self {
+            solo,
+            aspect,
+            stand_ins: FxHashMap::default(),
+            ignored,
+            data: Vec::new(),
+            indices: FxHashMap::default(),
+            edges: FxHashMap::default(),
+            measures: FxHashMap::default(),
+            first_hang: None,
+            has_tails: false,
+        };
         orders.intern(initial);
         orders
     }
