@@ -17,6 +17,7 @@ mod kernel;
 mod new_server;
 mod notices;
 mod passes;
+mod plan_log;
 mod postgres;
 mod postgres_ids;
 mod postgres_limits;

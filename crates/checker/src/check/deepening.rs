@@ -111,7 +111,8 @@ pub(crate) struct Deepening<'a> {
     states: u64,
     /// The states of the largest search so far.
     most_states: usize,
-    /// The factor of every cost at a gate. The streams of random numbers share the budgets, and processes are expensive.
+    /// The factor of the cost at the gates of levels that raise a bound, and of side searches. Several streams of
+    /// random numbers share those budgets, and the observations of processes are expensive.
     weight: u64,
 
     /// The last complete level that has raised a bound. A pass reports its bounds.

@@ -129,7 +129,8 @@ pub(crate) fn search<'a>() -> Vec<Stage<Search<'a>>> {
 }
 
 /// The iterative deepening of production code in one world. A level is one exhaustive search within its bounds, and a
-/// pass reports the last one that was complete. A violation, or a required level over its budget, ends the table.
+/// pass reports the last one that was complete. A violation ends the table, and so does a required level that is over
+/// its budget and has no shallower one.
 pub(crate) fn levels<'a>() -> Vec<Stage<Deepening<'a>>> {
     vec![
         // The interrupts continue a level that has not come to an end.

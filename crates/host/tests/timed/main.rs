@@ -18,6 +18,7 @@ mod oracle;
 mod other_instants;
 mod overtaking;
 mod partial_order;
+mod plan_log;
 mod program;
 mod random_runs;
 mod serial_orders;

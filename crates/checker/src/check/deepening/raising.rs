@@ -1,4 +1,6 @@
-//! When each bound of the last complete level is raised, and to what. Each precondition precedes its level.
+//! When each bound of the last complete level is raised, and to what.
+//!
+//! Each precondition of a row is followed by the method that builds its level.
 
 use overtake_sim::bounds::MAX_STALL_THRESHOLD;
 use overtake_sim::world::Selection;

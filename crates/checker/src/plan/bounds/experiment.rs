@@ -13,6 +13,7 @@ use overtake_platform::bound::{self, Entry, Factor};
 use serde_json::{Value, json};
 
 use super::all;
+use crate::plan::log::LogEntry;
 use crate::{Checked, Options, Scenario, Verdict};
 
 const VARIABLE: &str = "OVERTAKE_BOUNDS_EXPERIMENT";
@@ -72,13 +73,16 @@ fn describe(entry: &Entry) -> Value {
     json!({ "subject": subject, "name": name, "value": format!("{value:?}"), "reason": reason })
 }
 
-/// What a user is told and what that has cost, in deterministic units.
+/// What a user is told and what that has cost, in deterministic units. A refactoring must keep all of it.
 fn summary(checked: &Checked) -> Value {
     let findings = if let Verdict::Falsified(findings) = &checked.verdict { &findings[..] } else { &[] };
     let violated: Vec<&str> = findings.iter().map(|finding| finding.property).collect();
     let warnings: Vec<&str> = checked.warnings().iter().chain(checked.notices()).map(|it| it.property).collect();
     let steps: usize = findings.iter().map(|finding| finding.taken.len()).sum();
+    let describe =
+        |it: &LogEntry| json!([it.nesting, it.stage, it.bounds, it.budget.map(|it| it.amount), it.outcome, it.cost]);
     json!({
+        "log": checked.log().iter().map(describe).collect::<Value>(),
         "verdict": [checked.word(), violated, warnings],
         "bounds": checked.coverage.as_ref().map(|coverage| coverage.lines()),
         "cost": [checked.seen.states, checked.world.automaton().observed(), checked.program_runs, steps],

@@ -53,8 +53,10 @@ overtake_platform::bounds! {
         /// Other bounds are raised while less than this is spent, so that only cheap checks pay for them.
         stage_budget: u64 = 8_000;
         /// Further instants are searched if the default bounds have cost less than this, because they raise no bound.
+        /// Such a search may cost twice as much. It is also the budget of a search for overtakes that cannot complete.
         side_budget: u64 = 3_000;
-        /// A search beyond the default bounds is abandoned at this cost, because the verdict does not need it.
+        /// A search beyond the default bounds is abandoned at this cost, or at that of all earlier ones if that is
+        /// more, because the verdict does not need it.
         optional_budget: u64 = 16_000;
         /// All streams of random numbers share this budget for the search with one overtaking request, which is always
         /// tried because a pass without it has a warning.
@@ -63,22 +65,22 @@ overtake_platform::bounds! {
         overtake_budget: u64 = 16_000;
         /// The budget of processes in the second search of a pass, which has `INFO` as a step and rarely finds more.
         process_recheck_budget: u64 = 2_000;
-        /// Processes get another stream of random numbers if the last one has cost at most this much, because each
-        /// stream repeats the search.
+        /// Processes get another stream of random numbers, and any pass its search with true statistics, if the last
+        /// search has cost at most this much, because each repeats it.
         resample_budget: u64 = 8_000;
         /// A cheap pass may spend this much on waits of random lengths, which find thresholds that no timer reveals.
         instants_budget: u64 = 2_000;
     }
     "Weights of costs" {
         /// The stage that combines a pause with long waits gets this multiple of its budgets, because leases fail that
-        /// way.
+        /// way. So does the side search of a stated start window.
         combined_factor: u64 = 3;
         /// Estimated extra runs per overtaking point of a ZooKeeper session, which predict whether a search is
         /// affordable.
         runs_per_overtake: u64 = 3;
         /// The budgets for raising bounds are divided by this for processes, whose observations are more expensive.
         process_cost: u64 = 4;
-        /// The budget for another stream is divided by this for a JVM, which is slow to start again.
+        /// `resample_budget` is divided by this for a JVM, which is slow to start again.
         jvm_cost: u64 = 4;
         /// This many states cost as much as one observation, so that a search of cached transitions ends too.
         states_per_observation: u64 = 8;
