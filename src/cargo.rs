@@ -25,9 +25,7 @@ fn main() -> ExitCode {
         become_it(program)
     });
     started.unwrap_or_else(|error| {
-        eprintln!(
-            "error: the command overtake does not start: {error}; `cargo install --path . --profile dist` installs both"
-        );
+        eprintln!("error: the command overtake does not start: {error}; `cargo install --path .` installs both");
         ExitCode::FAILURE
     })
 }
