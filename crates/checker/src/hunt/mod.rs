@@ -308,10 +308,11 @@ impl Shared<'_> {
                 tally.steps += run.steps.len() as u64;
                 lengths.longest = lengths.longest.max(run.steps.len() as u64);
                 lengths.limited += u64::from(run.ended == Ended::CutOff);
+                let ends_void_block = number + 1 == block.end && tally.outgrown + 1 == tally.runs;
                 match (run.ended, world.error()) {
-                    // A timed hunt cannot run a closure that needs a process. Counting its runs as cut off hides that.
+                    // A timed hunt cannot run a closure that needs a process. Counting all runs as cut off hides that.
                     (Ended::Error, Some(error))
-                        if self.sampling.strategy == Strategy::Timed && is_unsupported(error) =>
+                        if self.sampling.strategy == Strategy::Timed && ends_void_block && is_unsupported(error) =>
                     {
                         return Err(Trouble::Broken(error.message(scenario.wording())));
                     }
