@@ -22,6 +22,9 @@ pub(super) fn bounds(selection: &Selection, clients: usize) -> String {
         (Some(least), Some(most)) if least < most => format!("{least} to {most} steps of each client"),
         (_, most) => format!("{} steps of each client", most.unwrap_or(&0)),
     }];
+    if !selection.lengths.is_empty() {
+        parts[0] += &format!(" (depth {} beyond its length)", selection.depth);
+    }
     let long_waits = counted(selection.long_waits.into(), "long wait");
     parts.push(if selection.waits_beside_pauses { long_waits } else { format!("{long_waits} in runs without pauses") });
     parts.push(format!("waits of {} idle instants", selection.wait_idle));

@@ -46,7 +46,9 @@ pub(super) fn small_proof(check: &Check<'_>) -> Option<Gate> {
 // The gates of levels.
 
 fn while_spent_is_below(levels: &Deepening<'_>, name: &'static str, amount: u64) -> Option<Gate> {
-    Some(Gate::below(StageBudget::new(name, amount), "the cost so far", levels.spent()).weighted(levels.weight()))
+    Some(
+        Gate::below(StageBudget::new(name, amount), "the cost of all levels", levels.spent()).weighted(levels.weight()),
+    )
 }
 
 pub(super) fn more_depth(levels: &Deepening<'_>) -> Option<Gate> {

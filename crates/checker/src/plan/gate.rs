@@ -33,7 +33,8 @@ impl Gate {
         if weighted < self.budget.amount || self.is_inclusive && weighted == self.budget.amount {
             return true;
         }
-        let weight = if self.weight == 1 { String::new() } else { format!(" × {}", self.weight) };
+        let weight =
+            if self.weight == 1 { String::new() } else { format!(" × {} (for processes or streams)", self.weight) };
         let reason = format!("{} is {}{weight}, and the limit is {}", self.subject, self.cost, self.budget);
         log.skip(stage, self.budget, reason);
         false

@@ -30,7 +30,8 @@ pub(crate) fn check<'a>() -> Vec<Stage<Check<'a>>> {
             run: Check::discard_search,
             then: BackTo("clients alone again"),
         },
-        // Clients whose behaviour depends on random numbers are searched with each sampled stream of those.
+        // Clients whose behaviour depends on random numbers are searched with each sampled stream of those. For
+        // other clients, the further streams that a pass reports have only verified the histories of the first.
         Stage {
             name: "next stream",
             when: Check::has_streams_left,
@@ -154,9 +155,10 @@ pub(crate) fn levels<'a>() -> Vec<Stage<Deepening<'a>>> {
         },
         // The rows up to "more long waits" raise one bound each. After each level, depth comes first again.
         //
-        // Everybody starts at once, work takes no time, and no request overtakes another.
+        // Everybody starts at once, work takes no time, and no request overtakes another. Faults, clock skew and
+        // reorderings are as the scenario states, by default none, none and one. No row raises those.
         Stage { name: "prompt", when: always, gate: open, run: |it| it.search(it.first_level(), Required), then: Next },
-        // No run has ended although every client ends alone, or a stated pause or work was cut short.
+        // Twice the depth, if no run has ended although every client ends alone, or a stated wait was cut short.
         Stage {
             name: "required depth",
             when: Deepening::needs_depth,
@@ -164,6 +166,7 @@ pub(crate) fn levels<'a>() -> Vec<Stage<Deepening<'a>>> {
             run: |it| it.search(it.with_twice_the_depth(), Required),
             then: BackTo("required depth"),
         },
+        // Half as much again, if a run was cut.
         Stage {
             name: "more depth",
             when: Deepening::wants_depth,
@@ -171,7 +174,8 @@ pub(crate) fn levels<'a>() -> Vec<Stage<Deepening<'a>>> {
             run: |it| it.search(it.with_more_depth(), Optional(budgets::like_last_level)),
             then: BackTo("required depth"),
         },
-        // One late start and one long `work()`.
+        // One long wait: a late start, and a `work()` that takes time. If no run was cut, the depth doubles to leave
+        // room for waiting. Otherwise it is halved, to at most `max_required_depth`, and a pass claims only that.
         Stage {
             name: "default bounds",
             when: Deepening::lacks_default_bounds,
@@ -202,6 +206,8 @@ pub(crate) fn levels<'a>() -> Vec<Stage<Deepening<'a>>> {
             run: |it| it.search(it.with_longer_waits(), Optional(budgets::optional)),
             then: BackTo("required depth"),
         },
+        // This applies if more `work()` steps could have taken time, or more clients could have started late. One
+        // client always starts first. Like the row above, it waits for "waits beside pauses".
         Stage {
             name: "more long waits",
             when: Deepening::wants_more_long_waits,
@@ -261,7 +267,7 @@ pub(crate) fn levels<'a>() -> Vec<Stage<Deepening<'a>>> {
         },
         // The next four rows try times that the complete levels have left out. They can only add a counterexample.
         //
-        // The default bounds again, with waits of random lengths.
+        // The default bounds again, with waits of random lengths, unless "random runs" has tried those.
         Stage {
             name: "drawn instants",
             when: Deepening::wants_drawn_instants,

@@ -80,12 +80,6 @@ impl Scenario {
         self.any_runner(|profile| profile.is_process)
     }
 
-    /// Whether every client is a command, as opposed to a closure.
-    #[doc(hidden)]
-    pub fn has_only_commands(&self) -> bool {
-        self.runners().all(|runner| runner == RunnerKind::Command)
-    }
-
     /// The runner of each group.
     pub(super) fn runners(&self) -> impl Iterator<Item = RunnerKind> {
         self.groups.iter().map(|group| RunnerKind::of(&self.program_of(group)))

@@ -1,4 +1,4 @@
-//! Leads a client's startup message to the one database.
+//! Rewrites the first message of a client's connection so that it opens the one database.
 
 use super::connection::Connection;
 use crate::digest::Bytes;

@@ -11,6 +11,8 @@
 //! transaction has no time limit, so one that a live client abandons stays open. An optional replica lags, and takes
 //! over when the primary fails. That rolls back the writes that it lacks, unless they needed a majority.
 //!
+//! An operator is parsed in `language.rs`, and evaluated in `filter.rs`, `update_operators.rs` or `expressions.rs`.
+//!
 //! Real ids do not reveal the order of insertion. An `_id` that is generated for a model is therefore either above all
 //! earlier ones in its collection, or negative and below them, so a cursor must not start at 0.
 //!

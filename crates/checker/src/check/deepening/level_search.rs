@@ -58,9 +58,10 @@ impl<'a> Deepening<'a> {
             }
             // A run that seemed to have stalled has not, or not at the time at which a replay says so.
             Err(Objection::Spurious) => match level.with_full_stall_test() {
-                Some(level) => {
-                    Outcome::Repeat(Attempt { level, budget: Budget::Required }, "a counterexample does not replay")
-                }
+                Some(level) => Outcome::Repeat(
+                    Attempt { level, budget: Budget::Required },
+                    "a counterexample does not replay (so the test for stalls is extended)",
+                ),
                 None => Outcome::Decided(seen, Conclusion::Undecided(Reason::Irreproducible)),
             },
             Ok(()) => Outcome::Passed(Box::new(Passed {

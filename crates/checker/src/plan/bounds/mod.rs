@@ -31,9 +31,9 @@ const TABLES: &[&[Entry]] = &[
     checks::TABLE,
     // The comparison with serial orders.
     final_data::TABLE,
-    // The clock, clients that run alone, and the automaton.
+    // sim/src/bounds.rs: the default pause, work and start window, clients that run alone, and the automaton.
     overtake_sim::bounds::TABLE,
-    // The limits beyond which a client or a server is refused.
+    // crates/NAME/src/bounds.rs: the limits beyond which a client or a server is refused.
     overtake_platform::bounds::TABLE,
     #[cfg(feature = "host")]
     overtake_host::bounds::TABLE,
