@@ -65,7 +65,6 @@ struct DefaultLevel {
 }
 
 /// How the search of a level has ended.
-#[expect(clippy::large_enum_variant, reason = "a check has a few dozen outcomes")]
 enum Outcome<'w> {
     Passed(Box<Passed<'w>>),
     /// The search must be repeated like this, for this reason.
