@@ -11,7 +11,6 @@ use overtake_sim::world::{Reductions, World};
 
 use crate::check::{Checked, Finding, Options, Verdict};
 use crate::finding::trace::Malformed;
-use crate::plan::bounds::experiment;
 use crate::scenario::{Expected, Scenario};
 use crate::search::Behaviours;
 use crate::search::space::WorldSpace;
@@ -24,11 +23,11 @@ use crate::search::space::WorldSpace;
 /// As [`check`](crate::check()).
 pub fn check_for_expected(scenario: &Scenario, options: &Options) -> Result<Checked, String> {
     let Expected::Falsified(_) = scenario.expected() else {
-        return experiment::check(scenario, options);
+        return crate::check(scenario, options);
     };
     let mut options = options.clone();
     options.limits.threads = 1;
-    let checked = experiment::check(scenario, &options)?;
+    let checked = crate::check(scenario, &options)?;
     let another = matches!(checked.verdict, Verdict::Falsified(_))
         && expected_finding(scenario, &checked).is_none()
         && !options.limits.every_property;
@@ -37,7 +36,7 @@ pub fn check_for_expected(scenario: &Scenario, options: &Options) -> Result<Chec
     }
     drop(checked);
     options.limits.every_property = true;
-    experiment::check(scenario, &options)
+    crate::check(scenario, &options)
 }
 
 /// Returns the finding that the scenario expects, if the check produced it.

@@ -16,7 +16,6 @@ use crate::expected::{as_expected, expected_finding};
 use crate::explorer::{ExploreError, explore_finding};
 use crate::finding::trace::Trace;
 use crate::output::{escape, files};
-use crate::plan::bounds::experiment;
 use crate::property::no_program_fails;
 use crate::scenario::Scenario;
 use crate::search::now_and_then;
@@ -166,7 +165,7 @@ fn told(scenario: &Scenario, options: &Options) -> Result<Checked, String> {
                 let _ = std::io::stderr().write_all(escape::terminal(&line).as_bytes());
             });
         });
-        let checked = experiment::check(scenario, options);
+        let checked = crate::check(scenario, options);
         drop(over);
         checked
     })

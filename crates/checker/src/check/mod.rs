@@ -49,6 +49,7 @@ pub use self::verdict::{Checked, Options, Tested, Verdict};
 pub use self::warnings::Warning;
 // The released path; nothing in this module uses it.
 pub use crate::batch::check_all;
+use crate::plan::bounds::experiment;
 pub use crate::plan::log::{LOG_TARGET, LogEntry, StageBudget};
 use crate::scenario::Scenario;
 
@@ -61,7 +62,9 @@ pub fn check(scenario: &Scenario, options: &Options) -> Result<Checked, String> 
 }
 
 pub(crate) fn try_check(scenario: &Scenario, options: &Options) -> Result<Checked, CheckError> {
-    panics::catch(|| Check::run(scenario, options))?
+    let result = panics::catch(|| Check::run(scenario, options)).unwrap_or_else(|unwind| Err(unwind.into()));
+    experiment::report(scenario, result.as_ref().ok());
+    result
 }
 
 fn any_output(world: &World, test: impl Fn(&Output) -> bool) -> bool {

@@ -14,7 +14,7 @@ use serde_json::{Value, json};
 
 use super::all;
 use crate::plan::log::LogEntry;
-use crate::{Checked, Options, Scenario, Verdict};
+use crate::{Checked, Scenario, Verdict};
 
 const VARIABLE: &str = "OVERTAKE_BOUNDS_EXPERIMENT";
 
@@ -30,17 +30,15 @@ pub(crate) fn start() {
     });
 }
 
-/// Checks the scenario, and reports the outcome to the experiment, if there is one.
-pub(crate) fn check(scenario: &Scenario, options: &Options) -> Result<Checked, String> {
-    let outcome = crate::check(scenario, options);
+/// Reports the result of a check to the experiment, if there is one. `None` stands for an error.
+pub(crate) fn report(scenario: &Scenario, checked: Option<&Checked>) {
     in_folder(|folder| {
-        let mut line = outcome.as_ref().map_or_else(|_| json!({ "verdict": "error" }), summary);
+        let mut line = checked.map_or_else(|| json!({ "verdict": "error" }), summary);
         line["scenario"] = scenario.name().into();
         line["consulted"] = bound::consulted().collect();
         let mut log = File::options().create(true).append(true).open(folder.join("checks.jsonl"))?;
         Ok(log.write_all(format!("{line}\n").as_bytes())?)
     });
-    outcome
 }
 
 /// Panics on an error, because an experiment that went on would report that nothing has changed.
