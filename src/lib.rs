@@ -1,4 +1,4 @@
-//! A model checker for distributed locks and compare-and-set loops.
+//! A model checker that finds race conditions in code that uses PostgreSQL, Redis, MongoDB, ZooKeeper or memcached.
 //!
 //! Write a client as ordinary async Rust. Overtake runs several copies against simulated servers and explores the
 //! orderings of requests, replies and faults. You get a proof within your bounds, or the shortest counterexample as a

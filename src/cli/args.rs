@@ -28,7 +28,7 @@ Examples:
   overtake hunt 'predecessor lock' --clients 8        Try random runs where a search is too large
 ";
 
-/// A model checker for distributed locks and compare-and-set loops.
+/// Finds race conditions in code that uses PostgreSQL, Redis, MongoDB, ZooKeeper or memcached.
 ///
 /// Without a command: check every scenario and compare the verdicts with the expected ones.
 #[derive(Debug, Parser)]
