@@ -275,6 +275,7 @@ pub(crate) fn levels<'a>() -> Vec<Stage<Deepening<'a>>> {
             run: |it| it.search_drawn_instants(Optional(budgets::instants)),
             then: Next,
         },
+        // A pass counts these searches as random runs. There are at most `MAX_DRAWN_SEARCHES`.
         Stage {
             name: "more drawn instants",
             when: Deepening::wants_more_drawn_instants,

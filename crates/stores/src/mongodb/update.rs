@@ -1,4 +1,5 @@
-//! Validates and applies a whole update or replacement. Each operator is in `update_operators`.
+//! Validates and applies a whole update or replacement. `language` parses each operator, and
+//! `update_operators` applies it.
 
 use overtake_recipes::StoreError;
 use overtake_recipes::client::stores::documents as wire;

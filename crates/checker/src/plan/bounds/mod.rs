@@ -31,7 +31,7 @@ const TABLES: &[&[Entry]] = &[
     checks::TABLE,
     // The comparison with serial orders.
     final_data::TABLE,
-    // sim/src/bounds.rs: the default pause, work and start window, clients that run alone, and the automaton.
+    // sim/src/bounds.rs: the default pause, work and start window, streams, clients that run alone, the automaton.
     overtake_sim::bounds::TABLE,
     // crates/NAME/src/bounds.rs: the limits beyond which a client or a server is refused.
     overtake_platform::bounds::TABLE,

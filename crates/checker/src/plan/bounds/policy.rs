@@ -58,8 +58,8 @@ overtake_platform::bounds! {
         /// A search beyond the default bounds is abandoned at this cost, or at that of all earlier ones if that is
         /// more, because the verdict does not need it.
         optional_budget: u64 = 16_000;
-        /// All streams of random numbers share this budget for the search with one overtaking request, which is always
-        /// tried because a pass without it has a warning.
+        /// All streams of random numbers share this budget for the search with one overtaking request, which is tried
+        /// whenever a client has concurrent requests, because a pass without it has a warning.
         first_overtake_budget: u64 = 64_000;
         /// More overtaking requests are tried while less than this is spent, because most bugs need only one.
         overtake_budget: u64 = 16_000;
