@@ -1,8 +1,9 @@
 //! REPORT.md: what was found, as a page that a person reads.
 //!
 //! The text is `page.md`. What stands there in double brackets is filled in from the catalogue, whose verdicts the main job has just seen: `[[NAME]]`
-//! is a scenario with its verdict, `[[locks]]`, `[[two groups]]`, `[[bugs]]` and `[[crates]]` are tables. The last is `crates.md`, which `tests/checked-crates` prints.
-//! `[[postgres]]` is `postgres.md`, which `examples/postgres/levels` prints.
+//! is a scenario with its verdict, `[[locks]]`, `[[two groups]]`, `[[bugs]]` and `[[crates]]` are tables. The last is
+//! `crates.md`, which `tests/checked-crates` prints. `[[postgres]]` is `postgres.md`, which `examples/postgres/levels`
+//! prints.
 
 use std::fmt::Write;
 

@@ -1,8 +1,8 @@
 //! Checks published crates under faults. Each is driven by a short program that follows its README, and is held to
 //! general properties only.
 //!
-//! `cargo run --manifest-path tests/checked-crates/Cargo.toml` checks them all; `check`, `replay` and the other commands work
-//! as in `overtake`. `table` and `chart` print their parts of `REPORT.md`.
+//! `cargo run --manifest-path tests/checked-crates/Cargo.toml` checks them all; `check`, `replay` and the other
+//! commands work as in `overtake`. `table` and `chart` print their parts of `REPORT.md`.
 
 mod limits;
 mod locks;

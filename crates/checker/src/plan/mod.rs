@@ -10,8 +10,8 @@
 //! | `log.rs` | the record of the stages, which `-vv` prints and the JSON has |
 //!
 //! To see why a pass has stopped where it did, find its last complete level in the log. Each later stage was skipped at
-//! its gate, was over its budget, or did not apply. The log names the bound in the first two cases. The comment of a row
-//! says when it applies, and `check/deepening/raising.rs` has the preconditions and the bounds of the levels.
+//! its gate, was over its budget, or did not apply. The log names the bound in the first two cases. The comment of a
+//! row says when it applies, and `check/deepening/raising.rs` has the preconditions and the bounds of the levels.
 //!
 //! A new stage is a row in `stages.rs` and a method of that table's state in `check/`.
 

@@ -1,4 +1,5 @@
-//! A private cluster in a temporary folder, and the settings of its server. It listens only on a Unix socket in that folder.
+//! A private cluster in a temporary folder, and the settings of its server. It listens only on a Unix socket in that
+//! folder.
 
 pub mod backend;
 pub mod connection;
