@@ -5,10 +5,13 @@ const { spawn } = require("node:child_process");
 const fs = require("node:fs");
 const path = require("node:path");
 const { NotCheckable } = require("./errors.js");
+const { forLog } = require("./escape.js");
 
 const PACKAGED = path.join(__dirname, "../bin/overtake-linux-x64");
 const WRAPPER = path.join(__dirname, "../bin/overtake.js");
 const NEEDED = "Linux on x86-64 with glibc";
+/** Starts each line of progress that the binary writes to its standard error. */
+const PROGRESS = "\x1e";
 /** node:test and vitest start a process for each test file, which outlives the one that the user has started. */
 const RUNNER = process.env.NODE_TEST_CONTEXT || ("__vitest_worker__" in globalThis && process.send) ? process.ppid : 0;
 
@@ -58,21 +61,31 @@ function start(args, options) {
 }
 
 /**
- * Runs the binary to its end, and collects what it prints.
+ * Runs the binary to its end, and collects what it prints. Progress goes to standard error instead, which both test
+ * runners pass on while the test runs.
+ * @param {string} name The name of the check.
  * @param {string[]} args
  * @param {NodeJS.ProcessEnv} env
  * @param {AbortSignal} signal
  * @returns {Promise<{ exit: number | string | null, text: string }>}
  */
-function execute(args, env, signal) {
+function execute(name, args, env, signal) {
   return new Promise((resolve, reject) => {
-    const child = start(args, { env, signal, stdio: ["ignore", "pipe", "pipe"] });
-    let text = "";
-    for (const stream of [child.stdout, child.stderr]) stream?.setEncoding("utf8").on("data", (more) => (text += more));
+    const child = start(args, { env: { ...env, OVERTAKE_PROGRESS: "log" }, signal, stdio: ["ignore", "pipe", "pipe"] });
+    let [text, unfinished] = ["", ""];
+    child.stdout?.setEncoding("utf8").on("data", (more) => (text += more));
+    child.stderr?.setEncoding("utf8").on("data", (more) => {
+      const lines = `${unfinished}${more}`.split("\n");
+      unfinished = lines.pop() ?? "";
+      for (const line of lines) {
+        if (line.startsWith(PROGRESS)) process.stderr.write(`overtake: ${forLog(name)}: ${line.slice(1)}\n`);
+        else text += `${line}\n`;
+      }
+    });
     child.on("error", (error) => {
       reject(signal.aborted ? error : new NotCheckable(`the binary did not start: ${error.message}`));
     });
-    child.on("close", (code, killer) => resolve({ exit: code ?? killer, text: text.trimEnd() }));
+    child.on("close", (code, killer) => resolve({ exit: code ?? killer, text: (text + unfinished).trimEnd() }));
   });
 }
 

@@ -29,10 +29,11 @@ const TOO_MANY_ORDERS = /these\s+\d+\s+calls\s+have\s+more\s+than\s+\d+\s+serial
 const outcomes = new WeakMap();
 
 /**
+ * @param {string} name
  * @param {string[]} args
  * @param {AbortSignal} signal
  */
-async function execute(args, signal) {
+async function execute(name, args, signal) {
   const scratch = fs.mkdtempSync(path.join(os.tmpdir(), "overtake-node-"));
   try {
     const [reportFile, problemFile] = [path.join(scratch, "report.json"), path.join(scratch, "problem")];
@@ -40,7 +41,7 @@ async function execute(args, signal) {
     // The variables of the test runner would make each client report to it, or write a file of coverage.
     const env = { ...process.env, OVERTAKE_PROBLEM_FILE: problemFile, NODE_TEST_CONTEXT: undefined };
     const json = args[2] === "check" ? [`--json-to=${reportFile}`] : [];
-    const ended = await binary.execute(args.toSpliced(3, 0, ...json), { ...env, NODE_V8_COVERAGE: "" }, signal);
+    const ended = await binary.execute(name, args.toSpliced(3, 0, ...json), { ...env, NODE_V8_COVERAGE: "" }, signal);
     const problem = fs.readFileSync(problemFile, "utf8").split("\0")[0];
     if (problem) throw new NotCheckable(forLog(problem));
     const report = fs.existsSync(reportFile) ? fs.readFileSync(reportFile, "utf8") : "";
@@ -97,12 +98,12 @@ async function search(plan, { place, modules }, earlier, signal) {
     files.write(config, scenarioText(plan, { name, config, job, place, mayOmit }));
   };
   write(false);
-  const first = await execute(["--config", config, ...command], signal);
+  const first = await execute(name, ["--config", config, ...command], signal);
   let ended = first;
   if (needsSecondSearch(plan, first)) {
     if (first.exit !== 0) for (const file of tracesIn(first.report)) fs.rmSync(file, { force: true });
     write(true);
-    ended = await execute(["--config", config, ...command], signal);
+    ended = await execute(name, ["--config", config, ...command], signal);
     // The warnings and notices of a first pass still count, and their traces need its job.
     if (first.exit === 0 && ended.exit === 0 && tracesIn(first.report).length > 0) {
       write(false);

@@ -1,20 +1,23 @@
 """Finds and runs the `overtake` command."""
 
+import contextlib
 import importlib.metadata
 import os
 import platform
-import re
 import shutil
 import subprocess
 import sys
-from collections.abc import Sequence
+import tempfile
+from collections.abc import Iterable, Sequence
 from pathlib import Path
 
+from ._progress import MARK, Progress
 from ._verdicts import NotCheckable
 
 # The first would remove the assertions of an invariant. The others make each client write a database of coverage.
 WITHHELD = ("PYTHONOPTIMIZE", "COV_CORE_", "COVERAGE_PROCESS_")
-_PROGRESS = re.compile(r"\S.* states, depth \d+, frontier \d")
+# After Ctrl-C, which reaches the command too, it gets as many seconds to end as `subprocess.run` allows.
+_GRACE = 0.25
 # A worker of xdist outlives the process that the user has started.
 _PARENT = os.getppid()
 
@@ -44,31 +47,58 @@ def find() -> Path:
     )
 
 
-def run(binary: Path, arguments: Sequence[str], directory: Path) -> tuple[int, str]:
-    """Returns the exit code and the output. The commands in that output work in `directory`."""
+def run(binary: Path, arguments: Sequence[str], directory: Path, scenario: str = "check") -> tuple[int, str]:
+    """Returns the exit code and the output, and shows progress. The commands in that output work in `directory`."""
     on_path = shutil.which("overtake")
     name = "overtake" if on_path and binary.samefile(on_path) else os.path.relpath(binary, directory)
-    environment = {name: value for name, value in os.environ.items() if not name.startswith(WITHHELD)}
     runners = [os.getpid(), _PARENT] if _is_xdist_worker() else [os.getpid()]
-    done = subprocess.run(
-        [name, *arguments],
-        executable=binary,
-        cwd=directory,
-        env=environment | {"NO_COLOR": "1", "OVERTAKE_ENDS_WITH": ",".join(map(str, runners))},
-        stdin=subprocess.DEVNULL,
-        capture_output=True,
-        encoding="utf-8",
-        errors="replace",
-    )
-    text = done.stdout
-    # `splitlines` also splits at characters such as U+2028, which may be in the user's data.
-    for line in done.stderr.split("\n"):
-        # GitHub reads an annotation only at the start of a line, and pytest indents the text of an exception.
-        if line.startswith(("::error", "::warning", "::notice")):
-            sys.stderr.write(f"{line}\n")
-        elif not _PROGRESS.match(line):
-            text += f"{line}\n"
-    return done.returncode, text.rstrip()
+    progress = Progress(scenario, shares_terminal=_is_xdist_worker())
+    environment = {name: value for name, value in os.environ.items() if not name.startswith(WITHHELD)}
+    environment |= {
+        "NO_COLOR": "1",
+        "OVERTAKE_ENDS_WITH": ",".join(map(str, runners)),
+        "OVERTAKE_PROGRESS": "live" if progress.is_live else "log",
+    }
+    with (
+        contextlib.closing(progress),
+        tempfile.TemporaryFile("w+", encoding="utf-8", errors="replace") as output,
+        subprocess.Popen(
+            [name, *arguments],
+            executable=binary,
+            cwd=directory,
+            env=environment,
+            stdin=subprocess.DEVNULL,
+            stdout=output,
+            stderr=subprocess.PIPE,
+            encoding="utf-8",
+            errors="replace",
+        ) as process,
+    ):
+        try:
+            errors = _errors(process.stderr or (), progress)
+            code = process.wait()
+        except BaseException:
+            with contextlib.suppress(subprocess.TimeoutExpired):
+                process.wait(_GRACE)
+            raise
+        finally:
+            process.kill()
+        output.seek(0)
+        return code, (output.read() + errors).rstrip()
+
+
+def _errors(lines: Iterable[str], progress: Progress) -> str:
+    """Passes on progress and annotations as they come, and returns the rest of the command's standard error."""
+    text = ""
+    for line in lines:
+        if line.startswith(MARK):
+            progress.show(line.removeprefix(MARK).rstrip())
+        elif line.startswith(("::error", "::warning", "::notice")):
+            # GitHub reads an annotation only at the start of a line, and pytest indents the text of an exception.
+            sys.stderr.write(line)
+        else:
+            text += line
+    return text
 
 
 def _is_xdist_worker() -> bool:

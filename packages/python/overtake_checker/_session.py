@@ -90,7 +90,8 @@ class Session:
         else:
             arguments = ["check", f"--out={self._shown(folder)}", f"--json-to={folder / _REPORT}", "--", name]
         arguments[1:1] = _flags.command_flags(self.options)
-        code, text = _binary.run(self.binary, ["--config", self._shown(folder / CONFIG), *arguments], self.directory)
+        arguments[:0] = ["--config", self._shown(folder / CONFIG)]
+        code, text = _binary.run(self.binary, arguments, self.directory, name)
         if code == _INTERRUPTED:
             raise KeyboardInterrupt
         if (folder / REFUSAL).exists():

@@ -1,5 +1,6 @@
 """The fixture `overtake`. pytest loads this module through the package's entry point."""
 
+import contextlib
 import os
 from collections.abc import Mapping
 from pathlib import Path
@@ -8,6 +9,7 @@ import pytest
 
 from ._checker import Checker, Clients
 from ._options import Options
+from ._progress import past_capture
 from ._verdicts import Passed
 
 _SECTION = "overtake"
@@ -16,6 +18,14 @@ _ENVIRONMENT = pytest.StashKey[Mapping[str, str]]()
 
 def pytest_addoption(parser: pytest.Parser) -> None:
     parser.addini("overtake_out", "folder for Overtake's traces, relative to the rootdir", default="findings")
+
+
+def pytest_configure(config: pytest.Config) -> None:
+    # pytest captures no output during this hook.
+    stack = contextlib.ExitStack()
+    with contextlib.suppress(OSError):
+        stack.enter_context(past_capture())
+    config.add_cleanup(stack.close)
 
 
 def pytest_collection_finish(session: pytest.Session) -> None:
