@@ -8,6 +8,7 @@
 
 mod confinement;
 mod exports;
+mod footprint;
 mod gaps;
 #[path = "../src/orders.rs"]
 mod orders;
@@ -30,6 +31,8 @@ static IS_PARTIAL: AtomicBool = AtomicBool::new(false);
 static IS_RESET: AtomicBool = AtomicBool::new(false);
 /// Whether this step has passed over a row that another transaction has locked.
 static HAS_SKIPPED: AtomicBool = AtomicBool::new(false);
+/// Whether this step has ended a transaction that has an id, or has aborted a part of one.
+static HAS_ENDED_WRITER: AtomicBool = AtomicBool::new(false);
 
 fn is_adopted() -> bool {
     CONTROL.get().is_some()
@@ -47,6 +50,7 @@ fn controlled_wait() -> Option<Wait> {
         CONTROL.get_or_init(|| control);
         server::hooks::install();
         server::patches::install();
+        server::table_methods::install();
         server::placeholders::keep_current();
     }
     is_adopted().then_some(wait)
@@ -70,8 +74,13 @@ fn park(wait: Wait, timeout: i32) {
         gap: gaps::first(),
         has_temporary_schema: server::has_temporary_schema(),
         has_skipped: HAS_SKIPPED.load(Relaxed),
+        has_ended_writer: HAS_ENDED_WRITER.load(Relaxed),
+        footprint: footprint::current(),
         escape: confinement::attempt(),
     };
+    if ends_step && wait == Wait::Request {
+        footprint::end_request();
+    }
     let (mut control, mut frame) = (CONTROL.get().expect("the backend is adopted"), orders::Frame::default());
     match control.write_all(&report.encode()).and_then(|()| control.read_exact(&mut frame)) {
         Ok(()) => obey(Order::decode(&frame)),
@@ -89,6 +98,7 @@ fn obey(order: Order) {
         gaps::start_step(&order);
         IS_RESET.store(order.action == Action::Reset, Relaxed);
         HAS_SKIPPED.store(false, Relaxed);
+        HAS_ENDED_WRITER.store(false, Relaxed);
     }
     match order.action {
         Action::Send | Action::Reset => gaps::start_request(),
@@ -101,4 +111,9 @@ fn obey(order: Order) {
 
 fn row_is_skipped() {
     HAS_SKIPPED.store(true, Relaxed);
+    footprint::becomes_opaque();
+}
+
+fn writer_ends() {
+    HAS_ENDED_WRITER.store(true, Relaxed);
 }

@@ -90,6 +90,11 @@ impl<T: Hash> Chain<T> {
         self.0.is_none()
     }
 
+    pub fn starts_with(&self, prefix: &Self) -> bool {
+        let mut prefixes = std::iter::successors(Some(self), |chain| chain.0.as_deref().map(|(earlier, _)| earlier));
+        prefixes.any(|own| own.0 == prefix.0)
+    }
+
     /// The items, oldest first.
     pub fn items(&self) -> Vec<&T> {
         let links = std::iter::successors(self.0.as_deref(), |(earlier, _)| earlier.0.as_deref());

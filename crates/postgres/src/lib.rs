@@ -31,6 +31,7 @@ pub mod stock;
 #[cfg(test)]
 mod tests;
 mod time;
+mod variant;
 pub mod wire;
 
 pub use self::cluster::installation::use_programs_in;

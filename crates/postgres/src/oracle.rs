@@ -71,6 +71,13 @@ impl Oracle {
         Ok(outcome)
     }
 
+    #[cfg(test)]
+    pub fn forget_steps(&self) {
+        let mut inner = self.lock();
+        inner.steps.clear();
+        inner.database.iter_mut().for_each(Database::forget_steps);
+    }
+
     /// The reply to a startup message.
     pub fn greeting(&self, image: &Image, startup: &Bytes) -> Result<Bytes> {
         let (key, mut inner) = (digest(&(image.setup_so_far(), startup)), self.lock());

@@ -9,6 +9,7 @@ use crate::describe;
 use crate::digest::Shared;
 use crate::wire::{self, Summary};
 
+const READS: &[&str] = &["SELECT", "SHOW"];
 const BRACKETS: &[&str] = &["BEGIN", "START", "COMMIT", "ROLLBACK", "SAVEPOINT", "RELEASE"];
 const SETTINGS: &[&str] = &["SET", "RESET", "PREPARE", "DEALLOCATE", "DISCARD", "LISTEN", "UNLISTEN"];
 
@@ -41,6 +42,16 @@ pub fn touches_data(request: &Input, reply: &Summary) -> bool {
     };
     let is_query = |tag: &String| tag != "SHOW" && !BRACKETS.contains(&&**tag) && !SETTINGS.contains(&&**tag);
     reply.error.is_some() || !only_configures && reply.tags.iter().any(is_query)
+}
+
+/// Whether every command of the reply is a `SELECT` or a `SHOW`. That also holds if it has only prepared a statement.
+pub fn has_only_reads(reply: &Summary) -> bool {
+    reply.tags.iter().all(|tag| READS.contains(&&**tag))
+}
+
+/// Whether the reply has only commands whose effects the script or the gate's footprint records.
+pub fn has_only_tracked_commands(reply: &Summary) -> bool {
+    reply.tags.iter().all(|tag| [READS, BRACKETS, SETTINGS].iter().any(|tags| tags.contains(&&**tag)))
 }
 
 impl Script {

@@ -7,9 +7,10 @@
 use std::collections::BTreeMap;
 
 use crate::cluster::backend::Input;
-use crate::digest::{Bytes, Chain, Shared};
+use crate::digest::{Bytes, Chain, Shared, digest};
 use crate::orders::Wait;
 use crate::script::Script;
+use crate::variant::Variant;
 
 /// How the data differs from that of the setup. Rows are in their physical order, in the text format of `COPY`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
@@ -20,6 +21,14 @@ pub struct Dump {
     pub index_orders: BTreeMap<usize, Vec<usize>>,
     /// The arguments of `setval`, by the index in the catalog.
     pub sequences: Vec<(usize, String)>,
+}
+
+impl Dump {
+    /// A hash of the rows of these tables, and of their order.
+    pub fn digest_of(&self, tables: &[usize]) -> u128 {
+        let rows = Vec::from_iter(self.tables.iter().filter(|(table, _)| tables.contains(table)));
+        digest(&(rows, Vec::from_iter(self.index_orders.iter().filter(|(table, _)| tables.contains(table)))))
+    }
 }
 
 /// A step that has been taken.
@@ -45,6 +54,23 @@ pub struct Effect {
     pub may_write: bool,
     pub commits: bool,
     pub is_serializable: bool,
+    /// It may depend on other open transactions, or has ended a transaction that has an id.
+    pub is_opaque: bool,
+    /// It has locked, changed or deleted a committed row.
+    pub locks_rows: bool,
+    /// How many [ids](Claims::transaction_ids) its session has afterwards.
+    pub transaction_ids: usize,
+    /// The tables that it may have written, committed or not.
+    pub written: Vec<usize>,
+    /// If it has ended in a wait for a lock: the tables whose uncommitted changes may have decided where it stopped.
+    pub probed: Vec<usize>,
+}
+
+impl Effect {
+    /// That of a step which has changed nothing that another session can notice.
+    pub fn silent(session: &Session) -> Self {
+        Self { transaction_ids: session.claims.transaction_ids, ..Self::default() }
+    }
 }
 
 /// The part of a state that all sessions share.
@@ -76,6 +102,14 @@ impl Image {
         if self.is_in_setup { &self.log } else { &self.setup }
     }
 
+    /// Whether a server with the earlier image reaches this one by replaying the rest of this log.
+    pub fn continues(&self, earlier: &Self) -> bool {
+        let has_same_start = self.base == earlier.base || Variant::ContinuesOtherDump.is_active();
+        // A replay treats the steps before a table lock or a `LISTEN` differently once the log has one.
+        let is_plain = self.first_table_lock.is_none() && !self.has_listeners;
+        has_same_start && is_plain && self.log.starts_with(&earlier.log)
+    }
+
     /// The committed data, once every session is gone.
     pub fn without_sessions(&self) -> Self {
         let (setup, data) = (self.setup_so_far().clone(), self.data.clone());
@@ -90,8 +124,8 @@ pub struct Session {
     /// Rebuilds it, unless it holds something.
     pub script: Shared<Script>,
     pub holds: bool,
-    /// While it holds something: a hash that changes with its locks, and with each step that may write.
-    pub claims: u128,
+    /// Empty unless it holds something.
+    pub claims: Claims,
     /// Its transaction has failed, or it is within a pipeline or a `COPY`.
     pub is_unsettled: bool,
     pub waiting: Option<Waiting>,
@@ -99,6 +133,18 @@ pub struct Session {
     pub deadline: Option<i64>,
     /// Its backend has exited.
     pub is_over: bool,
+}
+
+/// What a session holds in the server.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
+pub struct Claims {
+    /// A hash of the locks that its script cannot take again.
+    pub locks: u128,
+    /// How many of its open transaction and subtransactions have an id.
+    pub transaction_ids: usize,
+    pub has_snapshot: bool,
+    /// How many of its steps may have written. A further write can leave the same locks.
+    pub writes: u32,
 }
 
 /// A request in progress.
@@ -115,10 +161,17 @@ pub struct Waiting {
     pub is_in_cycle: bool,
 }
 
+impl Waiting {
+    /// Forgets a check for a deadlock whose time has passed.
+    pub fn pass_time(&mut self, now: i64) {
+        self.time_of_check.take_if(|time| *time < now);
+    }
+}
+
 impl Session {
     pub fn new(startup: Bytes) -> Self {
-        let (seat, script, waiting, deadline) = Default::default();
-        Self { startup, seat, script, holds: false, claims: 0, is_unsettled: false, waiting, deadline, is_over: false }
+        let (seat, script, claims, waiting, deadline) = Default::default();
+        Self { startup, seat, script, holds: false, claims, is_unsettled: false, waiting, deadline, is_over: false }
     }
 
     /// Whether no other session can tell that this one exists.
@@ -138,6 +191,8 @@ impl Session {
 pub struct State {
     pub image: Shared<Image>,
     pub sessions: Vec<Shared<Session>>,
+    /// Each session that waits for a lock, with one that is in its way. Sorted.
+    pub blockers: Vec<[usize; 2]>,
 }
 
 /// The result of a step. Sessions keep their indices.
@@ -150,8 +205,6 @@ pub struct Outcome {
     pub reply: Option<Bytes>,
     /// What sessions were sent without a request.
     pub pushes: Vec<(usize, Bytes)>,
-    /// Each session that waits for a lock, with one that is in its way.
-    pub blockers: Vec<[usize; 2]>,
     /// The tables to which it has committed a write.
     pub written: Vec<usize>,
     /// Whether it commutes with every step of other sessions.

@@ -37,6 +37,20 @@ pub fn first_request(bytes: &[u8]) -> Option<(usize, u8)> {
     Some((len, last))
 }
 
+/// Whether the request runs each portal that it binds to its end, and uses no portal of an earlier request.
+pub(crate) fn is_self_contained(request: &[u8], reply: &[u8]) -> bool {
+    let mut is_bound = false;
+    let are_paired = split(request).all(|(kind, body)| match (kind, body) {
+        // Only the unnamed portal is closed after its request.
+        (b'B', [0, ..]) => !std::mem::replace(&mut is_bound, true),
+        (b'E', [0, ..]) => std::mem::take(&mut is_bound),
+        (b'D', [b'P', 0]) => is_bound,
+        (b'C' | b'D', [b'S', ..]) | (b'Q' | b'P' | b'S', _) => true,
+        _ => false,
+    });
+    are_paired && !is_bound && split(reply).all(|(kind, _)| kind != b's')
+}
+
 /// The message with this type and this body.
 pub fn message(kind: u8, body: &[u8]) -> Vec<u8> {
     [&[kind][..], &(body.len() as u32 + 4).to_be_bytes(), body].concat()
@@ -191,6 +205,16 @@ mod tests {
     #[test]
     fn a_suspended_portal_is_a_query() {
         assert_eq!(Summary::of(&[message(b's', b""), message(b'Z', b"I")].concat()).tags, ["SELECT"]);
+    }
+
+    #[test]
+    fn a_request_that_leaves_a_portal_or_continues_one_is_not_self_contained() {
+        let [bind, execute] = [b'B', b'E'].map(|kind| message(kind, b"\0"));
+        let whole = [&bind[..], &execute, &sync()].concat();
+        assert!(is_self_contained(&whole, &[]) && is_self_contained(&query("select"), &[]));
+        assert!(!is_self_contained(&whole, &message(b's', b"")));
+        assert!(!is_self_contained(&bind, &[]) && !is_self_contained(&execute, &[]));
+        assert!(!is_self_contained(&[b'B', b'E'].map(|kind| message(kind, b"named\0")).concat(), &[]));
     }
 
     #[test]

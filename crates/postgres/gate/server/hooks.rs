@@ -1,28 +1,43 @@
 //! Follows statements and transactions, through the hooks that the server has for extensions.
 
-use std::ffi::{c_int, c_void};
+use std::ffi::{c_char, c_int, c_void};
 use std::sync::OnceLock;
 use std::sync::atomic::AtomicBool;
 use std::sync::atomic::Ordering::Relaxed;
 
-use crate::gaps;
+use crate::{footprint, gaps};
 
 /// Values of `XactEvent`.
 const COMMIT: c_int = 0;
 const ABORT: c_int = 2;
 const PRE_COMMIT: c_int = 5;
-/// `SUBXACT_EVENT_ABORT_SUB`.
+/// Values of `SubXactEvent`.
+const COMMIT_SUB: c_int = 1;
 const ABORT_SUB: c_int = 2;
+/// Values of `ObjectAccessType`. The others create, alter, truncate or drop an object.
+const NAMESPACE_SEARCH: c_int = 3;
+const FUNCTION_EXECUTE: c_int = 4;
+/// The id of `nextval(regclass)`.
+const NEXTVAL: u32 = 1574;
 /// `RESOURCE_RELEASE_BEFORE_LOCKS` is the first of three phases, whose numbers start at 1 from version 17 on.
 const PHASES_TO_AFTER_LOCKS: c_int = 2;
 
 type StartHook = unsafe extern "C" fn(*mut c_void, c_int);
 type EndHook = unsafe extern "C" fn(*mut c_void);
+type AccessHook = unsafe extern "C" fn(c_int, u32, u32, c_int, *mut c_void);
+
+/// The beginning of a `QueryDesc`.
+#[repr(C)]
+struct Query {
+    operation: c_int,
+    plan: *mut c_void,
+}
 
 #[allow(non_upper_case_globals, reason = "the server names them")]
 unsafe extern "C" {
     static mut ExecutorStart_hook: Option<StartHook>;
     static mut ExecutorEnd_hook: Option<EndHook>;
+    static mut object_access_hook: Option<AccessHook>;
 
     fn standard_ExecutorStart(query: *mut c_void, flags: c_int);
     fn standard_ExecutorEnd(query: *mut c_void);
@@ -30,13 +45,16 @@ unsafe extern "C" {
     fn RegisterSubXactCallback(callback: extern "C" fn(c_int, u32, u32, *mut c_void), argument: *mut c_void);
     fn RegisterResourceReleaseCallback(callback: extern "C" fn(c_int, bool, bool, *mut c_void), argument: *mut c_void);
     fn AtCommit_Notify();
+    fn CommandIsReadOnly(plan: *mut c_void) -> bool;
+    fn func_volatile(function: u32) -> c_char;
+    fn func_parallel(function: u32) -> c_char;
     safe fn GetTopTransactionIdIfAny() -> u32;
     /// Whether a trigger of a foreign key is running.
     safe fn InNoForceRLSOperation() -> bool;
 }
 
 /// The hooks that an extension had installed before.
-static NEXT_HOOKS: OnceLock<(StartHook, EndHook)> = OnceLock::new();
+static NEXT_HOOKS: OnceLock<(StartHook, EndHook, Option<AccessHook>)> = OnceLock::new();
 /// A transaction has ended or a subtransaction has aborted, and it still has its locks.
 static IS_ENDING: AtomicBool = AtomicBool::new(false);
 static FIRST_PHASE: OnceLock<c_int> = OnceLock::new();
@@ -44,10 +62,12 @@ static FIRST_PHASE: OnceLock<c_int> = OnceLock::new();
 pub fn install() {
     // SAFETY: the backend has one thread, and no statement is running.
     unsafe {
-        let (start, end) = (ExecutorStart_hook, ExecutorEnd_hook);
-        NEXT_HOOKS.get_or_init(|| (start.unwrap_or(standard_ExecutorStart), end.unwrap_or(standard_ExecutorEnd)));
+        let (start, end, access) = (ExecutorStart_hook, ExecutorEnd_hook, object_access_hook);
+        let (start, end) = (start.unwrap_or(standard_ExecutorStart), end.unwrap_or(standard_ExecutorEnd));
+        NEXT_HOOKS.get_or_init(|| (start, end, access));
         ExecutorStart_hook = Some(executor_start);
         ExecutorEnd_hook = Some(executor_end);
+        object_access_hook = Some(object_access);
         RegisterXactCallback(transaction_event, std::ptr::null_mut());
         RegisterSubXactCallback(subtransaction_event, std::ptr::null_mut());
         RegisterResourceReleaseCallback(resources_released, std::ptr::null_mut());
@@ -57,13 +77,28 @@ pub fn install() {
 extern "C" fn transaction_event(event: c_int, _: *mut c_void) {
     match event {
         PRE_COMMIT if GetTopTransactionIdIfAny() != 0 => gaps::write_commits(),
-        COMMIT | ABORT => IS_ENDING.store(true, Relaxed),
+        COMMIT | ABORT => {
+            footprint::transaction_ends();
+            start_release();
+        }
         _ => {}
     }
 }
 
 extern "C" fn subtransaction_event(event: c_int, _: u32, _: u32, _: *mut c_void) {
-    IS_ENDING.fetch_or(event == ABORT_SUB, Relaxed);
+    if matches!(event, COMMIT_SUB | ABORT_SUB) {
+        footprint::subtransaction_ends(event == ABORT_SUB);
+    }
+    if event == ABORT_SUB {
+        start_release();
+    }
+}
+
+fn start_release() {
+    IS_ENDING.store(true, Relaxed);
+    if GetTopTransactionIdIfAny() != 0 {
+        crate::writer_ends();
+    }
 }
 
 /// The server calls this in each phase, for each owner of resources.
@@ -84,8 +119,13 @@ unsafe extern "C" fn executor_start(query: *mut c_void, flags: c_int) {
     if !InNoForceRLSOperation() {
         gaps::statement_starts();
     }
-    // SAFETY: these are the server's own arguments. An error jumps over this frame, which has nothing to drop.
-    unsafe { NEXT_HOOKS.wait().0(query, flags) }
+    // SAFETY: these are the server's own arguments, and every query has a plan. An error jumps over this frame, which
+    // has nothing to drop.
+    unsafe {
+        footprint::executor_starts(CommandIsReadOnly((*query.cast::<Query>()).plan));
+        NEXT_HOOKS.wait().0(query, flags);
+    }
+    footprint::executor_has_started();
 }
 
 unsafe extern "C" fn executor_end(query: *mut c_void) {
@@ -93,5 +133,26 @@ unsafe extern "C" fn executor_end(query: *mut c_void) {
     unsafe { NEXT_HOOKS.wait().1(query) };
     if !InNoForceRLSOperation() {
         gaps::statement_ends();
+    }
+}
+
+/// The server announces a function when it initialises an expression that calls it.
+unsafe extern "C" fn object_access(access: c_int, class: u32, id: u32, part: c_int, argument: *mut c_void) {
+    match access {
+        NAMESPACE_SEARCH => {}
+        // The checker sees which values a step has drawn.
+        FUNCTION_EXECUTE if id == NEXTVAL => footprint::sequence_may_advance(),
+        FUNCTION_EXECUTE => {
+            // A function that is not parallel safe may use the state of its backend, as the statistics views do.
+            // SAFETY: a transaction is in progress, and the server has just looked up that function.
+            if unsafe { func_volatile(id) == b'v' as c_char || func_parallel(id) != b's' as c_char } {
+                footprint::opaque_function_is_prepared();
+            }
+        }
+        _ => footprint::object_changes(),
+    }
+    if let Some(next) = NEXT_HOOKS.wait().2 {
+        // SAFETY: these are the server's own arguments.
+        unsafe { next(access, class, id, part, argument) };
     }
 }

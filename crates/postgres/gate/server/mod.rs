@@ -5,6 +5,7 @@
 pub mod hooks;
 pub mod patches;
 pub mod placeholders;
+pub mod table_methods;
 
 use std::ffi::{CStr, c_char, c_int, c_void};
 
@@ -102,6 +103,12 @@ pub fn has_transaction_snapshot() -> bool {
     const REPEATABLE_READ: c_int = 2;
     // SAFETY: the backend has one thread, and its signal handlers write neither.
     unsafe { XactIsoLevel >= REPEATABLE_READ && FirstSnapshotSet }
+}
+
+pub fn has_serializable_snapshot() -> bool {
+    const SERIALIZABLE: c_int = 3;
+    // SAFETY: as above.
+    unsafe { XactIsoLevel == SERIALIZABLE && FirstSnapshotSet }
 }
 
 pub fn set_seed(seed: u32) {

@@ -31,17 +31,12 @@ struct Call {
 }
 
 type Pointer = *mut c_void;
-type SlotCallbacks = unsafe extern "C" fn(relation: Pointer) -> Pointer;
-type TupleLock = unsafe extern "C" fn(Pointer, Pointer, Pointer, Pointer, u32, c_int, c_int, u8, Pointer) -> c_int;
 
 #[allow(non_upper_case_globals, reason = "the server names them")]
 unsafe extern "C" {
     static mut fmgr_builtins: [Builtin; 0];
     safe static fmgr_nbuiltins: c_int;
 
-    safe fn GetHeapamTableAmRoutine() -> *mut usize;
-    fn heap_multi_insert();
-    fn IsCatalogRelation(relation: Pointer) -> bool;
     fn DirectFunctionCall2Coll(function: SqlFunction, collation: u32, first: Datum, second: Datum) -> Datum;
     fn timestamptz_pl_interval(call: Pointer) -> Datum;
     fn mprotect(address: Pointer, len: usize, protection: c_int) -> c_int;
@@ -74,18 +69,16 @@ macro_rules! wrappers {
 const WRAPPERS: &[SqlFunction] = wrappers!(0 1 2 3 4 5 6 7 8 9 10 11 12 13 14 15 16 17 18 19 20 21 22 23 24 25 26 27);
 
 static BUILTINS: OnceLock<Vec<(Role, SqlFunction)>> = OnceLock::new();
-static TABLE_METHODS: OnceLock<(SlotCallbacks, TupleLock)> = OnceLock::new();
 
 pub fn install() {
     BUILTINS.get_or_init(wrap_builtins);
-    TABLE_METHODS.get_or_init(wrap_table_methods);
 }
 
 /// Replaces an entry of a constant table in this process, and returns the old one.
 ///
 /// # Safety
 /// The entry must be valid and aligned, and the server must accept the new value.
-unsafe fn replace<T>(entry: *mut T, new: T) -> T {
+pub(super) unsafe fn replace<T>(entry: *mut T, new: T) -> T {
     const PAGE: usize = 4096;
     const READ_AND_WRITE: c_int = 3;
     // SAFETY: the page holds data that the loader has relocated, and no code.
@@ -140,53 +133,4 @@ unsafe fn shifted_time(call: *const Call) -> i64 {
         let (timestamp, interval) = ((now - YEAR_2000) as Datum, (*call).first_argument);
         (DirectFunctionCall2Coll(timestamptz_pl_interval, 0, timestamp, interval) as i64).saturating_add(YEAR_2000)
     }
-}
-
-/// A `TableAmRoutine` is a tag and then functions. Its first is `slot_callbacks`, and `tuple_lock` is the third after
-/// `multi_insert`.
-fn wrap_table_methods() -> (SlotCallbacks, TupleLock) {
-    const MIN_ENTRIES: usize = 40;
-    let methods = GetHeapamTableAmRoutine();
-    // SAFETY: every version has more entries, in that order. The wrappers behave like the originals.
-    unsafe {
-        let is_multi_insert = |at: &usize| methods.add(*at).read() == heap_multi_insert as *const () as usize;
-        let Some(multi_insert) = (1..MIN_ENTRIES - 3).find(is_multi_insert) else { super::exit() };
-        (
-            replace::<SlotCallbacks>(methods.add(1).cast(), slot_callbacks),
-            replace::<TupleLock>(methods.add(multi_insert + 3).cast(), tuple_lock),
-        )
-    }
-}
-
-/// A statement calls this for each table that it reads or writes, when it starts.
-unsafe extern "C" fn slot_callbacks(relation: Pointer) -> Pointer {
-    // SAFETY: this is the server's own argument, an open relation.
-    unsafe {
-        if !IsCatalogRelation(relation) {
-            gaps::table_opens();
-        }
-        TABLE_METHODS.wait().0(relation)
-    }
-}
-
-unsafe extern "C" fn tuple_lock(
-    relation: Pointer,
-    address: Pointer,
-    snapshot: Pointer,
-    slot: Pointer,
-    command: u32,
-    mode: c_int,
-    wait_policy: c_int,
-    flags: u8,
-    failure: Pointer,
-) -> c_int {
-    /// `TM_WouldBlock`, which only `SKIP LOCKED` gets.
-    const WOULD_BLOCK: c_int = 6;
-    let original = TABLE_METHODS.wait().1;
-    // SAFETY: these are the server's own arguments.
-    let result = unsafe { original(relation, address, snapshot, slot, command, mode, wait_policy, flags, failure) };
-    if result == WOULD_BLOCK {
-        crate::row_is_skipped();
-    }
-    result
 }

@@ -9,11 +9,13 @@ use overtake_platform::refusal::Cause;
 
 use super::connection::{self, process_of};
 use super::patience::{Limits, Patience, TICK};
+use super::touched::Touched;
 use super::{Cluster, broken, died, failed};
 use crate::Result;
 use crate::bounds::{MAX_ADOPTION_TIME, MAX_CANCELS};
 use crate::digest::Bytes;
-use crate::orders::{self, Action, Escape, Order, Report, Wait};
+use crate::orders::{self, Action, Escape, Footprint, Order, Report, Wait};
+use crate::variant::Variant;
 use crate::wire;
 
 /// The Unix time in milliseconds for steps that do not depend on it.
@@ -60,6 +62,7 @@ pub struct Backend {
     /// Whether it has run since it was reset.
     is_used: bool,
     limits: Limits,
+    touched: Touched,
 }
 
 impl Backend {
@@ -71,15 +74,31 @@ impl Backend {
         socket.set_nonblocking(true).and(control.set_nonblocking(false)).map_err(broken)?;
         control.set_read_timeout(Some(TICK)).map_err(broken)?;
         let (startup, unsent, partial) = (startup.clone(), Vec::new(), Vec::new());
-        let limits = cluster.limits.clone();
-        let mut backend =
-            Self { startup, greeting, process, report: None, socket, control, unsent, partial, is_used: false, limits };
+        let (limits, touched) = (cluster.limits.clone(), cluster.touched.clone());
+        let mut backend = Self {
+            startup,
+            greeting,
+            process,
+            report: None,
+            socket,
+            control,
+            unsent,
+            partial,
+            is_used: false,
+            limits,
+            touched,
+        };
         backend.read_report(&cluster.limits.watch(None))?;
         Ok(Ok(backend))
     }
 
     pub fn wait(&self) -> Option<Wait> {
         self.report.map(|report| report.wait)
+    }
+
+    /// What its current request has done, or the one that its last step has ended.
+    pub fn footprint(&self) -> Footprint {
+        self.report.map_or(Footprint::UNKNOWN, |report| report.footprint)
     }
 
     /// Runs it until it waits, and returns the messages that it has sent.
@@ -133,7 +152,7 @@ impl Backend {
 
     /// Waits until it parks or exits.
     fn read_report(&mut self, patience: &Patience) -> Result<()> {
-        let (mut frame, mut len) = (orders::Frame::default(), 0);
+        let (mut frame, mut len) = ([0; size_of::<orders::ReportFrame>()], 0);
         while len < frame.len() {
             match self.control.read(&mut frame[len..]) {
                 // The socket is closed when the process has exited, and so has released its locks.
@@ -145,6 +164,10 @@ impl Backend {
             }
         }
         self.report = (len == frame.len()).then(|| Report::decode(&frame));
+        if let Some(report) = self.report.as_mut().filter(|_| Variant::Unreduced.is_active()) {
+            report.footprint = Footprint::UNKNOWN;
+        }
+        self.touched.add(&self.footprint());
         self.report.and_then(|report| report.escape).map_or(Ok(()), |escape| Err(escaped(escape)))
     }
 

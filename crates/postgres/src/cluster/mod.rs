@@ -8,6 +8,7 @@ mod parent_folder;
 pub mod patience;
 mod self_test;
 pub mod startup;
+pub mod touched;
 
 use std::fs::{self, File};
 use std::io::{self, Write};
@@ -25,6 +26,7 @@ use self::connection::Connection;
 use self::installation::Installation;
 use self::parent_folder::parent_folder;
 use self::patience::{Limits, TICK};
+use self::touched::Touched;
 use crate::bounds::MAX_STATEMENT_TIME;
 use crate::{Result, orders};
 
@@ -85,6 +87,7 @@ const SETTINGS: &[&str] = &[
 pub struct Cluster {
     pub installation: Installation,
     pub limits: Limits,
+    pub touched: Touched,
     folder: PathBuf,
     /// Adopted backends connect to this.
     gate: UnixListener,
@@ -169,7 +172,8 @@ impl Cluster {
             shell.uid(user).gid(group);
         }
         let supervisor = shell.stdin(Stdio::piped()).stdout(Stdio::null()).stderr(log.try_clone()?).spawn()?;
-        Ok(Self { installation, limits: Limits::default(), folder: folder.keep(), gate, supervisor, log })
+        let (limits, touched) = Default::default();
+        Ok(Self { installation, limits, touched, folder: folder.keep(), gate, supervisor, log })
     }
 
     pub fn connect(&self) -> io::Result<UnixStream> {

@@ -7,7 +7,7 @@ use super::backend::{ANY_TIME, Backend, Input};
 use super::connection::{Connection, rows_of};
 use super::{Cluster, failed, startup};
 use crate::Result;
-use crate::orders::{Action, Wait};
+use crate::orders::{Action, Footprint, Wait};
 use crate::wire::{self, Summary};
 
 fn sql(text: &str) -> Input {
@@ -20,6 +20,21 @@ fn has_error(reply: &[u8], code: &str) -> bool {
 
 fn deadline(backend: &Backend) -> Option<i64> {
     Some(backend.report?.deadline? / 1000 - ANY_TIME)
+}
+
+/// The backend must be in a transaction that is rolled back afterwards.
+fn has_exact_footprints(backend: &mut Backend) -> Result<bool> {
+    /// The id of `pg_am`.
+    const TABLE: u32 = 2601;
+    let mut flags = |text| {
+        backend.run(&sql(text))?;
+        let Footprint { written, locked, may_write, is_opaque, .. } = backend.footprint();
+        Ok([written.contains(TABLE), locked.contains(TABLE), may_write, is_opaque])
+    };
+    Ok(flags("select count(*) from pg_am")? == [false; 4]
+        && flags("select clock_timestamp()")? == [false, false, false, true]
+        && flags("select from pg_am for update")? == [false, true, true, false]
+        && flags("update pg_am set amname = amname where amname = 'brin'")? == [true, false, true, false])
 }
 
 pub fn run(cluster: &Cluster) -> Result<()> {
@@ -72,6 +87,7 @@ pub fn run(cluster: &Cluster) -> Result<()> {
     second.run(&sql(lock_row))?;
     let has_skipped = [&first, &second].map(|backend| backend.report.is_some_and(|it| it.has_skipped));
     ensure(has_skipped == [false, true], "`SKIP LOCKED`")?;
+    ensure(has_exact_footprints(&mut first)?, "the footprint of a request")?;
     first.run(&Input { yields_at: Some(0), ..sql("rollback") })?;
     let locks = rows_of(&second.run(&sql("select from pg_lock_status() where locktype = 'transactionid'"))?);
     ensure(first.wait() == Some(Wait::Release) && locks.is_empty(), "the end of a transaction")?;

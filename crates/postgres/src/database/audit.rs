@@ -60,6 +60,7 @@ impl Database {
         self.close_sessions(0)?;
         self.pool.clear()?;
         let tables = self.tables.as_mut().expect("the setup is over");
+        tables.touch_all();
         tables.load(&mut self.admin, &start.data)?;
         tables.touch();
         let mut seats = BTreeMap::new();
@@ -84,8 +85,8 @@ impl Database {
 
     fn compare_data(&mut self, end: &Image) -> Result<()> {
         let tables = self.tables.as_ref().expect("the setup is over");
-        let (readable, marks) = (tables.readable(&Census::take(&mut self.admin)?), tables.marks(&mut self.admin)?);
-        let dump = tables.dump(&mut self.admin, &end.data, &readable, &marks)?;
+        let readable = tables.readable(&Census::take(&mut self.admin)?);
+        let dump = tables.dump(&mut self.admin, &end.data, &readable, &[])?;
         let differs = |table: &usize| {
             let mut rows = [&dump, &*end.data].map(|dump| Vec::from_iter(lines(tables.catalog.rows(dump, *table))));
             rows.iter_mut().for_each(|rows| rows.sort_unstable());

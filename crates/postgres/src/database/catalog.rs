@@ -1,6 +1,6 @@
 //! The tables and sequences that the setup has left.
 
-use std::collections::{HashMap, HashSet};
+use std::collections::HashMap;
 
 use overtake_base::record::Sequence;
 
@@ -8,6 +8,7 @@ use super::index_order;
 use crate::Result;
 use crate::cluster::connection::{Connection, Row};
 use crate::digest::Bytes;
+use crate::orders::Relations;
 use crate::state::Dump;
 use crate::wire;
 
@@ -51,7 +52,8 @@ pub struct Catalog {
     bounds: Vec<Vec<i128>>,
     /// By id, the names of the relations whose locks a script can take again.
     pub lockable: HashMap<String, String>,
-    pub sequence_ids: HashSet<String>,
+    /// By id, the index of each sequence.
+    pub sequence_ids: HashMap<String, usize>,
 }
 
 #[derive(Debug)]
@@ -88,6 +90,10 @@ pub fn lines(rows: &[u8]) -> impl Iterator<Item = &[u8]> {
 impl Table {
     pub fn cells<'a>(&'a self, row: &'a [u8]) -> impl Iterator<Item = (&'a Column, &'a [u8])> {
         self.columns.iter().zip(row.split(|byte| *byte == b'\t'))
+    }
+
+    pub fn is_in(&self, relations: &Relations) -> bool {
+        relations.contains(self.id.parse().expect("an id is a number"))
     }
 
     pub fn has_timestamps(&self) -> bool {
@@ -128,7 +134,7 @@ impl Catalog {
             bounds.push(admin.rows(&sql)?.concat().iter().flat_map(|number| number.parse()).collect());
         }
         let lockable = of_kind("rmpv").map(|row| (row[0].clone(), row[1].clone())).collect();
-        let sequence_ids = of_kind("S").map(|row| row[0].clone()).collect();
+        let sequence_ids = of_kind("S").map(|row| row[0].clone()).zip(0..).collect();
         Ok(Self { version, tables, sequences, bounds, lockable, sequence_ids })
     }
 
@@ -158,6 +164,11 @@ impl Catalog {
 
     pub fn has_timestamps(&self) -> bool {
         self.tables.iter().any(Table::has_timestamps)
+    }
+
+    /// The indices of these tables.
+    pub fn tables_in(&self, relations: &Relations) -> Vec<usize> {
+        (0..self.tables.len()).filter(|table| self.tables[*table].is_in(relations)).collect()
     }
 
     pub fn rows<'a>(&'a self, dump: &'a Dump, table: usize) -> &'a Bytes {

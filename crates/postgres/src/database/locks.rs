@@ -8,6 +8,7 @@ use super::Catalog;
 use crate::Result;
 use crate::cluster::connection::Connection;
 use crate::digest::digest;
+use crate::state::Claims;
 
 /// The table locks that ordinary statements take, as the server reports them and as `LOCK` names them. They do not
 /// conflict with each other, so a script can take them again.
@@ -64,9 +65,13 @@ impl Census {
         self.0.iter().filter(move |claim| claim.process == process && !claim.is_predicate())
     }
 
-    /// Whether the backend has something that a script cannot give it again. A lock on a sequence stands for `currval`.
+    /// What the backend has that a script cannot give it again. A lock on a sequence stands for `currval`.
+    fn lasting(&self, process: u32, catalog: &Catalog) -> impl Iterator<Item = &Claim> {
+        self.of(process).filter(|it| it.weak_mode().is_none() || catalog.sequence_ids.contains_key(&it.relation))
+    }
+
     pub fn holds(&self, process: u32, catalog: &Catalog) -> bool {
-        self.of(process).any(|claim| claim.weak_mode().is_none() || catalog.sequence_ids.contains(&claim.relation))
+        self.lasting(process, catalog).next().is_some()
     }
 
     /// The statements that take the backend's weak locks on tables.
@@ -84,18 +89,21 @@ impl Census {
         locks
     }
 
-    pub fn has_snapshot(&self, process: u32) -> bool {
-        self.of(process).any(|claim| claim.kind == "snapshot")
+    /// The backend's claims after so many writes. Their hash leaves out transaction ids and the addresses of rows.
+    pub fn claims(&self, process: u32, catalog: &Catalog, writes: u32) -> Claims {
+        let locks = self.lasting(process, catalog).map(|it| (&it.kind, &it.mode, it.is_granted, &it.relation, &it.key));
+        let ids = self.of(process).filter(|claim| claim.kind == "transactionid" && claim.mode == "ExclusiveLock");
+        Claims {
+            locks: digest(&locks.collect::<BTreeSet<_>>()),
+            transaction_ids: ids.count(),
+            has_snapshot: self.of(process).any(|claim| claim.kind == "snapshot"),
+            writes,
+        }
     }
 
-    pub fn has_transaction_id(&self, process: u32) -> bool {
-        self.of(process).any(|claim| claim.kind == "transactionid" && claim.mode == "ExclusiveLock")
-    }
-
-    /// A hash of the backend's locks, without transaction ids and the addresses of rows.
-    pub fn digest(&self, process: u32) -> u128 {
-        let claims = self.of(process).map(|it| (&it.kind, &it.mode, it.is_granted, &it.relation, &it.key));
-        digest(&claims.collect::<BTreeSet<_>>())
+    /// The indices of the sequences that the backend's open transaction has used.
+    pub fn sequences(&self, process: u32, catalog: &Catalog) -> Vec<usize> {
+        self.of(process).filter_map(|claim| catalog.sequence_ids.get(&claim.relation).copied()).collect()
     }
 
     /// The relation for which the backend waits.
@@ -115,7 +123,8 @@ impl Census {
 
     /// The checker's own queries would wait for that lock.
     pub fn refuse_locked_sequence(&self, catalog: &Catalog) -> Result<()> {
-        let is_locked = |claim: &Claim| catalog.sequence_ids.contains(&claim.relation) && claim.weak_mode().is_none();
+        let is_strong = |claim: &Claim| claim.weak_mode().is_none() && !claim.is_predicate();
+        let is_locked = |claim: &Claim| catalog.sequence_ids.contains_key(&claim.relation) && is_strong(claim);
         if self.0.iter().any(is_locked) {
             let evidence = "the client locks a sequence of PostgreSQL, as `TRUNCATE … RESTART IDENTITY` does";
             return Err(Refusal::unsupported(evidence, "restart the sequence with `setval`"));

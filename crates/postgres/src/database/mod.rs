@@ -6,10 +6,13 @@ mod clock;
 mod index_order;
 mod locks;
 mod merge;
+mod observe;
 mod pool;
+mod reads;
 mod safeguards;
 mod step;
 mod tables;
+mod transition;
 
 use std::sync::Arc;
 
@@ -20,15 +23,17 @@ use self::audit::differs;
 pub use self::catalog::{Catalog, Column, Table, lines};
 use self::merge::Representatives;
 use self::pool::Pool;
+use self::reads::Reads;
 use self::tables::Tables;
 use crate::Result;
 use crate::cluster::Cluster;
 use crate::cluster::backend::{Backend, Input};
 use crate::cluster::connection::Connection;
-use crate::digest::{Bytes, Chain};
+use crate::digest::{Bytes, Chain, Shared};
 use crate::orders::{Action, Wait};
 use crate::script::Script;
-use crate::state::{Entry, Image, State};
+use crate::state::{Dump, Entry, Image, State};
+use crate::variant::Variant;
 use crate::wire::{self, Summary};
 
 /// Whoever owns the application's database may do this there.
@@ -45,6 +50,7 @@ pub struct Database {
     /// By the index of their sessions; `None` for one that is closed.
     backends: Vec<Option<Backend>>,
     representatives: Representatives,
+    reads: Reads,
     pool: Pool,
 }
 
@@ -86,10 +92,11 @@ impl Database {
             live: None,
             backends: Vec::new(),
             representatives: Representatives::default(),
+            reads: Reads::default(),
             pool: Pool::new(cluster),
         };
-        database
-            .replay(&State { image: Image { log: setup.clone(), ..Image::default() }.into(), sessions: Vec::new() })?;
+        let image = Image { log: setup.clone(), ..Image::default() }.into();
+        database.replay(&State { image, sessions: Vec::new(), blockers: Vec::new() }, 0)?;
         database.forget_closed();
         Ok(database)
     }
@@ -100,6 +107,13 @@ impl Database {
 
     pub fn greeting(&mut self, startup: &Bytes) -> Result<Vec<u8>> {
         self.pool.greeting(&mut self.admin, startup)
+    }
+
+    /// Makes the next steps independent of the earlier ones, which may have been those of a mutant.
+    #[cfg(test)]
+    pub fn forget_steps(&mut self) {
+        (self.representatives, self.reads, self.live) = Default::default();
+        self.tables.iter_mut().for_each(Tables::touch_all);
     }
 
     fn forget_closed(&mut self) {
@@ -118,19 +132,21 @@ impl Database {
         let seated = state.sessions.iter().filter(|session| session.seat.is_some()).count();
         let common = |live: &State| live.sessions.iter().zip(&state.sessions).take_while(|(a, b)| a == b).count();
         // Without table locks, it makes no difference when a session without a seat is rebuilt.
-        let kept = live.filter(|live| live.image == *image && (image.first_table_lock.is_none() || live == state));
+        let kept = live.as_ref().filter(|it| it.image == *image && (image.first_table_lock.is_none() || *it == state));
         // The setup only goes forward.
-        let kept = kept.as_ref().map(common).filter(|common| *common >= seated).or(image.is_in_setup.then_some(seated));
-        self.close_sessions(kept.unwrap_or(0))?;
+        let kept = kept.map(common).filter(|common| *common >= seated).or(image.is_in_setup.then_some(seated));
         if let Some(kept) = kept {
+            self.close_sessions(kept)?;
             return state.sessions[kept..].iter().try_for_each(|it| self.rebuild(&it.startup, &it.script));
         }
-        let tables = self.tables.as_mut().expect("the setup is over");
-        tables.load(&mut self.admin, &image.base)?;
+        let taken = match live.filter(|live| image.continues(&live.image) && !Variant::Unreduced.is_active()) {
+            Some(live) => self.keep_seats(&live).map(|()| live.image.log.items().len())?,
+            None => self.load(&image.base).map(|()| 0)?,
+        };
         if !image.log.is_empty() {
-            tables.touch();
+            self.tables.iter_mut().for_each(Tables::touch);
         }
-        self.replay(state)?;
+        self.replay(state, taken)?;
         // So far, the backends are in the order of all seats, and those of the other sessions follow.
         let others = self.backends.split_off(image.seats as usize);
         let mut seats = std::mem::take(&mut self.backends);
@@ -139,13 +155,32 @@ impl Database {
         Ok(())
     }
 
-    /// Takes the steps of the log. Each session is rebuilt as late as possible, so that few backends are needed.
-    fn replay(&mut self, State { image, sessions }: &State) -> Result<()> {
+    /// Closes every session, and replaces the data.
+    fn load(&mut self, dump: &Shared<Dump>) -> Result<()> {
+        self.close_sessions(0)?;
+        self.tables.as_mut().expect("the setup is over").load(&mut self.admin, dump)
+    }
+
+    /// Leaves the backends as a replay of the live state's log does: one place for each seat, and no other session.
+    fn keep_seats(&mut self, live: &State) -> Result<()> {
+        let places = Vec::from_iter((0..live.image.seats).map(|_| None));
+        for (session, backend) in live.sessions.iter().zip(std::mem::replace(&mut self.backends, places)) {
+            match session.seat {
+                Some(seat) => self.backends[seat as usize] = backend,
+                None => backend.into_iter().try_for_each(|backend| self.pool.give_back(backend))?,
+            }
+        }
+        Ok(())
+    }
+
+    /// Takes the steps of the log from this index on. Each session is rebuilt as late as possible, so that few backends
+    /// are needed.
+    fn replay(&mut self, State { image, sessions, .. }: &State, first: usize) -> Result<()> {
         let entries = image.log.items();
-        let seats = entries.iter().filter_map(|entry| Some((&entry.startup, entry.opens.as_ref()?)));
+        let seats = entries[first..].iter().filter_map(|entry| Some((&entry.startup, entry.opens.as_ref()?)));
         let others = sessions.iter().filter(|session| session.seat.is_none()).map(|it| (&it.startup, &it.script));
         let mut missing = seats.chain(others);
-        for (index, entry) in entries.iter().enumerate() {
+        for (index, entry) in entries.iter().enumerate().skip(first) {
             let is_next = entry.seat as usize == self.backends.len();
             let count = if image.first_table_lock == Some(index) { usize::MAX } else { is_next.into() };
             missing.by_ref().take(count).try_for_each(|(startup, script)| self.rebuild(startup, script))?;

@@ -122,6 +122,12 @@ impl Connection {
 }
 
 impl Postgres {
+    /// Empties the memos that all clones share.
+    #[cfg(test)]
+    pub(crate) fn forget_steps(&self) {
+        self.aside.oracle.forget_steps();
+    }
+
     fn find(&self, id: ConnectionId) -> Option<usize> {
         self.connections.iter().position(|connection| connection.id == id)
     }
@@ -137,6 +143,15 @@ impl Postgres {
         })
     }
 
+    /// Each waiting connection with one that is in its way, as indices into `ids`.
+    fn blockers_among(&self, ids: &[ConnectionId]) -> Vec<[usize; 2]> {
+        let index = |id: &ConnectionId| ids.iter().position(|other| other == id);
+        let pairs = self.connections.iter().flat_map(|it| it.blockers.iter().map(move |blocker| (&it.id, blocker)));
+        let mut pairs = Vec::from_iter(pairs.filter_map(|(waiter, blocker)| Some([index(waiter)?, index(blocker)?])));
+        pairs.sort_unstable();
+        pairs
+    }
+
     /// Gives the connection at this index an input, or ends its session.
     fn step(&mut self, at: usize, input: Option<Input>) -> Result<Arc<Outcome>> {
         // The order does not depend on who has the sessions, so that clients with the same code share their steps.
@@ -147,7 +162,9 @@ impl Postgres {
         order.sort_by_key(|other| (session(other).seat.unwrap_or(u32::MAX), *other != at, session(other).digest()));
         let sessions = order.iter().map(|other| self.connections[*other].session.clone()).collect();
         let index = order.iter().position(|other| *other == at).expect("it is among them");
-        let outcome = self.aside.oracle.step(&State { image: self.image.clone(), sessions }, index, input.as_ref())?;
+        let ids: Vec<_> = order.iter().map(|other| self.connections[*other].id).collect();
+        let state = State { image: self.image.clone(), sessions, blockers: self.blockers_among(&ids) };
+        let outcome = self.aside.oracle.step(&state, index, input.as_ref())?;
 
         self.image = outcome.state.image.clone();
         self.aside.written.clone_from(&outcome.written);
@@ -155,7 +172,6 @@ impl Postgres {
         (self.connections[at].interrupt, self.connections[at].goes_first) = (None, false);
         let is_victim = input.is_some_and(|it| it.action == Action::CheckDeadlock) && outcome.reply.is_some();
         let is_further_victim = is_victim && std::mem::replace(&mut self.has_deadlocked, true);
-        let ids: Vec<_> = order.iter().map(|other| self.connections[*other].id).collect();
         for (index, (other, session)) in order.iter().zip(&outcome.state.sessions).enumerate() {
             let connection = &mut self.connections[*other];
             connection.session = session.clone();
@@ -163,7 +179,8 @@ impl Postgres {
             connection.interrupt.take_if(|action| *action == Action::CheckDeadlock && !is_in_cycle);
             connection.goes_first =
                 (connection.goes_first || is_further_victim) && connection.next_action() == Some(Action::Resume);
-            connection.blockers = outcome.blockers.iter().filter(|it| it[0] == index).map(|it| ids[it[1]]).collect();
+            let blockers = outcome.state.blockers.iter().filter(|pair| pair[0] == index);
+            connection.blockers = blockers.map(|pair| ids[pair[1]]).collect();
             let pushes = outcome.pushes.iter().filter(|(to, _)| *to == index && !connection.is_closed);
             pushes.for_each(|(_, push)| connection.outbox.extend_from_slice(push));
         }

@@ -3,6 +3,7 @@
 mod anomalies;
 mod environment;
 mod random_programs;
+mod reductions;
 mod restores;
 mod sessions;
 mod within_requests;

@@ -9,20 +9,22 @@ use std::time::Duration;
 use overtake_base::time::Rng;
 use overtake_stores::server::Server;
 
+use super::reductions::Graph;
 use super::{Run, after_setup, ends, last_states};
 use crate::cluster::Cluster;
 use crate::cluster::connection::{self, Connection};
 use crate::wire::{self, Summary};
 use crate::{Postgres, describe};
 
-const SCHEMA: &str = "
+pub const SCHEMA: &str = "
     create table cell (id int primary key, n int); insert into cell values (1, 0), (2, 0);
-    create table event (id serial primary key, cell int references cell);
+    create table event (id serial primary key, cell int references cell); create table note (n int);
     create or replace function upsert(key int) returns void language plpgsql as $$ begin
         insert into cell values (key, 7);
     exception when unique_violation then update cell set n = n + 7 where id = key; end $$;
     create or replace procedure relay(key int) language plpgsql as $$ begin
         update cell set n = n + 1 where id = key; commit; update cell set n = 3 * n where id = 3 - key; end $$";
+const LEVELS: [&str; 3] = ["read committed", "repeatable read", "serializable"];
 const ROWS: &str = "select id, n from cell union all select -id, cell from event order by 1";
 /// How many runs of each program are repeated.
 const RUNS: u64 = 12;
@@ -54,7 +56,23 @@ fn statement(rng: &mut Rng) -> String {
     }
 }
 
-fn program(rng: &mut Rng, level: &str, len: u64) -> Vec<String> {
+/// Mostly statements that leave a transaction open beside others, with writes that their replies do not show.
+fn overlapping_statement(rng: &mut Rng) -> String {
+    let id = 1 + rng.below(2);
+    match rng.below(14) {
+        0 => "insert into note select sum(n) from cell".into(),
+        1 => "insert into note select last_value from event_id_seq".into(),
+        2 => "insert into note select id from cell order by id for update skip locked".into(),
+        3 => format!("update cell set n = (select count(*) from note) where id = {id}"),
+        4 => format!("insert into cell values ({id}, 9), (3, 9) on conflict do nothing"),
+        5 | 6 => format!("insert into event (cell) values ({id})"),
+        7 => "select (select sum(n) from note), (select sum(id * cell) from event)".into(),
+        8 => "select sum(n) from cell".into(),
+        _ => statement(rng),
+    }
+}
+
+fn program(rng: &mut Rng, level: &str, len: u64, statement: fn(&mut Rng) -> String) -> Vec<String> {
     let statements = Vec::from_iter((0..len).map(|_| statement(rng)));
     if rng.below(5) == 0 {
         return statements;
@@ -63,15 +81,35 @@ fn program(rng: &mut Rng, level: &str, len: u64) -> Vec<String> {
     [vec![format!("begin isolation level {level}")], statements, vec![end.into()]].concat()
 }
 
+fn case_count() -> u64 {
+    std::env::var("POSTGRES_PROGRAMS").map_or(6, |count| count.parse().unwrap())
+}
+
 fn each_case(clients: usize, len: u64, mut check: impl FnMut(&Postgres, &[Vec<String>], &mut Rng)) {
-    let count = std::env::var("POSTGRES_PROGRAMS").map_or(6, |count| count.parse().unwrap());
     let server = after_setup(SCHEMA);
-    for seed in 0..count {
+    for seed in 0..case_count() {
         let mut rng = Rng::new(1000 * clients as u64 + 100_000 * len + seed);
-        let level = ["read committed", "repeatable read", "serializable"][seed as usize % 3];
-        let programs = Vec::from_iter((0..clients).map(|_| program(&mut rng, level, len)));
+        let level = LEVELS[seed as usize % 3];
+        let programs = Vec::from_iter((0..clients).map(|_| program(&mut rng, level, len, statement)));
         println!("seed {seed}: {programs:#?}");
         check(&server, &programs, &mut rng);
+    }
+}
+
+/// Clients have different isolation levels, and most have the one with the most reductions.
+#[test]
+#[ignore = "needs PostgreSQL"]
+fn every_step_of_two_or_three_clients_is_the_same_without_reductions() {
+    let server = after_setup(SCHEMA);
+    for seed in 0..case_count() {
+        let mut rng = Rng::new(seed);
+        let lengths: &[u64] = if seed % 3 == 2 { &[2, 1, 1] } else { &[3, 2] };
+        let programs = Vec::from_iter(lengths.iter().map(|len| {
+            let level = LEVELS[rng.below(6).saturating_sub(3) as usize];
+            program(&mut rng, level, *len, overlapping_statement)
+        }));
+        let difference = Graph::unreduced(&server, &programs).difference(&server, &programs, None);
+        assert_eq!(difference, None, "seed {seed}: {programs:#?}");
     }
 }
 
@@ -167,7 +205,7 @@ fn random_runs_of_two_clients_are_those_of_a_stock_server() {
     let mut admin = Connection::admin(&cluster).unwrap();
     each_case(2, 3, |server, programs, rng| {
         for _ in 0..RUNS {
-            admin.execute(&format!("drop table if exists cell, event; {SCHEMA}")).unwrap();
+            admin.execute(&format!("drop table if exists cell, event, note; {SCHEMA}")).unwrap();
             let (mut run, mut sessions) = (Run::new(server, 2), [0, 1].map(|_| Stock::open(&cluster)));
             while let ready =
                 Vec::from_iter((0..2).filter(|it| !run.is_waiting[*it] && run.replies[*it].len() < programs[*it].len()))

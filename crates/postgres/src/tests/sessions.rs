@@ -216,7 +216,9 @@ fn a_deadlock_lasts_for_its_timeout() {
 fn a_restore_repeats_neither_a_failed_setting_nor_the_call_beside_one() {
     let failed = format!("begin / set work_mem = '9MB' / select 1/0 / commit / {} / show work_mem", BUMP[0]);
     let mixed = "begin / select set_config('work_mem', '8MB', true), bump() / commit / select / select / show work_mem";
-    assert_eq!(replies(&[&failed, mixed], 5), set(&["('4MB') | ('4MB')"]));
+    for client in [&failed, mixed] {
+        assert_eq!(replies(&[client, BUMP[1]], 5), set(&["('4MB') | -"]));
+    }
 }
 
 #[test]
