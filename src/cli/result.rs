@@ -191,6 +191,7 @@ pub(super) fn coverage_json(coverage: &Coverage) -> Value {
         "clock_skew_seconds": coverage.clock_skew.as_secs_f64(),
         "reorderings": coverage.reorderings,
         "overtakes": coverage.overtakes,
+        "preemptions": coverage.preemptions,
         "random_streams": coverage.random_streams,
         "depth": coverage.depth,
         "horizon_seconds": seconds(coverage.horizon),

@@ -96,6 +96,8 @@ export interface Bounds {
   reorderings?: number;
   /** Requests in one run that overtake an earlier one of their client. Default: 1, more if cheap. */
   overtakes?: number;
+  /** Switches in one run away from a client that could proceed, and late starts. Default: any number. */
+  preemptions?: number;
   /** Steps for which each client is followed. Default: 16, more if cheap. */
   clientDepth?: number;
 }

@@ -48,7 +48,7 @@ const KEYS = {
   ...all(TEXTS, "ignore without"),
   ...all(COUNT, "expiries disconnects crashes restarts interrupts sweeps elections resyncs keyExpiries evictions"),
   ...all(COUNT, "timeouts duplicates nodeLosses nodeReturns nodeRestarts redeliveries pauses connectionLosses"),
-  ...all(COUNT, "failovers longWaits reorderings overtakes clientDepth"),
+  ...all(COUNT, "failovers longWaits reorderings overtakes preemptions clientDepth"),
   ...all(TIME, "longestPause longestWork startWindow clockSkew horizon endsWithin"),
   hitWhile: TEXT,
 };

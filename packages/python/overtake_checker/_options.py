@@ -78,6 +78,7 @@ class ScenarioOptions(TypedDict, total=False):
     long_waits: int
     reorderings: int
     overtakes: int
+    preemptions: int
     client_depth: int
 
 

@@ -2,6 +2,7 @@
 
 mod behaviours;
 mod bfs;
+mod cheapest_first;
 mod limits;
 mod liveness;
 mod packed_states;

@@ -24,6 +24,18 @@ pub(super) struct Kept<Step> {
 }
 
 impl<Step: Copy> Kept<Step> {
+    /// Adds a state with the index of its predecessor and the step from that. Returns its own index.
+    pub fn push(&mut self, row: &[u32], from: Option<(usize, Step)>) -> usize {
+        self.rows.extend_from_slice(row);
+        self.from.push(from.map_or((0, None), |(before, step)| (before as u32, Some(step))));
+        self.from.len() - 1
+    }
+
+    /// The approximate size, with a set of the fingerprints.
+    pub fn bytes(&self) -> usize {
+        self.from.len() * (self.width * 4 + 28)
+    }
+
     pub fn row(&self, at: usize) -> &[u32] {
         &self.rows[at * self.width..(at + 1) * self.width]
     }
@@ -54,8 +66,7 @@ pub fn shortest<S: Space>(space: &S, wanted: u64, limits: &Limits) -> Result<Pat
     let mut known: FxHashMap<u64, ()> = FxHashMap::default();
     for row in worker.initial() {
         if known.insert(fingerprint(&row), ()).is_none() {
-            kept.rows.extend(row);
-            kept.from.push((0, None));
+            kept.push(&row, None);
         }
     }
     let mut found = Vec::new();
@@ -65,7 +76,7 @@ pub fn shortest<S: Space>(space: &S, wanted: u64, limits: &Limits) -> Result<Pat
     while at < kept.from.len() && open != 0 {
         if at.is_multiple_of(64) {
             watch.counts(kept.from.len());
-            if kept.from.len() * (width * 4 + 28) + space.bytes() > limits.memory {
+            if kept.bytes() + space.bytes() > limits.memory {
                 watch.stop(Stopped::Memory);
             }
             if watch.check(space.error().is_some()) {
@@ -76,8 +87,7 @@ pub fn shortest<S: Space>(space: &S, wanted: u64, limits: &Limits) -> Result<Pat
         row.extend_from_slice(kept.row(at));
         let expanded = worker.expand(&row, |step, _, next| {
             if known.insert(fingerprint(next), ()).is_none() {
-                kept.rows.extend_from_slice(next);
-                kept.from.push((at as u32, Some(step)));
+                kept.push(next, Some((at, step)));
             }
         });
         let mut hit = expanded.violated & open;

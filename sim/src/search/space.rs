@@ -86,7 +86,7 @@ pub trait Worker {
 /// The space of a world under reductions.
 #[derive(Debug)]
 pub struct WorldSpace<'w> {
-    world: &'w World,
+    pub(super) world: &'w World,
     reductions: Reductions,
     properties: &'w [Property],
     shared: bool,

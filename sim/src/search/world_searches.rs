@@ -3,6 +3,7 @@
 //! Generic code is compiled in the crate that instantiates it. These methods keep the searches in this crate, so that
 //! their speed does not depend on how the checker is optimised.
 
+use super::cheapest_first::cheapest_first;
 use super::liveness::is_inevitable;
 use super::shortest::Paths;
 use super::space::WorldSpace;
@@ -13,6 +14,15 @@ use crate::world::Step;
 impl WorldSpace<'_> {
     pub fn breadth_first(&self, limits: &Limits) -> Seen {
         breadth_first(self, limits)
+    }
+
+    /// Runs with preemptions come before those with faults, late starts or waits.
+    pub fn fewest_preemptions_first(&self, limits: &Limits) -> (Seen, Paths<Step>) {
+        let cost = |before: &[u32], step: Step, after: &[u32]| match step.is_fault() || step.is_of_clock() {
+            true => 2,
+            false => u32::from(self.world.preemptions(after) - self.world.preemptions(before)),
+        };
+        cheapest_first(self, cost, limits)
     }
 
     pub fn shortest(&self, wanted: u64, limits: &Limits) -> Result<Paths<Step>, Stopped> {

@@ -3,6 +3,7 @@
 mod clocks;
 #[doc(hidden)]
 pub mod conditions;
+mod lockstep;
 mod monitor;
 mod outages;
 mod pct;
@@ -15,6 +16,8 @@ mod timing;
 use crate::world::{Engine, Reductions, Step, World};
 
 pub use clocks::causes;
+#[doc(hidden)]
+pub use lockstep::lockstep_walk;
 pub use monitor::Monitor;
 pub use pct::pct;
 #[doc(hidden)]

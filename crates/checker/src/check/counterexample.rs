@@ -4,7 +4,7 @@
 
 use std::cell::RefCell;
 
-use overtake_sim::world::{Budget, Engine, Reductions, World};
+use overtake_sim::world::{Budget, Engine, Reductions, Step, World};
 
 use super::Options;
 use super::rounds::Round;
@@ -14,8 +14,8 @@ use crate::finding::trace::Trace;
 use crate::property::final_data::split_advice;
 use crate::property::{Kind, Property};
 use crate::scenario::Scenario;
-use crate::search::space::WorldSpace;
-use crate::search::{Limits, Stopped};
+use crate::search::space::{PropertyId, WorldSpace};
+use crate::search::{Limits, Path, Stopped};
 
 /// A violated property with its counterexample.
 #[derive(Clone, Debug)]
@@ -92,15 +92,26 @@ pub(super) fn short_paths(
         let (world, properties) = (round.searched, scenario.all_properties());
         let space = WorldSpace::new(world, options.reductions, properties);
         let paths = space.shortest(round.seen.violated, &options.limits).map_err(NoCounterexample::PathCutOff)?;
-        let finding = |(id, path): &(usize, _)| {
-            let taken = follow(world, options.reductions, path, &properties[*id])?;
-            confirm(scenario, world, &properties[*id], &taken, 0).ok()
-        };
-        if let Some(findings) = paths.iter().map(finding).collect::<Option<Vec<_>>>().filter(|it| !it.is_empty()) {
+        if let Some(findings) = along(scenario, world, options.reductions, &paths) {
             return Ok((findings, false));
         }
     }
     Ok((shortest_paths(scenario, round, options)?, true))
+}
+
+/// The counterexamples that follow these paths of a reduced space. Returns `None` if there is no path, or if one of
+/// them does not replay.
+pub(super) fn along(
+    scenario: &Scenario,
+    world: &World,
+    reductions: Reductions,
+    paths: &[(PropertyId, Path<Step>)],
+) -> Option<Vec<Finding>> {
+    let finding = |(id, path): &(PropertyId, _)| {
+        let property = &scenario.all_properties()[*id];
+        confirm(scenario, world, property, &follow(world, reductions, path, property)?, 0).ok()
+    };
+    paths.iter().map(finding).collect::<Option<Vec<_>>>().filter(|findings| !findings.is_empty())
 }
 
 /// For each `eventually` property, a fair run that never reaches the goal, if there is one.

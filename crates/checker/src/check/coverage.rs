@@ -38,6 +38,8 @@ pub struct Coverage {
     pub reorderings: u8,
     /// The requests in one run that overtake an earlier one of their client, if a run could have had more.
     pub overtakes: Option<u8>,
+    /// The preemptions in one run, if the scenario bounds them and a run could have had more.
+    pub preemptions: Option<u8>,
     /// The sampled streams of random numbers; 0 if no client draws any.
     pub random_streams: usize,
     /// The observations after which a client was not followed, if one had more.
@@ -97,6 +99,7 @@ impl Coverage {
             || scenario.time().ticks.are_on()
             || cuts.long_waits
             || cuts.overtakes
+            || cuts.preemptions
             || may_start_late && (selection.long_waits == 0 || reads_wall_clock || world.ever_had_keys_that_expire())
             || bounds.skew > 0 && reads_wall_clock
             || random_streams > 0
@@ -117,6 +120,7 @@ impl Coverage {
             clock_skew: millis(bounds.skew),
             reorderings: selection.reorderings,
             overtakes: selection.overtakes.filter(|_| cuts.overtakes),
+            preemptions: selection.preemptions.filter(|_| cuts.preemptions),
             random_streams,
             depth: cuts.steps,
             horizon: cuts.horizon.map(millis),
@@ -140,8 +144,15 @@ impl Coverage {
         self.has_complete_run = has_complete_run;
     }
 
-    /// How far the runs were followed, if clients are endless workers or no run has ended. A verdict leads with this.
+    /// What a verdict leads with: a bound on preemptions, and how far the runs were followed if clients are endless
+    /// workers or no run has ended.
     pub fn reservation(&self) -> Option<String> {
+        let schedules = self.preemptions.map(|max| format!("only with at most {}", count(max.into(), "preemption")));
+        let all: Vec<_> = schedules.into_iter().chain(self.reservation_on_length()).collect();
+        (!all.is_empty()).then(|| all.join("; "))
+    }
+
+    fn reservation_on_length(&self) -> Option<String> {
         let who = match &self.endless[..] {
             [] if self.has_complete_run => return None,
             [] => "no run has ended".into(),
@@ -222,7 +233,10 @@ impl Coverage {
                 false => format!("work() of {length}"),
             }
         });
-        let late = usize::from(self.long_waits).min(clients - 1);
+        let preemptions = self.preemptions.map(|max| {
+            format!("{} of a client that could proceed; a late start counts as one", count(max.into(), "preemption"))
+        });
+        let late = usize::from(self.long_waits.min(self.preemptions.unwrap_or(u8::MAX))).min(clients - 1);
         let starts = (clients > 1).then(|| match self.start_window {
             _ if late == 0 => "0 late starts".into(),
             Some(Duration::ZERO) => "0 late starts".into(),
@@ -285,7 +299,7 @@ impl Coverage {
             Some(runs @ 1..) => format!("{searched}; in {}, each request took 1 ms", count(runs, "further run")),
             _ => searched.into(),
         });
-        let bounds = [Some(pauses), work, starts, Some(others.join(", ")), threads, overtakes, turns];
+        let bounds = [preemptions, Some(pauses), work, starts, Some(others.join(", ")), threads, overtakes, turns];
         bounds
             .into_iter()
             .chain([cut, lowered, short, horizon, capped, idle, late, selected, ticks])

@@ -3,6 +3,7 @@
 //! Each [`Level`] is one exhaustive search within its bounds, and all levels share the tree. [`stages::levels`] has
 //! their order. This file has the state of that table, and decides what follows from the outcome of a level.
 
+mod cheap_schedules;
 mod conclusion;
 mod level;
 mod level_search;
@@ -116,6 +117,8 @@ pub(crate) struct Deepening<'a> {
 
     /// The last complete level that has raised a bound. A pass reports its bounds.
     passed: Option<Passed<'a>>,
+    /// The bound on preemptions of a complete preview.
+    previewed: Option<u8>,
     pending: Option<(Pending, Attempt)>,
     /// The depth of the last complete level that was required.
     required_depth: u16,
@@ -173,6 +176,7 @@ impl<'a> Deepening<'a> {
             most_states: 0,
             weight: if scenario.has_processes() { scenario.policy().process_cost } else { streams },
             passed: None,
+            previewed: None,
             pending: None,
             required_depth: 0,
             first_default: None,
@@ -249,6 +253,7 @@ impl<'a> Deepening<'a> {
                 self.passed = Some(passed);
                 self.note_default_level();
             }
+            Purpose::Preview => self.previewed = passed.level.selection.preemptions,
             Purpose::Overtake => self.passed = Some(passed),
             Purpose::Side => {}
             // A complete search with random instants does the job of the random runs.
@@ -268,7 +273,7 @@ impl<'a> Deepening<'a> {
     fn abandon(&mut self, attempt: Attempt, seen: Seen) {
         match (attempt.level.purpose, attempt.is_required()) {
             // A pass claims nothing for these levels.
-            (Purpose::Side | Purpose::Drawn, _) => {}
+            (Purpose::Preview | Purpose::Side | Purpose::Drawn, _) => {}
             (Purpose::Raise, true) => match attempt.level.shallower(self.scenario, self.alone) {
                 Some(level) => self.pending = Some((Pending::LowerDepth, Attempt { level, ..attempt })),
                 None => self.give_up(&attempt.level, seen),
@@ -300,7 +305,9 @@ impl<'a> Deepening<'a> {
 
     fn largest_factor(&self) -> Factor {
         let selection = self.world.selection().expect("the world has a clock");
-        Factor::largest(self.scenario, self.world, &selection, self.states > self.world.automaton().observed())
+        let has_many_states = self.states > self.world.automaton().observed();
+        let factor = Factor::largest(self.scenario, self.world, &selection, has_many_states);
+        self.previewed.into_iter().fold(factor, |factor, covered| factor.with_covered(self.scenario, covered))
     }
 
     pub fn is_interrupted(&self) -> bool {

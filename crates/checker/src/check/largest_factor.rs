@@ -4,6 +4,7 @@ use overtake_platform::advice::Setting;
 use overtake_sim::program::Branching;
 use overtake_sim::world::{Fault, Selection, World};
 
+use crate::plan::log::counted;
 use crate::scenario::Scenario;
 
 /// A cause with a smaller part in the histories, in percent, is not the largest factor.
@@ -27,6 +28,16 @@ impl Factor {
         });
         let (what, help) = of_histories.unwrap_or_else(|| of_interleaving(scenario, selection));
         Self { evidence: format!("the largest factor is {what}"), help }
+    }
+
+    /// Adds that a search with this bound on preemptions was complete, and how to accept that as a pass.
+    pub(super) fn with_covered(self, scenario: &Scenario, preemptions: u8) -> Self {
+        let covered = format!("no run with at most {} has a violation", counted(preemptions.into(), "preemption"));
+        let setting = scenario.wording().set(Setting::Time("preemptions"), preemptions);
+        Self {
+            evidence: format!("{}\n{covered}", self.evidence),
+            help: format!("{setting}, which accepts that bound; or {}", self.help),
+        }
     }
 }
 
@@ -65,6 +76,9 @@ fn remedy(scenario: &Scenario, selection: &Selection, cause: Branching) -> Optio
 
 fn of_interleaving(scenario: &Scenario, selection: &Selection) -> (String, String) {
     let (source, clients) = (scenario.wording(), scenario.size());
+    if let Some(preemptions @ 2..) = selection.preemptions {
+        return ("the number of preemptions".into(), source.set(Setting::Time("preemptions"), preemptions - 1));
+    }
     if clients > 2 {
         return (format!("the interleaving of {clients} clients"), source.set(Setting::Clients, clients - 1));
     }

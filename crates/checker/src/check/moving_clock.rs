@@ -135,6 +135,8 @@ impl<'a> MovingClock<'a> {
     fn run_all(&self, scenario: Scenario) -> Moved {
         let mut selection = Level::first(&scenario, self.alone).selection;
         selection.long_waits = scenario.time().long_waits.unwrap_or(1);
+        // Each run has one preemption. Its late start only tells the clients' clocks apart, and does not count.
+        selection.preemptions = selection.preemptions.filter(|max| *max == 0);
         let frozen = self.scenario.detached(self.scenario.has_processes().then_some(0));
         let outcome = self.in_world(&frozen, &selection, |searched| {
             self.in_world(&scenario, &selection, |world| self.first_violation(&scenario, world, searched))

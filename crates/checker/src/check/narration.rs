@@ -31,6 +31,9 @@ pub(super) fn bounds(selection: &Selection, clients: usize) -> String {
     if let Some(overtakes) = selection.overtakes {
         parts.push(counted(overtakes.into(), "overtake"));
     }
+    if let Some(preemptions) = selection.preemptions {
+        parts.push(counted(preemptions.into(), "preemption"));
+    }
     if !selection.start_offsets.is_empty() {
         parts.push(counted(selection.start_offsets.len() as u64, "further start time"));
     }
@@ -51,6 +54,7 @@ pub(super) fn complete(states: usize, cuts: &Cuts) -> String {
         (cuts.wait_idle, "idle instants"),
         (cuts.stalled.is_some(), "stalled runs"),
         (cuts.overtakes, "overtakes"),
+        (cuts.preemptions, "preemptions"),
     ];
     let reached: Vec<_> = bounds.into_iter().filter(|(is_reached, _)| *is_reached).map(|(_, name)| name).collect();
     let states = counted(states as u64, "state");

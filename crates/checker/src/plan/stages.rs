@@ -153,10 +153,27 @@ pub(crate) fn levels<'a>() -> Vec<Stage<Deepening<'a>>> {
             run: Deepening::resume,
             then: Resume,
         },
+        // Cheap schedules of long clients, which reach the end of a run at once.
+        Stage {
+            name: "lockstep",
+            when: Deepening::wants_cheap_schedules,
+            gate: open,
+            run: Deepening::run_in_lockstep,
+            then: Next,
+        },
+        // If a later level exceeds a limit, the check reports that this bound is covered.
+        Stage {
+            name: "one preemption",
+            when: Deepening::wants_cheap_schedules,
+            gate: open,
+            run: |it| it.search(it.with_one_preemption(), Optional(budgets::optional)),
+            then: Next,
+        },
         // The rows up to "more long waits" raise one bound each. After each level, depth comes first again.
         //
-        // Everybody starts at once, work takes no time, and no request overtakes another. Faults, clock skew and
-        // reorderings are as the scenario states, by default none, none and one. No row raises those.
+        // Everybody starts at once, work takes no time, and no request overtakes another. Faults, clock skew,
+        // reorderings and preemptions are as the scenario states: by default none, none, one and any number. No row
+        // raises those.
         Stage { name: "prompt", when: always, gate: open, run: |it| it.search(it.first_level(), Required), then: Next },
         // Twice the depth, if no run has ended although every client ends alone, or a stated wait was cut short.
         Stage {

@@ -24,6 +24,7 @@ pub(crate) struct TimeSettings {
     pub long_waits: Option<u8>,
     pub reorderings: Option<u8>,
     pub overtakes: Option<u8>,
+    pub preemptions: Option<u8>,
     pub depth: Option<u16>,
     /// No method sets these two. A check or a trace does, where the frozen clock does not suffice.
     pub ticks: Ticks,
@@ -60,6 +61,7 @@ impl TimeSettings {
             (Setting::Time("long_waits"), self.long_waits.is_some()),
             (Setting::Time("reorderings"), self.reorderings.is_some()),
             (Setting::Time("overtakes"), self.overtakes.is_some()),
+            (Setting::Time("preemptions"), self.preemptions.is_some()),
             (Setting::Depth, self.depth.is_some()),
         ];
         times.into_iter().chain(counts).find(|(_, is_stated)| *is_stated).map(|(setting, _)| setting)
@@ -150,6 +152,16 @@ impl Scenario {
     /// By default 1 is tried, and more while that is cheap. A pass that has covered only 0 has a warning.
     pub fn overtakes(mut self, most: u8) -> Self {
         self.time.overtakes = Some(most);
+        self
+    }
+
+    /// Searches only runs in which the clients preempt each other at most this often. By default there is no bound.
+    ///
+    /// A preemption is a step of one client while the previous one could proceed. A switch is free when that client
+    /// ends, sleeps, calls `work()` or waits for a lock. A late start counts as one preemption. Most races need only
+    /// one, and long clients can have a verdict with this bound that have none without it.
+    pub fn preemptions(mut self, max: u8) -> Self {
+        self.time.preemptions = Some(max);
         self
     }
 

@@ -27,7 +27,7 @@ enum Method {
 
 impl TimeFlag {
     /// Every flag.
-    pub const ALL: [Self; 10] = [
+    pub const ALL: [Self; 11] = [
         Self {
             name: "longest-pause",
             help: "The longest pause of a client, or delay of its requests [default: 2m]",
@@ -72,6 +72,11 @@ impl TimeFlag {
             name: "overtakes",
             help: "Requests in one run that overtake an earlier one of their client [default: 1, more if cheap]",
             method: Method::Count(Scenario::overtakes, |time| time.overtakes),
+        },
+        Self {
+            name: "preemptions",
+            help: "Switches in one run away from a client that could proceed, and late starts [default: any number]",
+            method: Method::Count(Scenario::preemptions, |time| time.preemptions),
         },
         Self {
             name: "client-depth",

@@ -138,10 +138,10 @@ fn outcomes(scenario: &Scenario, reductions: Reductions) -> (BTreeSet<String>, u
     (std::mem::take(&mut seen.lock().unwrap()), checked.seen.states)
 }
 
-#[test]
-fn the_reduction_keeps_every_outcome() {
-    compare("ample sets", crate::sample(9, 36), &["fewer states"], |seed| {
+fn compare_with_full_search(name: &str, count: u64, bounded: impl Fn(Scenario, u64) -> Scenario) {
+    compare(name, count, &["fewer states"], |seed| {
         let (scenario, description) = random(seed);
+        let scenario = bounded(scenario, seed);
         let [(reduced, fewer), (full, all)] = [Reductions::ALL, Reductions::EXACT].map(|it| outcomes(&scenario, it));
         let judgement = match () {
             () if full.is_empty() => Judgement::Wrong("no run comes to rest"),
@@ -151,6 +151,17 @@ fn the_reduction_keeps_every_outcome() {
         let [lost, added] = [(&full, &reduced), (&reduced, &full)].map(|(a, b)| Vec::from_iter(a.difference(b)));
         (judgement, format!("{description}\nlost: {lost:#?}\nadded: {added:#?}"))
     });
+}
+
+#[test]
+fn the_reduction_keeps_every_outcome() {
+    compare_with_full_search("ample sets", crate::sample(9, 36), |scenario, _| scenario);
+}
+
+#[test]
+fn the_reduction_keeps_every_outcome_of_bounded_preemptions() {
+    let bounded = |scenario: Scenario, seed| scenario.preemptions([1, 0, 2][seed as usize / 12 % 3]);
+    compare_with_full_search("ample sets with bounded preemptions", crate::sample(6, 18), bounded);
 }
 
 /// Violated only while the reply that ends the first client is on its way.

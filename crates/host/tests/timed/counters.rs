@@ -78,11 +78,15 @@ impl Counters {
         self.clients.iter().any(|client| client.declares)
     }
 
-    /// Equal neighbours form one group, so that the checker uses their symmetry.
     pub fn scenario(&self) -> Scenario {
+        self.without_properties().serializable()
+    }
+
+    /// Equal neighbours form one group, so that the checker uses their symmetry.
+    pub fn without_properties(&self) -> Scenario {
         let (keys, offset, constant) = (self.keys, self.offset, self.constant_result);
         let data = keys.iter().fold(stores::Redis::default(), |data, key| data.with(key, &offset.to_string()));
-        let mut scenario = scenario("counters").with_redis([data]).redis().serializable().read_only();
+        let mut scenario = scenario("counters").with_redis([data]).redis().read_only();
         for (name, group) in ["a", "b", "c"].into_iter().zip(self.clients.chunk_by(|a, b| a == b)) {
             let client = group[0].clone();
             let run = move |host| client.clone().run(host, keys, offset, constant);

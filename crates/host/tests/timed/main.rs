@@ -19,6 +19,7 @@ mod other_instants;
 mod overtaking;
 mod partial_order;
 mod plan_log;
+mod preemptions;
 mod program;
 mod random_runs;
 mod serial_orders;

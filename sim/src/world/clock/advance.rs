@@ -6,7 +6,7 @@ use smallvec::SmallVec;
 use super::idle::{Instant, Poll, Round};
 use super::scene::world_time;
 use super::selection::lower;
-use super::{ClientClock, Phase, START, Scene, Selection, Snapshot, Ticked};
+use super::{ClientClock, Phase, START, Scene, Selection, Snapshot, Sparse};
 use crate::bounds::{
     DEFAULT_WORK, INSTANTS_PER_OBSERVATION, MAX_BOUNDED_IDLE, MAX_IDLE, MAX_PROBES, MIN_PROBE_SPACING,
 };
@@ -79,7 +79,8 @@ impl Scene<'_> {
         }
         has_advanced?;
         let clock = &mut advance.to.clock;
-        (clock.is_opening, clock.is_quiet, clock.ticked) = (false, true, Ticked(0));
+        (clock.is_opening, clock.is_quiet, clock.ticked) = (false, true, Sparse(0));
+        clock.set_running(None);
         if selection.bounds.horizon.is_some_and(|horizon| clock.now > horizon)
             && !clock.is_stalled
             && !self.follows_trace()

@@ -26,7 +26,7 @@ pub use self::describe::seconds;
 pub(crate) use self::event::{ClockEvent, TimedStep};
 pub(super) use self::scene::{Scene, Snapshot, Urgency};
 pub use self::selection::{Cuts, Selection, TimeBounds};
-pub(super) use self::state::{ClientClock, Clock, Delay, Phase, Ticked};
+pub(super) use self::state::{ClientClock, Clock, Delay, Phase, Sparse};
 pub use self::ticks::Ticks;
 use super::{Interner, World};
 use crate::heap::STILL;

@@ -17,6 +17,8 @@ pub(in crate::world) struct Clock {
     pub reorderings: u8,
     /// The requests that have overtaken another, if the selection bounds them.
     pub overtakes: u8,
+    /// The preemptions so far, if the selection bounds them.
+    pub preemptions: Sparse<u8>,
     /// Whether time has passed before a client started, and whether one was paused.
     pub has_late_start: bool,
     pub has_paused: bool,
@@ -26,17 +28,18 @@ pub(in crate::world) struct Clock {
     pub is_quiet: bool,
     /// Only idle instants follow.
     pub is_stalled: bool,
-    pub ticked: Ticked,
+    /// The milliseconds that requests and starts have taken in this instant.
+    pub ticked: Sparse<u64>,
 }
 
-/// The milliseconds that requests and starts have taken in this instant.
+/// A value that hashes nothing while it has its default. Hashes break ties between counterexamples, so a field that a
+/// check does not use must not affect them.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(in crate::world) struct Ticked(pub u64);
+pub(in crate::world) struct Sparse<T>(pub T);
 
-/// Hashes break ties between counterexamples, so the usual value hashes nothing.
-impl Hash for Ticked {
+impl<T: Default + Hash + PartialEq> Hash for Sparse<T> {
     fn hash<H: Hasher>(&self, state: &mut H) {
-        if self.0 > 0 {
+        if self.0 != T::default() {
             self.0.hash(state);
         }
     }
@@ -74,6 +77,8 @@ pub(in crate::world) struct ClientClock {
     pub abandoned: Abandoned,
     pub ahead: Ahead,
     pub delay: Delay,
+    /// Whether it has taken the last step, if the selection bounds preemptions.
+    pub is_running: Sparse<bool>,
 }
 
 /// Whether a pause has delayed the client's oldest request that is not served yet.
@@ -126,12 +131,24 @@ impl Clock {
             long_waits: 0,
             reorderings: 0,
             overtakes: 0,
+            preemptions: Sparse(0),
             has_late_start: false,
             has_paused: false,
             is_opening: true,
             is_quiet: false,
             is_stalled: false,
-            ticked: Ticked(0),
+            ticked: Sparse(0),
+        }
+    }
+
+    /// The slot of the client that has taken the last step, unless it has ended.
+    pub fn running(&self) -> Option<usize> {
+        self.clients.iter().position(|client| client.is_running.0)
+    }
+
+    pub fn set_running(&mut self, running: Option<usize>) {
+        for (slot, client) in self.clients.iter_mut().enumerate() {
+            client.is_running.0 = running == Some(slot);
         }
     }
 

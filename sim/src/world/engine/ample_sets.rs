@@ -17,6 +17,7 @@
 use smallvec::SmallVec;
 
 use super::Engine;
+use super::preemptions::scheduled_client;
 use super::timed_steps::{TimedSteps, may_pause};
 use crate::names::{Text, who};
 use crate::program::{Operation, ProgramState};
@@ -50,7 +51,15 @@ impl Engine<'_> {
             return None;
         }
         let urgent = timed.steps.iter().filter(|(_, urgency)| *urgency == Urgency::Urgent);
-        urgent.filter_map(|(step, _)| step.untimed()).find_map(|step| self.ample_set_of(state, &scene, timed, step))
+        let mut candidates = urgent.filter_map(|(step, _)| step.untimed());
+        if selection.preemptions.is_some() {
+            // Moving a step forward must not add a preemption, which holds only for a step of the running client. A
+            // pause in a set comes before steps of others that would have preempted its client.
+            let running = scene.clock.running().filter(|_| !state.may_inject(Fault::Interrupt))?;
+            let mut own = candidates.filter(|step| scheduled_client(*step) == Some(running));
+            return own.find_map(|step| self.ample_set_of(state, &scene, timed, step));
+        }
+        candidates.find_map(|step| self.ample_set_of(state, &scene, timed, step))
     }
 
     /// The ample set around one urgent step, or `None` if one of the conditions in the header fails.

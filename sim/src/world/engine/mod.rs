@@ -24,6 +24,7 @@
 //! | partial-order reduction with a clock: ample sets | `ample_sets.rs` |
 //! | symmetry and renumbering | `../symmetry_and_renumbering.rs` |
 //! | the bound on reordering one client's requests | `overtaking.rs` |
+//! | the bound on switches between clients | `preemptions.rs` |
 //!
 //! Each thread has its own engine, which caches lookups in private tables. A search therefore takes a lock only to
 //! intern a value that is new to the world.
@@ -41,6 +42,7 @@ mod canonical_states;
 mod further_connections;
 mod overtaking;
 mod partial_order;
+mod preemptions;
 mod service_memo;
 mod step_effects;
 mod steps_and_faults;
@@ -134,6 +136,8 @@ pub struct Engine<'w> {
     selection: Option<Arc<Selection>>,
     /// The last state in which time could pass, and the result.
     advanced: Option<(State, Advance)>,
+    /// While this is set, only this client's pending calls are listed as steps.
+    only_calls_of: Option<usize>,
     /// Whether the bounds have cut the last expanded state.
     was_cut: bool,
     /// Whether ZooKeeper has reported a deleted counter since the expansion of the last state began.
@@ -211,6 +215,7 @@ impl<'w> Engine<'w> {
             client_count: world.client_count(),
             selection: world.selection(),
             advanced: None,
+            only_calls_of: None,
             was_cut: false,
             has_deleted_counter: false,
             data_prints: FxHashMap::default(),

@@ -118,6 +118,7 @@ impl Engine<'_> {
                     forced += 1;
                     visit(self, Step::new(StepKind::Answer, slot, number));
                 }
+                FlightKind::Open { .. } if self.only_calls_of.is_some_and(|only| only != slot) => {}
                 FlightKind::Open { .. } => forced += usize::from(self.call_step(state, slot, at as u8, visit)),
             }
             if hit && may(Fault::Timeout) && !self.ends_dropped_call(client_id, at) {

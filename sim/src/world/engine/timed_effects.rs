@@ -32,6 +32,9 @@ impl Engine<'_> {
             }
             TimedStep::Untimed(step) => self.take_untimed(next, &scene, &mut clock, step),
         };
+        if selection.preemptions.is_some() {
+            self.note_switch(&before, &scene, &mut clock, step);
+        }
         let (services, has_changed) = (
             world.services.get(next.services()),
             self.data_print(next.services()) != self.data_print(before.services()),

@@ -7,8 +7,8 @@ use std::sync::Arc;
 
 use overtake_base::sort::Sort;
 
-use super::Engine;
 use super::overtaking::takes_a_turn;
+use super::{Engine, preemptions};
 use crate::names::{PER_CLIENT, who};
 use crate::program::{NodeId, Operation};
 use crate::runner::Reordering;
@@ -33,7 +33,7 @@ impl TimedSteps {
         self.steps.iter().filter(|(_, urgency)| *urgency != Urgency::Optional).count() + usize::from(self.is_cut)
     }
 
-    fn urgent(&self) -> impl Iterator<Item = TimedStep> {
+    pub(super) fn urgent(&self) -> impl Iterator<Item = TimedStep> {
         self.steps.iter().filter(|(_, urgency)| *urgency == Urgency::Urgent).map(|(step, _)| *step)
     }
 }
@@ -77,8 +77,13 @@ impl Engine<'_> {
             return all;
         }
 
-        let mut untimed = Vec::new();
-        self.untimed_steps(state, &mut untimed);
+        let (pauses, are_preemptions_spent) = (Fault::Interrupt.left(state.budget()), preemptions::are_spent(&scene));
+        // Whether a pause is enabled depends on the steps of all clients.
+        let only = (are_preemptions_spent && pauses == 0).then(|| self.running_client(state, &scene)).flatten();
+        if only.is_some_and(|only| scene.slots().any(|slot| slot != only && !scene.clients[slot].flights.is_empty())) {
+            world.cuts_mut().preemptions = true;
+        }
+        let untimed = self.untimed_steps_with_calls_of(state, only);
         let are_overtakes_spent = Some(scene.clock.overtakes) == selection.overtakes;
         for step in untimed {
             if are_overtakes_spent && self.overtakes(state, &scene, step) {
@@ -97,8 +102,10 @@ impl Engine<'_> {
             return all;
         }
         all.add_choices(&scene);
-        let pauses = Fault::Interrupt.left(state.budget());
         all.add_pauses(&scene, pauses);
+        if are_preemptions_spent {
+            all.remove_preemptions(&scene);
+        }
 
         if all.is_cut {
             // Time must not pass, because the step that was left out might have had to come first.
@@ -166,7 +173,7 @@ impl TimedSteps {
     }
 
     /// Adds a step of the world without a clock, if the clock allows it now.
-    fn offer(&mut self, scene: &Scene<'_>, step: Step) {
+    pub(super) fn offer(&mut self, scene: &Scene<'_>, step: Step) {
         let urgency = match step.client() {
             None => Some(self.urgency_at_servers(scene, step)),
             Some(slot) if scene.phase(slot) == Phase::Unstarted => None,

@@ -25,6 +25,8 @@ pub(super) enum Reach {
 /// What becomes of a level when it is complete, or over its budget.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Purpose {
+    /// It searches a part of later levels first. Only a check without a verdict reports it.
+    Preview,
     /// It raises a bound of the pass.
     Raise,
     /// It raises the bound on overtakes, after all others.
@@ -55,7 +57,7 @@ impl Level {
         let idle_together = alone.idle.saturating_mul(alone.lengths.len() as u32);
         selection.max_idle = MAX_IDLE.get() + idle_together.min(MAX_IDLE_ALONE.get());
         selection.reorderings = settings.reorderings.unwrap_or(1);
-        selection.overtakes = Some(0);
+        (selection.overtakes, selection.preemptions) = (Some(0), settings.preemptions);
         selection.is_monotone = scenario.all_properties().iter().all(Property::is_monotone);
         (selection.long_waits, selection.wait_idle) = (0, policy.short_wait);
         // A client that is idle for long before it ends must not be taken to have stalled.

@@ -1,4 +1,6 @@
-//! Searches one level breadth first, within its budget, and evaluates what the search has seen.
+//! Searches one level within its budget, and evaluates what the search has seen.
+
+use overtake_sim::world::Step;
 
 use super::level::Purpose;
 use super::{Attempt, Deepening, Level, Outcome, Passed};
@@ -8,8 +10,8 @@ use crate::check::inconclusive::Reason;
 use crate::check::rounds::Round;
 use crate::check::{Options, timed_liveness};
 use crate::plan::budgets::Budget;
-use crate::search::space::WorldSpace;
-use crate::search::{Limits, Stopped};
+use crate::search::space::{PropertyId, WorldSpace};
+use crate::search::{Limits, Path, Stopped};
 
 impl<'a> Deepening<'a> {
     pub(super) fn search_level(&mut self, attempt: &Attempt, budget: u64) -> Outcome<'a> {
@@ -31,14 +33,20 @@ impl<'a> Deepening<'a> {
         let space = WorldSpace::new(world, self.reductions, self.scenario.all_properties());
         let space = space.observing_at_most(selection.max_observed);
         let recall = self.scouts.send(world, self.reductions);
-        let seen = space.breadth_first(&capped);
+        let (seen, paths) = match selection.preemptions {
+            Some(_) if self.has_long_clients() => space.fewest_preemptions_first(&capped),
+            _ => (space.breadth_first(&capped), Vec::new()),
+        };
         drop(recall);
         if space.leaves_out(seen.reached) {
             self.reductions.deliver_first = false;
             return Outcome::Repeat(attempt.clone(), "a property reads what the partial-order reduction hides");
         }
         self.most_states = self.most_states.max(seen.states);
-        self.states += seen.states as u64 / states_per_observation;
+        // Later levels repeat the states of a preview, which must not close their gates.
+        if level.purpose != Purpose::Preview {
+            self.states += seen.states as u64 / states_per_observation;
+        }
         self.suspects.note(world, &selection);
         let is_over_budget =
             space.is_over_budget() || seen.stopped == Some(Stopped::States) && seen.states >= max_states;
@@ -50,8 +58,15 @@ impl<'a> Deepening<'a> {
         selection.max_observed = u64::MAX;
         world.select(selection);
         let options = Options { limits, reductions: self.reductions };
-        match self.evaluate(level, &options, &Round { concrete: world, searched: world, seen: &seen, space: &space }) {
-            Err(Objection::Violated(findings)) => Outcome::Decided(seen, Conclusion::Falsified(findings)),
+        let round = Round { concrete: world, searched: world, seen: &seen, space: &space };
+        match self.evaluate(level, &options, &round, &paths) {
+            Err(Objection::Violated(findings)) => {
+                // The states of a finding count no preemptions, and explaining it takes other schedules.
+                let mut unbounded = level.selection.clone();
+                unbounded.preemptions = None;
+                world.select(unbounded);
+                Outcome::Decided(seen, Conclusion::Falsified(findings))
+            }
             Err(Objection::Undecided(reason)) => Outcome::Decided(seen, Conclusion::Undecided(reason)),
             _ if learnt() != before => {
                 Outcome::Repeat(attempt.clone(), "a client is sensitive to something that the search did not vary")
@@ -83,7 +98,14 @@ impl<'a> Deepening<'a> {
         (self.may_sample() && budgets != [budget; 2]).then_some(budgets)
     }
 
-    fn evaluate(&mut self, level: &Level, options: &Options, round: &Round<'_>) -> Result<(), Objection> {
+    /// `paths` lead to the violations, if the search has kept them.
+    fn evaluate(
+        &mut self,
+        level: &Level,
+        options: &Options,
+        round: &Round<'_>,
+        paths: &[(PropertyId, Path<Step>)],
+    ) -> Result<(), Objection> {
         let is_checkable = || evaluate::clients_are_checkable(options, round);
         is_checkable()?;
         let findings = match round.seen.violated {
@@ -91,15 +113,19 @@ impl<'a> Deepening<'a> {
                 evaluate::search_is_complete(round)?;
                 timed_liveness::counterexamples(self.scenario, round, options)
             }
-            _ => counterexample::short_paths(self.scenario, round, options).map(|(findings, is_shortest)| {
-                self.is_shortest = is_shortest;
-                findings
-            }),
+            _ => {
+                let kept = counterexample::along(self.scenario, self.world, options.reductions, paths);
+                let search = || counterexample::short_paths(self.scenario, round, options);
+                kept.map_or_else(search, |findings| Ok((findings, false))).map(|(findings, is_shortest)| {
+                    self.is_shortest = is_shortest && level.purpose != Purpose::Preview;
+                    findings
+                })
+            }
         };
         // The clients' behaviour was recorded beside parked clients, and with renamed ids.
         match &findings {
             // A pass claims nothing for these histories.
-            Ok(findings) if findings.is_empty() && level.purpose == Purpose::Drawn => {}
+            Ok(findings) if findings.is_empty() && matches!(level.purpose, Purpose::Drawn | Purpose::Preview) => {}
             Ok(findings) if findings.is_empty() => self.world.automaton().run_again(),
             Ok(findings) => findings.iter().for_each(|finding| self.verify(finding)),
             Err(NoCounterexample::Irreproducible) if !self.world.automaton().names_return() => {

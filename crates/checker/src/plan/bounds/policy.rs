@@ -85,6 +85,13 @@ overtake_platform::bounds! {
         /// This many states cost as much as one observation, so that a search of cached transitions ends too.
         states_per_observation: u64 = 8;
     }
+    "Cheap schedules" {
+        /// With processes or a real server, cheap schedules come first if the product of the two longest clients' steps
+        /// is at least this. Below it, the exhaustive search is about as fast, and finds the shortest counterexample.
+        long_grid: u64 = 400;
+        /// The same for closures on simulated servers, whose steps are much cheaper.
+        long_grid_of_closures: u64 = 40_000;
+    }
     "Random runs" {
         /// Random runs begin when the states of one search, or the observations of all, have cost this much, because a
         /// breadth-first search reaches a deep bug last.
@@ -117,7 +124,8 @@ overtake_platform::bounds! {
 impl Policy {
     /// The same for a check whose counterexample must be the shortest.
     pub(crate) fn only_shortest(self) -> Self {
-        Self { random_runs_after: u64::MAX, shortest_states: usize::MAX, ..self }
+        let (long_grid, long_grid_of_closures) = (u64::MAX, u64::MAX);
+        Self { random_runs_after: u64::MAX, shortest_states: usize::MAX, long_grid, long_grid_of_closures, ..self }
     }
 
     /// The same for a second search that can only add a counterexample to a pass.
