@@ -120,8 +120,8 @@ function hasAddress(text) {
  * @param {import("./types.js").Plan} plan
  * @returns {import("./types.js").Fingerprint}
  */
-function fingerprintOf({ groups, setup, invariant }) {
-  const calls = [...groups.map(({ call }) => call), setup, invariant].filter((call) => call !== undefined);
+function fingerprintOf({ groups, workers, setup, invariant }) {
+  const calls = [...groups.map(({ call }) => call), ...workers, setup, invariant].filter((call) => call !== undefined);
   const shape = [groups.map(({ count }) => count), Boolean(setup), calls.map(({ fn }) => sourceOf(fn))];
   const values = [
     ...calls.flatMap(({ fn, args }) => {

@@ -90,6 +90,8 @@ export interface Bounds {
   horizon?: Time;
   /** Each client must end within this time of its start. */
   endsWithin?: Time;
+  /** Background workers are idle after this long without a change. Default: "10s". */
+  idleTime?: Time;
   /** Late starts in one run, and steps of work that take time. Default: 1, more if cheap. */
   longWaits?: number;
   /** Reorderings of threads in one run. Default: 1. */
@@ -148,6 +150,11 @@ export interface Options extends Servers, Faults, Bounds, Search, Output {
   setup?: Client;
   /** Runs on each final state, and fails if it throws or returns a falsy value other than `undefined`. */
   invariant?: Client;
+  /**
+   * Workers that are there before the clients start, and stop when those have ended and the workers are idle. Each runs
+   * in a process of its own, and need not return.
+   */
+  background?: Client | Client[];
   /** Variables for the clients, the setup and the invariant. They are saved in the check's folder. */
   env?: Record<string, string>;
   /** Allows clients to throw. */

@@ -49,7 +49,7 @@ const KEYS = {
   ...all(COUNT, "expiries disconnects crashes restarts interrupts sweeps elections resyncs keyExpiries evictions"),
   ...all(COUNT, "timeouts duplicates nodeLosses nodeReturns nodeRestarts redeliveries pauses connectionLosses"),
   ...all(COUNT, "failovers longWaits reorderings overtakes preemptions clientDepth"),
-  ...all(TIME, "longestPause longestWork startWindow clockSkew horizon endsWithin"),
+  ...all(TIME, "longestPause longestWork startWindow clockSkew horizon endsWithin idleTime"),
   hitWhile: TEXT,
 };
 
@@ -74,6 +74,7 @@ const OPTIONS = {
   ...SEARCH_FLAGS,
   ...all(FUNCTION, "setup invariant"),
   ...all(TEXT, "name out save"),
+  background: [`${FUNCTION[0]}, or an array of those`, (value) => [value].flat().every(FUNCTION[1])],
   args: ["an array", Array.isArray],
   clients: POSITIVE,
   env: ["an object of strings", (value) => isRecord(value) && Object.values(value).every((it) => `${it}` === it)],

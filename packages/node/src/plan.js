@@ -52,7 +52,8 @@ function planOf(clients, given) {
   }
   const setup = options.setup && asCall(options.setup, "`setup`");
   const invariant = options.invariant && asCall(options.invariant, "`invariant`");
-  return { groups, setup, invariant, options };
+  const workers = [options.background ?? []].flat().map((worker) => asCall(worker, "`background`"));
+  return { groups, workers, setup, invariant, options };
 }
 
 module.exports = { planOf };

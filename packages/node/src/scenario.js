@@ -84,6 +84,7 @@ function scenarioText(plan, { name, config, job, place, mayOmit }) {
     ...scenarioKeys(plan.options),
     // In one process, `mayFail` is about the calls, and the process must survive them.
     ...(plan.options.oneProcess && { "may-fail": undefined }),
+    background: plan.workers.length > 0 ? plan.workers.map((_, at) => command("worker", `${at}`)) : undefined,
     setup: plan.setup && command("setup"),
     check: plan.invariant && command("invariant"),
     env: Object.keys(env).length > 0 ? env : undefined,

@@ -14,6 +14,7 @@ export interface Group {
 /** The arguments of one `check` or `guard`. */
 export interface Plan {
   groups: Group[];
+  workers: Call[];
   setup?: Call;
   invariant?: Call;
   options: Options;

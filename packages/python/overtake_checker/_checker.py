@@ -63,6 +63,8 @@ class Checker:
                 client's result, and an exception is its failure.
             clients: The number of clients that run a single function. The default is 2.
             args: Arguments for every client. Use `call` for clients that differ.
+            background: A worker, or a list of them, that is there before the clients start. It need not return, and
+                stops when the clients have ended and it is idle.
             setup: A function that creates the initial data.
             invariant: A function that reads the final data, and fails by raising or by returning False.
             one_process: Whether the calls share one process, as threads or asyncio tasks.

@@ -16,6 +16,7 @@ class FunctionOptions(TypedDict, total=False):
 
     clients: int
     args: Sequence[object]
+    background: Callable[[], object] | Sequence[Callable[[], object]] | None
     setup: Callable[[], object] | None
     invariant: Callable[[], object] | None
     one_process: bool
@@ -75,6 +76,7 @@ class ScenarioOptions(TypedDict, total=False):
     clock_skew: Duration
     horizon: Duration
     ends_within: Duration
+    idle_time: Duration
     long_waits: int
     reorderings: int
     overtakes: int

@@ -37,6 +37,8 @@ class Scenario:
             parts["calls"] = self.calls
         else:
             parts |= {str(kind): [self.calls[kind]] for kind in self.kinds}
+        self.workers = {f"worker-{at}": [worker] for at, worker in enumerate(_worker_calls(options))}
+        parts |= self.workers
         django = _django.capture()
         # A check inherits the test's variables, but a replay from the command line would lack them.
         fixed = {*_ADDRESSES, *_POSTGRES_SETTINGS, "LD_PRELOAD", *self.env}
@@ -67,6 +69,8 @@ class Scenario:
             keys["setup"] = [*start, "setup"]
         if "invariant" in job["parts"]:
             keys["check"] = [*start, "invariant"]
+        if self.workers:
+            keys["background"] = [[*start, "client", part] for part in self.workers]
         if self.env:
             keys["env"] = self.env
         clients: list[dict[str, object]] = []
@@ -91,6 +95,11 @@ class Scenario:
         (folder / JOB).write_bytes(pickle.dumps(job))
         (folder / CONFIG).write_text(text, encoding="utf-8")
         return text
+
+
+def _worker_calls(options: Mapping[str, Any]) -> list[Call]:
+    workers = options.get("background", [])
+    return [as_call(one, "a background worker") for one in (workers if isinstance(workers, list | tuple) else [workers])]
 
 
 def _client_calls(client: object, options: Mapping[str, Any]) -> list[Call]:

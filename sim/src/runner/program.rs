@@ -69,6 +69,21 @@ pub struct Program {
     stand_ins: Vec<Program>,
     /// Whether its runs report the source line of each request.
     pub(crate) reports_origins: bool,
+    /// Set if its clients are background workers.
+    idle_time: Option<u64>,
+}
+
+#[doc(hidden)]
+impl Program {
+    /// Makes its clients background workers, which are idle after this many milliseconds without a change.
+    pub fn in_background(self, idle_time: u64) -> Self {
+        Self { idle_time: Some(idle_time), ..self }
+    }
+
+    /// The time given to [`in_background`](Self::in_background).
+    pub fn idle_time(&self) -> Option<u64> {
+        self.idle_time
+    }
 }
 
 impl Program {
@@ -152,6 +167,7 @@ impl Program {
             learnt: Arc::default(),
             stand_ins: Vec::new(),
             reports_origins: false,
+            idle_time: None,
         }
     }
 

@@ -13,8 +13,10 @@ pub fn lockstep_walk(mut execution: Execution<'_, '_>) -> Run {
             return execution.end(ended);
         }
         let rank = |step: Step| match TimedStep::from(step).event() {
-            Some(ClockEvent::Expire(_)) => Some((0, 0)),
+            Some(ClockEvent::Expire(_) | ClockEvent::Start) => Some((0, 0)),
             Some(ClockEvent::Advance) => Some((2, 0)),
+            // A client is held only if there is no other step, which is so before background workers start.
+            Some(ClockEvent::Hold) => Some((3, 0)),
             Some(_) => None,
             None if step.is_unusual() => None,
             None => Some((1, step.client().map_or(0, |slot| taken[slot]))),

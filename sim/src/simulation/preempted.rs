@@ -28,6 +28,8 @@ pub fn preempted_walk(mut execution: Execution<'_, '_>, Preemption { victim, aft
             Some(ClockEvent::Hold) if Some(step) == hold => Some(0),
             Some(ClockEvent::Start | ClockEvent::Expire(_)) => Some(1),
             Some(ClockEvent::Advance) => Some(5),
+            // A client is also held if there is no other step, which is so before background workers start.
+            Some(ClockEvent::Hold) => Some(6),
             Some(_) => None,
             None if step.is_unusual() => None,
             None if step.client() != Some(victim) => Some(3),

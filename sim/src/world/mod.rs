@@ -146,6 +146,7 @@ pub struct World {
     initial: Vec<u32>,
     /// Set if clients and servers share a clock.
     timekeeping: Option<clock::Timekeeping>,
+    workers: clock::Workers,
     /// The ids of the `services` that no search has reached, because they are [`Imagined`].
     imagined_services: Mutex<Vec<u32>>,
     /// What the properties keep for as long as this world exists.
@@ -279,6 +280,7 @@ impl World {
         };
         let initial = new_row(budget, services.intern(servers), &client_ids, None);
         Self {
+            workers: clock::Workers::of(&setup),
             setup,
             automaton,
             services,

@@ -206,7 +206,7 @@ impl<'a> View<'a> {
     /// Whether every client has [finished](ClientView::is_over) or crashed. Calls that no client waits for may still be
     /// in flight.
     pub fn everybody_is_done(&self) -> bool {
-        self.clients().all(|c| c.is_crashed() || c.client.is_over(&self.world.automaton))
+        self.clients().all(|c| c.is_over())
     }
 }
 
@@ -234,26 +234,38 @@ impl<'a> ClientView<'a> {
         self.client.node == CRASHED
     }
 
+    /// Whether the client is a worker that runs in the background.
+    #[doc(hidden)]
+    pub fn is_background(&self) -> bool {
+        self.world.workers.contains(self.slot)
+    }
+
+    /// Whether the client is a background worker that has stopped because it was idle.
+    fn is_stopped(&self) -> bool {
+        self.is_background() && self.world.has_stopped_workers(self.row)
+    }
+
     /// How long the client's process has been running. This is zero before it starts, after it ends, and for models.
     pub fn running_for(&self) -> Duration {
         let clock = self.world.clock(self.row).filter(|_| !self.is_over());
-        let started = clock.filter(|clock| clock.clients[self.slot].phase != Phase::Unstarted);
+        let started = clock.filter(|clock| clock.clients[self.slot].phase.has_started());
         Duration::from_millis(started.map_or(0, |clock| clock.now - clock.clients[self.slot].origin))
     }
 
     /// Whether the client has started. Production code may start late.
     pub fn has_started(&self) -> bool {
-        self.world.clock(self.row).is_none_or(|clock| clock.clients[self.slot].phase != Phase::Unstarted)
+        self.world.clock(self.row).is_none_or(|clock| clock.clients[self.slot].phase.has_started())
     }
 
     /// Whether the client is production code that repeats its requests forever without changing anything.
     pub fn is_polling(&self) -> bool {
-        self.world.clock(self.row).is_some_and(|clock| clock.is_stalled && clock.clients[self.slot].has_polled)
+        let clock = self.world.clock(self.row).filter(|_| !self.is_stopped());
+        clock.is_some_and(|clock| clock.is_stalled && clock.clients[self.slot].has_polled)
     }
 
     /// Whether the client has finished or crashed. A finished client may still have background tasks that wait.
     pub fn is_over(&self) -> bool {
-        self.client.is_over(&self.world.automaton)
+        self.client.is_over(&self.world.automaton) || self.is_stopped()
     }
 
     /// Returns the lines that production code has logged since the state `before`. With `None`, returns the lines that
@@ -313,7 +325,7 @@ impl<'a> ClientView<'a> {
 
     /// How the program ended, if it has.
     pub fn outcome(&self) -> Option<&'a Outcome> {
-        self.stands()?.outcome.as_ref()
+        self.stands()?.outcome.as_ref().or_else(|| self.is_stopped().then_some(&Outcome::Finished))
     }
 
     /// What the client has told its caller; `None` if it has crashed.

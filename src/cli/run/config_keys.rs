@@ -63,6 +63,9 @@ pub struct Definition {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub serial: Vec<Words>,
     pub clients: Option<usize>,
+    /// The commands of workers that run in the background of the clients.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub background: Vec<Words>,
     #[serde(default, skip_serializing_if = "is_default")]
     pub may_fail: bool,
     pub hit_while: Option<String>,
@@ -250,6 +253,17 @@ impl Definition {
                 scenario = scenario.spared();
             }
             if let Some(mark) = group.hit_while.as_ref().or(self.hit_while.as_ref()) {
+                scenario = scenario.hit_while(mark.clone().leak());
+            }
+        }
+        for (at, words) in self.background.iter().enumerate() {
+            let name = if self.background.len() == 1 { "worker".into() } else { format!("worker {}", at + 1) };
+            let worker = program(&name, words, &BTreeMap::new(), Role::Client)?;
+            scenario = scenario.clients_running(1, worker).named(&name).background();
+            if self.may_fail {
+                scenario = scenario.may_fail();
+            }
+            if let Some(mark) = &self.hit_while {
                 scenario = scenario.hit_while(mark.clone().leak());
             }
         }

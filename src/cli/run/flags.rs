@@ -32,6 +32,9 @@ pub struct Running {
     /// Show ZooKeeper's transaction ids to a client that reads czxid or mzxid
     #[arg(long, requires = "zookeeper", help_heading = "Servers")]
     zxids: bool,
+    /// A worker that is there before the clients start, and stops when they have ended and it is idle
+    #[arg(long, value_name = "CMD", help_heading = "Properties")]
+    background: Vec<String>,
     /// A command that creates the initial data
     #[arg(long, value_name = "CMD", help_heading = "Properties")]
     setup: Option<String>,
@@ -101,6 +104,7 @@ impl Running {
             command: Some(Words::List(self.command.clone())),
             serial: self.serial.iter().cloned().map(Words::Line).collect(),
             clients: self.bounds.clients(),
+            background: self.background.iter().cloned().map(Words::Line).collect(),
             may_fail: self.may_fail,
             hit_while: self.hit_while.clone(),
             setup: self.setup.clone().map(Words::Line),

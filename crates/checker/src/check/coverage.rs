@@ -100,6 +100,7 @@ impl Coverage {
             || cuts.long_waits
             || cuts.overtakes
             || cuts.preemptions
+            || scenario.has_background()
             || may_start_late && (selection.long_waits == 0 || reads_wall_clock || world.ever_had_keys_that_expire())
             || bounds.skew > 0 && reads_wall_clock
             || random_streams > 0
@@ -205,7 +206,7 @@ impl Coverage {
     }
 
     fn describe(&self, scenario: &Scenario, selection: &Selection, cuts: &Cuts, further: FurtherRuns) -> Vec<String> {
-        let clients = scenario.size();
+        let clients = scenario.foreground_size();
         let time = |time: Duration| seconds(time.as_millis() as u64);
         let pauses = match self.pauses {
             0 if scenario.time().ticks.are_on() => "0 pauses".into(),
@@ -245,6 +246,10 @@ impl Coverage {
                 format!("{} while another client is running; during its work(), within 45 s", count(late, "late start"))
             }
             None => format!("{} while another client is running", count(late, "late start")),
+        });
+        let workers = scenario.has_background().then(|| {
+            let idle_time = seconds(scenario.idle_millis());
+            format!("background workers are idle after {idle_time} without a change, before the clients start and at the end")
         });
         let reorderings = count(self.reorderings.into(), "reordering");
         let threads = scenario.has_processes().then(|| {
@@ -299,7 +304,8 @@ impl Coverage {
             Some(runs @ 1..) => format!("{searched}; in {}, each request took 1 ms", count(runs, "further run")),
             _ => searched.into(),
         });
-        let bounds = [preemptions, Some(pauses), work, starts, Some(others.join(", ")), threads, overtakes, turns];
+        let bounds =
+            [preemptions, Some(pauses), work, starts, workers, Some(others.join(", ")), threads, overtakes, turns];
         bounds
             .into_iter()
             .chain([cut, lowered, short, horizon, capped, idle, late, selected, ticks])

@@ -47,6 +47,11 @@ pub(super) enum Mistake {
         lack: Lack,
     },
     TimeTooLong(&'static str),
+    OnlyBackground,
+    ZeroIdleTime,
+    IdleTimeWithoutWorkers,
+    /// Odds and timed hunts draw their own times, and have no step in which workers stop.
+    BackgroundWithOwnTimes,
     /// The scenario states this bound on time, and a timed hunt would ignore it.
     BoundInTimedHunt(Setting),
     Unsupported(Unsupported),
@@ -114,6 +119,21 @@ impl fmt::Display for ScenarioError {
                 let setting = source.name(Setting::Time(method));
                 invalid(&format!("passes more than a year to {setting}"), "pass a shorter time")
             }
+            Mistake::OnlyBackground => {
+                invalid("has only background workers", "add a client that gives them work, such as a request")
+            }
+            Mistake::ZeroIdleTime => invalid(
+                &format!("passes 0 to {}", source.name(Setting::Time("idle_time"))),
+                "pass a time that exceeds the interval at which the workers poll",
+            ),
+            Mistake::IdleTimeWithoutWorkers => invalid(
+                &format!("states {}, but has no background worker", source.name(Setting::Time("idle_time"))),
+                &format!("declare one with {}", source.name(Setting::Time("background"))),
+            ),
+            Mistake::BackgroundWithOwnTimes => invalid(
+                "has background workers, which a simulation that draws its own times cannot start and stop",
+                "let the workers end by themselves, or use an exhaustive check or a random hunt",
+            ),
             Mistake::BoundInTimedHunt(bound) => {
                 // The bound of a built-in scenario usually comes from a flag.
                 let bound = if source == Source::Rust { Source::Flags } else { source }.name(*bound);

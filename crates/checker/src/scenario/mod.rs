@@ -1,6 +1,7 @@
 //! Scenarios: clients, servers, fault bounds, properties and the expected verdict.
 
 mod auxiliary;
+mod background;
 mod error;
 mod faults;
 mod final_data;
@@ -85,11 +86,12 @@ struct Group {
     setup: ClientSetup,
     /// The program keeps its runner, whichever servers the scenario has.
     has_own_runner: bool,
+    is_background: bool,
 }
 
 impl Group {
     fn new(count: usize, program: Program, setup: ClientSetup) -> Self {
-        Self { count, program, setup, has_own_runner: false }
+        Self { count, program, setup, has_own_runner: false, is_background: false }
     }
 }
 

@@ -62,7 +62,8 @@ impl Scenario {
     }
 
     pub(super) fn program_of(&self, group: &Group) -> Program {
-        if group.has_own_runner { group.program.clone() } else { self.with_runner(&group.program) }
+        let program = if group.has_own_runner { group.program.clone() } else { self.with_runner(&group.program) };
+        if group.is_background { program.in_background(self.idle_millis()) } else { program }
     }
 
     /// A process is assumed to ignore the wall clock until a replay with a later one differs. That does not show

@@ -21,6 +21,7 @@ pub(crate) struct TimeSettings {
     pub skew: Option<Duration>,
     pub horizon: Option<Duration>,
     pub ends_within: Option<Duration>,
+    pub idle: Option<Duration>,
     pub long_waits: Option<u8>,
     pub reorderings: Option<u8>,
     pub overtakes: Option<u8>,
@@ -43,7 +44,7 @@ impl TimeSettings {
         bounds
     }
 
-    fn times(&self) -> [(&'static str, Option<Duration>); 6] {
+    fn times(&self) -> [(&'static str, Option<Duration>); 7] {
         [
             ("longest_pause", self.pause),
             ("longest_work", self.work),
@@ -51,6 +52,7 @@ impl TimeSettings {
             ("clock_skew", self.skew),
             ("horizon", self.horizon),
             ("ends_within", self.ends_within),
+            ("idle_time", self.idle),
         ]
     }
 
@@ -124,7 +126,7 @@ impl Scenario {
         self.time.ends_within = Some(limit);
         self.properties.retain(|property| property.name != NAME);
         let in_time = Property::always(NAME, "", move |view| {
-            let late = view.clients().find(|client| client.running_for() > limit);
+            let late = view.clients().find(|client| !client.is_background() && client.running_for() > limit);
             late.map_or(Ok(()), |client| Err(format!("{} is still running after {limit:?}", client.name())))
         });
         self.property(in_time.seen_to_fail().symmetric().monotone())

@@ -27,7 +27,7 @@ enum Method {
 
 impl TimeFlag {
     /// Every flag.
-    pub const ALL: [Self; 11] = [
+    pub const ALL: [Self; 12] = [
         Self {
             name: "longest-pause",
             help: "The longest pause of a client, or delay of its requests [default: 2m]",
@@ -57,6 +57,11 @@ impl TimeFlag {
             name: "ends-within",
             help: "Each client must end within this time of its start",
             method: Method::Time(Scenario::ends_within, |time| time.ends_within),
+        },
+        Self {
+            name: "idle-time",
+            help: "Background workers are idle after this long without a change [default: 10s]",
+            method: Method::Time(Scenario::idle_time, |time| time.idle),
         },
         Self {
             name: "long-waits",

@@ -24,6 +24,7 @@ impl Scenario {
         self.reject(self.invalid_node())?;
         self.reject(self.excessive_fault())?;
         self.reject(self.invalid_time())?;
+        self.reject(self.invalid_background())?;
         self.reject(self.unsupported_bound().or_else(|| self.unsupported_final_data()).map(Mistake::Unsupported))?;
         self.reject(self.inapplicable_property())
     }
@@ -35,7 +36,9 @@ impl Scenario {
     #[doc(hidden)]
     pub fn require(&self, feature: Feature) -> Result<(), String> {
         let ignored = self.time.first_stated().filter(|_| feature == Feature::TimedHunt).map(Mistake::BoundInTimedHunt);
-        let mistake = self.unsupported(feature).map(Mistake::Unsupported).or(ignored);
+        let has_own_times = matches!(feature, Feature::TimedHunt | Feature::Odds);
+        let workers = (has_own_times && self.has_background()).then_some(Mistake::BackgroundWithOwnTimes);
+        let mistake = self.unsupported(feature).map(Mistake::Unsupported).or(ignored).or(workers);
         self.reject(mistake).map_err(|error| error.to_string())
     }
 
@@ -52,7 +55,8 @@ impl Scenario {
 
     fn unsupported_bound(&self) -> Option<Unsupported> {
         // A world without the shared clock reads no bound on time.
-        let bound = self.time.first_stated().filter(|_| !self.is_clockless)?;
+        let workers = self.has_background().then_some(Setting::Time("background"));
+        let bound = self.time.first_stated().or(workers).filter(|_| !self.is_clockless)?;
         Some(self.unsupported(Feature::TimeBound)?.spelled(self.wording.name(bound)))
     }
 

@@ -5,6 +5,7 @@
 #![cfg(all(target_os = "linux", target_env = "gnu"))]
 
 mod ample_sets;
+mod background;
 mod broken_connections;
 mod counters;
 mod default_bounds;

@@ -91,6 +91,11 @@ const roles = {
     }
   },
 
+  async worker({ workers }, [index]) {
+    client.isRunning = true;
+    await workers[index].run();
+  },
+
   async together(plan, _, mayGiveUp) {
     client.isRunning = true;
     const all = plan.groups.flatMap(({ count }, group) => Array(count).fill(group));

@@ -114,8 +114,10 @@ impl Scene<'_> {
                 world.cuts_mut().cut_at(time);
                 return None;
             }
+            let stops_workers = scene.idle_deadline() == Some(time) && !scene.is_warming_up();
             drop(scene);
             advance.to.clock.now = time;
+            advance.to.clock.is_stalled = stops_workers;
             advance.to.services.stores.set_time(START + time as i64);
             let mut after = advance.to.clone();
             let instant = (cause == Cause::WakeUp).then(|| world.run_instant(selection, &mut after));
@@ -190,6 +192,7 @@ impl Scene<'_> {
                     lower(&mut waits.unbounded_work, since);
                     false
                 }
+                (Phase::Standby, _) => continue,
                 _ if self.is_frozen(slot) => true,
                 _ => continue,
             };
@@ -223,7 +226,7 @@ impl Scene<'_> {
     fn bounds(&self, waits: Waits) -> SmallVec<[u64; 8]> {
         let selection = self.selection;
         let mut instants: SmallVec<[u64; 8]> = self.slots().filter_map(|slot| self.blocked_until(slot)).collect();
-        instants.extend(self.missed_deadlines());
+        instants.extend(self.missed_deadlines().chain(self.idle_deadline()));
         if self.follows_trace() {
             instants.extend(selection.trace_instants.iter().copied().find(|time| *time > self.clock.now));
             return instants;
@@ -234,8 +237,10 @@ impl Scene<'_> {
                 Phase::Running => instants.extend(self.work_limit(slot).into_iter().chain(self.next_probe(slot))),
                 Phase::Paused(since) => instants.extend(self.pause_limit(since)),
                 Phase::Unstarted => {
-                    instants.extend(self.start_limit().into_iter().chain(selection.start_offsets.clone()))
+                    let offsets = selection.start_offsets.iter().map(|offset| self.clock.opened_at.0 + offset);
+                    instants.extend(self.start_limit().into_iter().chain(offsets));
                 }
+                Phase::Standby => {}
             }
         }
         instants.extend(waits.unbounded_work.map(|since| since + DEFAULT_WORK.get()));
@@ -248,13 +253,15 @@ impl Scene<'_> {
 
     /// The instants at which the selection's shares of the client's free wait are over.
     fn sampled_ends(&self, slot: usize) -> impl Iterator<Item = u64> {
+        let opened_at = self.clock.opened_at.0;
         let range = match self.phase(slot) {
             _ if self.selection.sampled_shares.is_empty() => None,
             Phase::Running => {
                 self.work_since(slot).map(|since| (since, self.work_limit(slot).unwrap_or(since + DEFAULT_WORK.get())))
             }
             Phase::Paused(since) => self.pause_limit(since).map(|limit| (since, limit)),
-            Phase::Unstarted => self.selection.bounds.start_window.map(|window| (0, window)),
+            Phase::Unstarted => self.selection.bounds.start_window.map(|window| (opened_at, opened_at + window)),
+            Phase::Standby => None,
         };
         let end = |(since, limit): (u64, u64), share: u16| {
             since + ((u128::from(limit.saturating_sub(since)) * u128::from(share)) >> 16) as u64
@@ -275,12 +282,13 @@ impl Scene<'_> {
 
     /// The instants at which a running client exceeds the time within which it has to end.
     fn missed_deadlines(&self) -> impl Iterator<Item = u64> {
-        let running = self.slots().filter(|slot| self.time(*slot).is_some() && !self.is_over(*slot));
+        let running = self.foreground().filter(|slot| self.time(*slot).is_some() && !self.is_over(*slot));
         running.filter_map(|slot| Some(self.origin(slot) + self.selection.bounds.ends_within? + 1))
     }
 
     fn is_before_stated_instant(&self) -> bool {
-        self.missed_deadlines().chain(self.selection.bounds.horizon).any(|time| time > self.clock.now)
+        let mut instants = self.missed_deadlines().chain(self.selection.bounds.horizon).chain(self.idle_deadline());
+        instants.any(|time| time > self.clock.now)
     }
 
     /// When sessions and data expire. Once every client is over, only the leases that clients have left do.

@@ -11,6 +11,7 @@ use crate::world::{Action, Detail, World};
 
 const ADVANCE: &str = "time passes until ";
 const STALL: &str = "; nothing else ever happens";
+const STOP: &str = "; the background workers are idle, and stop";
 const SKEW: &str = ": its wall clock is ";
 const REORDERING: &str = " in its next step";
 
@@ -63,7 +64,7 @@ impl World {
     fn describe_advance(&self, selection: &Selection, row: &[u32]) -> String {
         let Some(advance) = self.advance(selection, row) else { return "time passes".into() };
         let mut text = format!("{ADVANCE}{}", seconds(advance.to.clock.now));
-        for (slot, (poll, count)) in advance.polls.into_iter().enumerate() {
+        for (slot, (poll, count)) in advance.polls.iter().cloned().enumerate() {
             let request = match poll {
                 Some(Poll::Call(call)) => call.to_string(),
                 Some(Poll::Request(mut request)) => {
@@ -75,7 +76,12 @@ impl World {
             let times = if count == 1 { "once".into() } else { format!("{count} times") };
             let _ = write!(text, "; {} repeats {request} {times}", self.setup.clients[slot].name);
         }
-        text + if advance.to.clock.is_stalled { STALL } else { "" }
+        let scene = advance.to.scene(self, selection);
+        match scene.clock.is_stalled {
+            true if scene.foreground().all(|slot| scene.is_over(slot)) && self.workers.any() => text + STOP,
+            true => text + STALL,
+            false => text,
+        }
     }
 
     /// Makes new engines offer every step that the clock adds to this trace, whatever the bounds of the search were.

@@ -9,6 +9,7 @@
 //! A row of a world with this clock has one more word, after the clients. All times are milliseconds since the start.
 
 mod advance;
+mod background;
 mod describe;
 mod event;
 mod idle;
@@ -21,6 +22,7 @@ mod ticks;
 use std::sync::{Arc, Mutex, MutexGuard, RwLock};
 
 pub(super) use self::advance::Advance;
+pub(super) use self::background::Workers;
 #[doc(hidden)]
 pub use self::describe::seconds;
 pub(crate) use self::event::{ClockEvent, TimedStep};

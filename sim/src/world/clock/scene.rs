@@ -189,12 +189,13 @@ impl<'a> Scene<'a> {
         let is_running = |slot| self.phase(slot) != Phase::Unstarted && !self.is_over(slot);
         let is_unstarted = |slot: &usize| self.phase(*slot) == Phase::Unstarted;
         let awaits_the_dead = || self.slots().any(|slot| self.has_left_something_by_crashing(slot));
+        let opened_at = self.clock.opened_at.0;
         match self.selection.bounds.start_window {
             _ if self.follows_trace() => None,
             _ if self.slots().filter(is_unstarted).count() > self.selection.long_waits.into() => Some(0),
-            Some(window) => Some(window),
-            None if !self.slots().any(is_running) && !awaits_the_dead() => Some(self.clock.now),
-            None => self.slots().any(is_unbounded).then_some(START_DURING_WORK.get()),
+            Some(window) => Some(opened_at + window),
+            None if !self.foreground().any(is_running) && !awaits_the_dead() => Some(self.clock.now),
+            None => self.slots().any(is_unbounded).then_some(opened_at + START_DURING_WORK.get()),
         }
     }
 

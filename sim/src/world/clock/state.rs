@@ -26,10 +26,13 @@ pub(in crate::world) struct Clock {
     pub is_opening: bool,
     /// Time has passed, and nothing visible has changed since.
     pub is_quiet: bool,
-    /// Only idle instants follow.
+    /// Only idle instants follow, or the background workers have stopped.
     pub is_stalled: bool,
     /// The milliseconds that requests and starts have taken in this instant.
     pub ticked: Sparse<u64>,
+    /// With background workers: the time of the last visible change, and that at which their warm-up has ended.
+    pub changed_at: Sparse<u64>,
+    pub opened_at: Sparse<u64>,
 }
 
 /// A value that hashes nothing while it has its default. Hashes break ties between counterexamples, so a field that a
@@ -52,6 +55,14 @@ pub(in crate::world) enum Phase {
     Unstarted,
     /// Since this time.
     Paused(u64),
+    /// It waits for the background workers to become idle.
+    Standby,
+}
+
+impl Phase {
+    pub fn has_started(self) -> bool {
+        !matches!(self, Self::Unstarted | Self::Standby)
+    }
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
@@ -138,6 +149,8 @@ impl Clock {
             is_quiet: false,
             is_stalled: false,
             ticked: Sparse(0),
+            changed_at: Sparse(0),
+            opened_at: Sparse(0),
         }
     }
 

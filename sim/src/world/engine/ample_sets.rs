@@ -47,7 +47,7 @@ impl Engine<'_> {
         }
         let selection = self.selection.clone()?;
         let scene = Scene::of(self.world, &selection, state);
-        if scene.clock.clients.iter().any(|client| client.reordering.is_some()) {
+        if scene.clock.clients.iter().any(|client| client.reordering.is_some()) || scene.is_warming_up() {
             return None;
         }
         let urgent = timed.steps.iter().filter(|(_, urgency)| *urgency == Urgency::Urgent);
@@ -218,7 +218,8 @@ fn rivals(timed: &TimedSteps, urgent: Step) -> Option<Rivals> {
 /// Without the reduction a pause comes when the others are done with the instant. It commutes with their steps.
 fn pause(scene: &Scene<'_>, state: &State, slot: usize) -> Option<Option<TimedStep>> {
     let budget = Fault::Interrupt.left(state.budget());
-    let may_start = scene.clock.now == 0 && scene.slots().any(|slot| scene.phase(slot) == Phase::Unstarted);
+    let is_first_instant = scene.clock.now == scene.clock.opened_at.0;
+    let may_start = is_first_instant && scene.slots().any(|slot| scene.phase(slot) == Phase::Unstarted);
     match may_pause(scene, budget) {
         true => Some((!scene.is_over(slot)).then(|| ClockEvent::Pause.step(slot))),
         false => (budget == 0 || !may_start).then_some(None),

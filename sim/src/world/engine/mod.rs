@@ -12,6 +12,7 @@
 //! | a client's second and later ZooKeeper connections | `further_connections.rs` | as for its first |
 //! | inputs that are delivered before a poll | `unpolled.rs` | `../arrival.rs` |
 //! | the clock: pauses, late starts, skews, TTLs, passing time | `timed_steps.rs` | `timed_effects.rs` |
+//! | background workers before the other clients start | `warm_up.rs` | as for any client |
 //!
 //! In a world with a clock, its two files also decide when any other step may be taken, and how that affects the clock.
 //! `call_recording.rs` adds each step to the history of calls, in worlds that record one.
@@ -51,6 +52,7 @@ mod summaries;
 mod timed_effects;
 mod timed_steps;
 mod unpolled;
+mod warm_up;
 
 use std::sync::Arc;
 

@@ -41,7 +41,7 @@ impl Engine<'_> {
     /// Whether the step counts against the selection's bound on overtaking requests.
     pub(super) fn overtakes(&mut self, state: &State, scene: &Scene<'_>, step: Step) -> bool {
         let slot = usize::from(step.slot);
-        if scene.selection.overtakes.is_none() {
+        if scene.selection.overtakes.is_none() || scene.is_warming_up() {
             return false;
         }
         if takes_a_turn(step) {

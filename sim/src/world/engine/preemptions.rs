@@ -7,7 +7,7 @@
 
 use super::Engine;
 use super::timed_steps::TimedSteps;
-use crate::world::clock::{Clock, ClockEvent, Scene, TimedStep};
+use crate::world::clock::{Clock, ClockEvent, Phase, Scene, TimedStep};
 use crate::world::state::State;
 use crate::world::zookeeper_effects::LATE;
 use crate::world::{Step, StepKind, World};
@@ -17,6 +17,12 @@ pub(super) fn scheduled_client(step: Step) -> Option<usize> {
     let is_abandoned_call = step.kind == StepKind::Call && step.arg as u8 >= LATE;
     let ends_session = matches!(step.kind, StepKind::Lapse | StepKind::Apply);
     step.client().filter(|_| !step.is_fault() && !is_abandoned_call && !ends_session)
+}
+
+/// With background workers, the first hold of a client only puts it on standby.
+fn is_late_start(scene: &Scene<'_>, step: TimedStep) -> bool {
+    let is_on_standby = step.client().is_some_and(|slot| scene.phase(slot) == Phase::Standby);
+    step.event() == Some(ClockEvent::Hold) && (is_on_standby || !scene.world.workers.any())
 }
 
 /// Whether the selection allows no further preemption.
@@ -40,7 +46,7 @@ impl TimedSteps {
             (Some(step), _) => !is_other(scheduled_client(step)),
             // A reordering obliges its client to take the next step.
             (_, Some(ClockEvent::Reorder(_))) => !is_other(step.client()),
-            (_, event) => event != Some(ClockEvent::Hold),
+            _ => !is_late_start(scene, *step),
         });
         scene.world.cuts_mut().preemptions |= self.steps.len() < before;
     }
@@ -72,11 +78,13 @@ impl Engine<'_> {
     /// Updates the count of preemptions and the running client for a step from `state`.
     pub(super) fn note_switch(&mut self, state: &State, scene: &Scene<'_>, clock: &mut Clock, step: TimedStep) {
         match (step.untimed().and_then(scheduled_client), step.event()) {
+            // The warm-up has one order.
+            (Some(_), _) if scene.is_warming_up() => {}
             (Some(slot), _) if scene.clock.running() != Some(slot) => {
                 clock.preemptions.0 += u8::from(self.running_client(state, scene).is_some());
                 clock.set_running(Some(slot));
             }
-            (_, Some(ClockEvent::Hold)) => clock.preemptions.0 += 1,
+            _ if is_late_start(scene, step) => clock.preemptions.0 += 1,
             (_, Some(ClockEvent::Start)) => clock.set_running(None),
             _ => {}
         }

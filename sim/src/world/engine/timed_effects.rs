@@ -50,6 +50,9 @@ impl Engine<'_> {
             let running = step.client().filter(|slot| event.is_none() && scene.time(*slot).is_some());
             running.into_iter().for_each(|slot| world.cuts_mut().note_wake_up(clock.now - scene.origin(slot)));
         }
+        if world.workers.any() && !clock.is_quiet {
+            clock.changed_at.0 = clock.now;
+        }
         // Any step can affect any client, so all their clocks are updated. What no longer matters is dropped, so that
         // equivalent states are equal.
         for (slot, own) in clock.clients.iter_mut().enumerate() {
@@ -130,7 +133,13 @@ impl Engine<'_> {
     /// Applies one of the clock's own events.
     fn take_event(&mut self, next: &mut State, scene: &Scene<'_>, clock: &mut Clock, event: ClockEvent, slot: usize) {
         let now = clock.now;
+        let leaves_standby =
+            matches!(event, ClockEvent::Hold | ClockEvent::Start) && scene.phase(slot) == Phase::Standby;
+        if leaves_standby && clock.opened_at.0 == 0 {
+            clock.opened_at.0 = now;
+        }
         match event {
+            ClockEvent::Hold if leaves_standby => clock.clients[slot].phase = Phase::Unstarted,
             ClockEvent::Advance => unreachable!("taken before"),
             ClockEvent::Expire(index) => {
                 let deadline = scene.due().swap_remove(index.into());
@@ -143,8 +152,8 @@ impl Engine<'_> {
                 let mut held = ClientState { node, further: Vec::new(), flights: Vec::new(), ..client.clone() };
                 held.first.out.clear();
                 next.set_client(slot, self.world.clients.intern(held));
-                clock.clients[slot] =
-                    ClientClock { phase: Phase::Unstarted, skew: clock.clients[slot].skew, ..Default::default() };
+                let phase = if scene.is_warming_up() { Phase::Standby } else { Phase::Unstarted };
+                clock.clients[slot] = ClientClock { phase, skew: clock.clients[slot].skew, ..Default::default() };
             }
             ClockEvent::Start => {
                 // Otherwise it could never read a later time than another client before the first request.

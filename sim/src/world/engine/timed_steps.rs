@@ -93,6 +93,9 @@ impl Engine<'_> {
             }
         }
         all.add_deadlines(&scene);
+        if scene.is_warming_up() {
+            all.keep_warm_up_step(&scene);
+        }
 
         // A reordering applies to its client's next input, so nothing else may happen in between.
         if let Some((slot, reordering)) =
@@ -176,7 +179,7 @@ impl TimedSteps {
     pub(super) fn offer(&mut self, scene: &Scene<'_>, step: Step) {
         let urgency = match step.client() {
             None => Some(self.urgency_at_servers(scene, step)),
-            Some(slot) if scene.phase(slot) == Phase::Unstarted => None,
+            Some(slot) if !scene.phase(slot).has_started() => None,
             Some(slot) if reaches_client(scene, TimedStep::Untimed(step)) => {
                 self.urgency_of_observation(scene, slot, step)
             }
@@ -258,10 +261,11 @@ impl TimedSteps {
     /// Adds the choices of late starts, skewed clocks and reorderings.
     fn add_choices(&mut self, scene: &Scene<'_>) {
         let (selection, clock, automaton) = (scene.selection, scene.clock, &scene.world.automaton);
-        let unstarted = scene.slots().filter(|slot| scene.phase(*slot) == Phase::Unstarted).count();
-        // At least one client starts on time, and at most one has a skewed clock.
-        let may_hold = unstarted < usize::from(selection.long_waits).min(clock.clients.len() - 1)
-            && selection.bounds.start_window != Some(0);
+        // With background workers, the warm-up offers the late starts and has no other choice before its end.
+        let has_workers = scene.world.workers.any();
+        let may_hold = may_start_late(scene) && !has_workers;
+        let has_one_order = scene.is_warming_up() && !scene.is_warm();
+        // At most one client has a skewed clock.
         let may_skew = clock.clients.iter().all(|client| client.skew == 0);
         for slot in scene.slots() {
             let mut events = Vec::new();
@@ -276,7 +280,7 @@ impl TimedSteps {
             }
             let may_reorder =
                 clock.reorderings < selection.reorderings && scene.key(slot).is_some_and(|key| !key.ended);
-            if may_reorder && (selection.reorders_everywhere || automaton.reordering_sites() > 0) {
+            if may_reorder && !has_one_order && (selection.reorders_everywhere || automaton.reordering_sites() > 0) {
                 let observations =
                     self.steps.iter().filter(|(step, _)| step.client() == Some(slot) && reaches_client(scene, *step));
                 let nodes: Vec<_> = observations.map(|(step, _)| observer(scene, slot, *step)).collect();
@@ -287,6 +291,7 @@ impl TimedSteps {
                         events.push(ClockEvent::Reorder(index));
                     }
                     if is_fresh
+                        && !has_workers
                         && !events.contains(&ClockEvent::Hold)
                         && matters(automaton.unstarted(scene.clients[slot].node))
                     {
@@ -318,12 +323,22 @@ impl TimedSteps {
     }
 }
 
+/// Whether the selection allows a further late start. At least one client starts on time.
+pub(super) fn may_start_late(scene: &Scene<'_>) -> bool {
+    let unstarted = scene.slots().filter(|slot| scene.phase(*slot) == Phase::Unstarted).count();
+    let max = usize::from(scene.selection.long_waits).min(scene.foreground().count().saturating_sub(1));
+    unstarted < max && scene.selection.bounds.start_window != Some(0)
+}
+
 /// Whether the budget and the selection allow a pause.
 pub(super) fn may_pause(scene: &Scene<'_>, budget: u8) -> bool {
     let (selection, clock) = (scene.selection, scene.clock);
     let is_unstarted = |slot| scene.phase(slot) == Phase::Unstarted;
     let has_waited = || clock.long_waits > 0 || clock.has_late_start || scene.slots().any(is_unstarted);
-    budget > 0 && selection.bounds.longest_pause() > 0 && (selection.waits_beside_pauses || !has_waited())
+    budget > 0
+        && selection.bounds.longest_pause() > 0
+        && (selection.waits_beside_pauses || !has_waited())
+        && !scene.is_warming_up()
 }
 
 /// The urgency of a step that concerns a client, but that the client does not observe.

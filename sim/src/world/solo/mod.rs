@@ -7,7 +7,7 @@ mod seeding;
 
 pub use self::interleavings::Interleavings;
 pub use self::measure::Measures;
-use super::clock::{Clock, ClockEvent, TimedStep, Timekeeping};
+use super::clock::{Clock, ClockEvent, TimedStep, Timekeeping, Workers};
 use super::{
     Budget, ClientSetup, Config, Engine, Reductions, Selection, ServerData, Setup, Step, StepKind, Ticks, TimeBounds,
     View, World,
@@ -171,6 +171,12 @@ impl Solo {
             }
         };
         self.setup.programs[at].stand_ins().map(solo).collect()
+    }
+
+    /// Whether the client at this slot is a background worker, whose run ends when it is idle.
+    #[doc(hidden)]
+    pub fn is_background(&self, slot: usize) -> bool {
+        Workers::of(&self.setup).contains(slot)
     }
 
     /// Runs the client at this slot of the setup, from the time of the data on.

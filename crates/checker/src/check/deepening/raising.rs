@@ -118,7 +118,8 @@ impl Deepening<'_> {
 
     pub fn wants_more_long_waits(&self) -> bool {
         self.may_raise(|Passed { level, cuts, .. }| {
-            let could_have_more = cuts.long_waits || self.scenario.size() - 1 > level.selection.long_waits.into();
+            let could_have_more =
+                cuts.long_waits || self.scenario.foreground_size() - 1 > level.selection.long_waits.into();
             level.selection.waits_beside_pauses
                 && could_have_more
                 && self.scenario.time().long_waits.is_none()

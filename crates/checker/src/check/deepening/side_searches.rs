@@ -34,7 +34,8 @@ impl Deepening<'_> {
     }
 
     pub fn has_aligned_starts(&self) -> bool {
-        self.scenario.size() > 1 && self.aligned_offsets() != self.last_default().level.selection.start_offsets
+        self.scenario.foreground_size() > 1
+            && self.aligned_offsets() != self.last_default().level.selection.start_offsets
     }
 
     pub fn with_aligned_starts(&self) -> Level {

@@ -1,6 +1,10 @@
 //! The bounds of the checker's searches that are the same for every scenario.
 
 overtake_platform::bounds! {
+    "Background workers" {
+        /// They are idle after this many milliseconds without a change, which exceeds the usual intervals of polls.
+        DEFAULT_IDLE_TIME: u64 = 10_000;
+    }
     "Lengths in random runs" {
         /// Each free wait gets this many further lengths in one run, because each one is an instant to stop at.
         SAMPLED_LENGTHS: usize = 3;

@@ -17,6 +17,9 @@ pub(super) struct Group {
     /// How many runs a serial order must have, and how many it may have.
     pub required: usize,
     pub allowed: usize,
+    /// Background workers run last, and may also run after each other client. Their runs are counted from the last
+    /// turn of such a client.
+    pub is_background: bool,
 }
 
 pub(super) fn has_struck(view: &View<'_>, fault: Fault) -> usize {
@@ -33,7 +36,10 @@ pub(super) fn groups(view: &View<'_>, is_required: impl Fn(&ClientView<'_>) -> b
     let allowed = has_struck(view, Fault::Restart);
     let mut groups = BTreeMap::new();
     for (client, setup) in view.clients().zip(&view.world().setup().clients) {
-        let group = groups.entry(setup.program).or_insert(Group { slots: Vec::new(), required: 0, allowed });
+        // Orders are tried by the positions of their groups, and workers rarely need to run before the end.
+        let is_background = client.is_background();
+        let group = groups.entry((is_background, setup.program));
+        let group = group.or_insert(Group { slots: Vec::new(), required: 0, allowed, is_background });
         group.slots.push(client.slot());
         group.required += usize::from(is_required(&client));
         group.allowed += 1;
@@ -43,11 +49,22 @@ pub(super) fn groups(view: &View<'_>, is_required: impl Fn(&ClientView<'_>) -> b
 
 /// Whether a sequence of groups has the required runs.
 pub(super) fn is_complete(groups: &[Group], order: &[usize]) -> bool {
-    groups.iter().enumerate().all(|(at, group)| runs(order, at) >= group.required)
+    groups.iter().enumerate().all(|(at, group)| runs(groups, order, at) >= group.required)
 }
 
-fn runs(order: &[usize], group: usize) -> usize {
-    order.iter().filter(|it| **it == group).count()
+fn runs(groups: &[Group], order: &[usize], group: usize) -> usize {
+    let counted = order.iter().rev().take_while(|it| !groups[group].is_background || groups[**it].is_background);
+    counted.filter(|it| **it == group).count()
+}
+
+/// The number of turns of clients that are no background workers.
+pub(super) fn foreground_turns(groups: &[Group], order: &[usize]) -> usize {
+    order.iter().filter(|group| !groups[**group].is_background).count()
+}
+
+/// The number of clients that are no background workers.
+pub(super) fn foreground_size(groups: &[Group]) -> usize {
+    groups.iter().filter(|group| !group.is_background).map(|group| group.slots.len()).sum()
 }
 
 /// Tests each sequence of groups that extends `order` and has the required runs, before any of its prefixes.
@@ -57,7 +74,7 @@ pub(super) fn any_order(
     test: &mut impl FnMut(&[usize]) -> Result<bool, ProgramError>,
 ) -> Result<bool, ProgramError> {
     for (at, group) in groups.iter().enumerate() {
-        if runs(order, at) < group.allowed {
+        if runs(groups, order, at) < group.allowed {
             order.push(at);
             if any_order(groups, order, test)? {
                 return Ok(true);
@@ -84,7 +101,7 @@ pub(super) fn schedules(groups: &[Group], order: &[usize], late: Option<u64>) ->
 pub(super) fn names<'a>(setup: &'a Setup, groups: &[Group], order: &[usize]) -> Vec<&'a str> {
     let name = |(at, group): (usize, &usize)| {
         let slots = &groups[*group].slots;
-        setup.clients[slots[runs(&order[..at], *group) % slots.len()]].name.as_str()
+        setup.clients[slots[runs(groups, &order[..at], *group) % slots.len()]].name.as_str()
     };
     order.iter().enumerate().map(name).collect()
 }

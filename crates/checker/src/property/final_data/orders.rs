@@ -136,7 +136,7 @@ impl Orders {
             let effects = serial.runs.iter().flat_map(|run| &run.declared.effects);
             return Contents::of_effects(data.now(), effects.map(Returned::effect).collect());
         }
-        let results = serial.runs.iter().filter(|run| !run.has_failed);
+        let results = serial.runs.iter().filter(|run| !run.has_failed && !self.solo.is_background(run.slot));
         let results = results.map(|run| Returned::new(run.slot, &run.declared.results).shown_as(&run.output.results));
         let mut contents = contents.clone();
         contents.results = results.collect();

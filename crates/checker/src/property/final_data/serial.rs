@@ -10,7 +10,10 @@ use overtake_sim::world::{ClientView, Config, Fault, Ignored, Interleavings, Ser
 use rustc_hash::FxHashMap;
 
 use super::compare::{Contents, Guesses, Losses};
-use super::groups::{Group, any_order, contended, groups, has_struck, has_succeeded, is_complete, names, turns};
+use super::groups::{
+    Group, any_order, contended, foreground_size, foreground_turns, groups, has_struck, has_succeeded, is_complete,
+    names, turns,
+};
 use super::orders::{Aspect, Breadth, Serial, Turn, delayed};
 use super::printed::{self, Lines, Template};
 use super::reference::{Candidate, Found, Query, Reference, Timing};
@@ -149,7 +152,8 @@ impl SerialOrders {
         let declared = |client: ClientView<'_>| client.output().map_or(Vec::new(), |output| output.results.clone());
         let has_results = view.clients().any(|it| !declared(it).is_empty()) || self.have_serial_results(&strict)?;
         self.has_results |= has_results;
-        let results = view.clients().filter(has_succeeded).map(|client| (client.slot(), declared(client)));
+        let callers = view.clients().filter(|client| has_succeeded(client) && !client.is_background());
+        let results = callers.map(|client| (client.slot(), declared(client)));
         let results = has_results.then(|| results.collect::<Vec<_>>());
         let leader = |slot: &usize| strict.iter().find(|it| it.slots.contains(slot)).map_or(*slot, |it| it.slots[0]);
         let slots = || results.iter().flatten().map(|(slot, _)| slot);
@@ -195,9 +199,10 @@ impl SerialOrders {
             Found::Fit(Candidate { order, comparison, breadth, slack, contents }) => {
                 let timestamps = comparison.timestamps();
                 self.left_out.extend(comparison.left_out);
-                self.has_left_clients_out |= order.len() < setup.clients.len();
-                if case.results.is_some() && order.len() == setup.clients.len() {
-                    self.serial_results.insert(results::in_turn(&contents.results, order.len()));
+                let (turns, clients) = (foreground_turns(groups, &order), foreground_size(groups));
+                self.has_left_clients_out |= turns < clients || order.len() < setup.clients.len();
+                if case.results.is_some() && turns == clients {
+                    self.serial_results.insert(results::in_turn(&contents.results, turns));
                 }
                 Ok(Fit {
                     leaves_out: !is_complete(&case.strict, &order),
