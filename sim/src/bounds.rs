@@ -73,6 +73,11 @@ overtake_platform::bounds! {
         /// The bytes that a setup may fill if no limit is known, so that an endless one is refused.
         DEFAULT_SETUP_MEMORY: usize = 4 << 30;
     }
+    "Orders of a client's own calls" {
+        /// This many connections that a client opens or closes at once do so in any order. More than that are a pool,
+        /// whose connections are interchangeable.
+        MAX_UNORDERED_CONNECTIONS: usize = 3;
+    }
     "Running a client" {
         /// Starting a client costs as much as this many observations, so that short replays also spend the budgets.
         START_COST: u64 = 16;

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use overtake_platform::advice::{self, Setting, Source};
 use overtake_platform::self_test;
+use overtake_sim::bounds::MAX_UNORDERED_CONNECTIONS;
 use overtake_sim::world::{Cuts, Selection, World, seconds};
 
 use super::alone::Alone;
@@ -100,6 +101,7 @@ impl Coverage {
             || cuts.long_waits
             || cuts.overtakes
             || cuts.preemptions
+            || cuts.bursts
             || scenario.has_background()
             || may_start_late && (selection.long_waits == 0 || reads_wall_clock || world.ever_had_keys_that_expire())
             || bounds.skew > 0 && reads_wall_clock
@@ -266,6 +268,10 @@ impl Coverage {
             let exceptions = if most == 0 { String::new() } else { format!(", except for {most}") };
             format!("a client's concurrent requests are served in the order of sending{exceptions}")
         });
+        let bursts = cuts.bursts.then(|| {
+            let max = MAX_UNORDERED_CONNECTIONS.get();
+            format!("if a client opens or closes more than {max} connections at once, they keep their order")
+        });
         let turns = self.overtakes.filter(|_| !cuts.overtakes_by_sessions.is_empty()).map(|most| {
             format!("a client's sessions take turns in the order of sending, with {}", count(most.into(), "overtake"))
         });
@@ -304,8 +310,18 @@ impl Coverage {
             Some(runs @ 1..) => format!("{searched}; in {}, each request took 1 ms", count(runs, "further run")),
             _ => searched.into(),
         });
-        let bounds =
-            [preemptions, Some(pauses), work, starts, workers, Some(others.join(", ")), threads, overtakes, turns];
+        let bounds = [
+            preemptions,
+            Some(pauses),
+            work,
+            starts,
+            workers,
+            Some(others.join(", ")),
+            threads,
+            overtakes,
+            bursts,
+            turns,
+        ];
         bounds
             .into_iter()
             .chain([cut, lowered, short, horizon, capped, idle, late, selected, ticks])

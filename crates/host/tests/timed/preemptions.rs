@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::io::Result;
 use std::sync::{Arc, Mutex};
 
+use overtake_checker::property::no_program_panics;
 use overtake_checker::scenario::Policy;
 use overtake_checker::{Checked, Property, Scenario, Verdict, scenario};
 use overtake_sim::program::Context;
@@ -124,7 +125,7 @@ fn alternation() -> Scenario {
             Result::Ok(())
         }
     };
-    scenario("alternation").redis().client("a", client(0)).client("b", client(4))
+    scenario("alternation").redis().client("a", client(0)).client("b", client(4)).property(no_program_panics())
 }
 
 #[test]

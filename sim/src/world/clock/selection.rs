@@ -62,6 +62,8 @@ pub struct Selection {
     pub overtakes: Option<u8>,
     /// Whether that bound leaves out the calls to one server, and to servers of different kinds.
     pub orders_only_peers: bool,
+    /// Whether the connections that a client opens or closes in a burst keep the order of sending.
+    pub orders_bursts: bool,
     /// How many preemptions a run may have, if that is bounded. A late start counts as one.
     pub preemptions: Option<u8>,
     /// Whether a violation remains one if an unmarked client ends, sets a mark or is hit by a fault earlier.
@@ -98,6 +100,7 @@ impl Selection {
             reorders_everywhere: false,
             overtakes: None,
             orders_only_peers: false,
+            orders_bursts: false,
             preemptions: None,
             is_monotone: false,
             sampled_shares: Vec::new(),
@@ -143,6 +146,8 @@ pub struct Cuts {
     pub overtakes_by_calls: bool,
     /// The client states in which that was a step of a ZooKeeper session, each with the index of the connection.
     pub overtakes_by_sessions: BTreeSet<(NodeId, u8)>,
+    /// The connections of a burst have kept their order.
+    pub bursts: bool,
     /// A client could not preempt another or start late, because that budget was spent.
     pub preemptions: bool,
     /// A free wait was ended by the bound on idle instants.

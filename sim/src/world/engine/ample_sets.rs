@@ -11,12 +11,15 @@
 //! | closing a connection that no other client can observe | the same as for a reply |
 //! | a request that only concerns its connection, such as `BEGIN` | the request is lost, or the client pauses |
 //!
+//! A client with several calls in flight has such a set if the bound on overtaking holds up all but the first.
+//!
 //! A crash before the step equals one after it in which the next request is lost. It is a member of the set only where
 //! that is not so, as before the last reply.
 
 use smallvec::SmallVec;
 
 use super::Engine;
+use super::overtaking::holds_up_later_calls;
 use super::preemptions::scheduled_client;
 use super::timed_steps::{TimedSteps, may_pause};
 use crate::names::{Text, who};
@@ -110,10 +113,11 @@ impl Engine<'_> {
     fn comes_next(&mut self, state: &State, scene: &Scene<'_>, step: Step) -> bool {
         let slot = usize::from(step.slot);
         let (client, Some(key)) = (scene.clients[slot], scene.key(slot)) else { return false };
+        let is_only_call = || step.arg == 0 && (client.flights.len() == 1 || holds_up_later_calls(scene, state, slot));
         let is_next = match step.kind {
             StepKind::Deliver => client.flights.is_empty(),
-            StepKind::Answer if client.flights.len() == 1 => true,
-            StepKind::Call if step.arg == 0 && self.has_only_a_local_call(scene, slot) => true,
+            StepKind::Answer if is_only_call() => true,
+            StepKind::Call if is_only_call() && self.starts_with_a_local_call(scene, slot) => true,
             // The client cannot see in which order its connections are closed.
             StepKind::Answer | StepKind::Call => {
                 step.arg == 0 && key.calls().all(|(_, call, _)| call.only_closes()) && is_unobserved(scene, slot)
@@ -135,9 +139,9 @@ impl Engine<'_> {
             && (step.kind == StepKind::Deliver || expects_no_frame(scene, key, slot, is_left(Fault::Expiry)))
     }
 
-    fn has_only_a_local_call(&self, scene: &Scene<'_>, slot: usize) -> bool {
+    fn starts_with_a_local_call(&self, scene: &Scene<'_>, slot: usize) -> bool {
         let (client, stores) = (scene.clients[slot], &scene.services.stores);
-        stores.has_real() && client.late_calls.is_empty() && client.flights[..] == [CallStatus::Sent] && {
+        stores.has_real() && client.late_calls.is_empty() && client.flights[0] == CallStatus::Sent && {
             let (call, _) = self.world.call_at(client, slot, 0);
             stores.at(call.kind()).is_local(caller(slot, client.lives), &call)
         }

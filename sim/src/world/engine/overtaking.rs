@@ -9,10 +9,14 @@
 //! A client's sessions take turns. What is on its way to the client arrives first, and then its oldest request is
 //! served. A session that acts out of turn overtakes, and may then run ahead for as long as it has something in flight.
 //! One deviation is thus enough to put a whole operation of one thread between two requests of another.
+//!
+//! A pool opens or closes many connections at once, and each order of those would be another history too. In such a
+//! *burst* of calls without data, none overtakes another.
 
 use smallvec::SmallVec;
 
 use super::Engine;
+use crate::bounds::MAX_UNORDERED_CONNECTIONS;
 use crate::world::clock::{Delay, Scene};
 use crate::world::state::{Row, State};
 use crate::world::zookeeper_effects::LATE;
@@ -26,6 +30,37 @@ pub(super) fn takes_a_turn(step: Step) -> bool {
 fn begins_a_call(scene: &Scene<'_>, step: Step) -> bool {
     let (slot, at) = (usize::from(step.slot), step.arg as u8);
     step.kind == StepKind::Call && at < LATE && scene.clients[slot].flights[usize::from(at)] == CallStatus::Sent
+}
+
+/// The indices of the client's calls that form a burst, or none.
+fn burst(scene: &Scene<'_>, slot: usize) -> SmallVec<[u8; 4]> {
+    let client = scene.clients[slot];
+    if !scene.selection.orders_bursts || client.flights.len() <= MAX_UNORDERED_CONNECTIONS.get() {
+        return SmallVec::new();
+    }
+    let has_no_data = |at: &u8| {
+        let call = client.open_call(&scene.world.automaton, usize::from(*at)).1;
+        call.data_requests() == 0 && !call.may_block()
+    };
+    let calls: SmallVec<_> = (0..client.flights.len() as u8).filter(has_no_data).collect();
+    if calls.len() > MAX_UNORDERED_CONNECTIONS.get() { calls } else { SmallVec::new() }
+}
+
+/// Whether the step begins a call of a burst before an earlier one is answered.
+pub(super) fn breaks_burst(scene: &Scene<'_>, step: Step) -> bool {
+    begins_a_call(scene, step) && burst(scene, step.slot.into()).iter().skip(1).any(|at| *at == step.arg as u8)
+}
+
+/// Whether the bounds keep the client's other calls from beginning while its first one can proceed, whatever the other
+/// clients do. Faults could end that wait.
+pub(super) fn holds_up_later_calls(scene: &Scene<'_>, state: &State, slot: usize) -> bool {
+    let (client, selection) = (scene.clients[slot], scene.selection);
+    let is_spent = Some(scene.clock.overtakes) == selection.overtakes && !selection.orders_only_peers;
+    let has_faults = state.budget() != 0 || scene.services.faults != 0 || !client.late_calls.is_empty();
+    !has_faults
+        && scene.clock.clients[slot].delay == Delay::None
+        && client.flights.iter().skip(1).all(|status| *status == CallStatus::Sent)
+        && (is_spent || burst(scene, slot).len() == client.flights.len())
 }
 
 /// The delay of a client whose pause ends.

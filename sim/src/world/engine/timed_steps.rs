@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use overtake_base::sort::Sort;
 
-use super::overtaking::takes_a_turn;
+use super::overtaking::{breaks_burst, takes_a_turn};
 use super::{Engine, preemptions};
 use crate::names::{PER_CLIENT, who};
 use crate::program::{NodeId, Operation};
@@ -86,7 +86,9 @@ impl Engine<'_> {
         let untimed = self.untimed_steps_with_calls_of(state, only);
         let are_overtakes_spent = Some(scene.clock.overtakes) == selection.overtakes;
         for step in untimed {
-            if are_overtakes_spent && self.overtakes(state, &scene, step) {
+            if breaks_burst(&scene, step) {
+                world.cuts_mut().bursts = true;
+            } else if are_overtakes_spent && self.overtakes(state, &scene, step) {
                 note_cut_overtake(&scene, step);
             } else {
                 all.offer(&scene, step);

@@ -213,7 +213,7 @@ impl Solo {
     ) -> Result<Vec<SoloRun>, ProgramError> {
         let mut selection = self.selection();
         (selection.overtakes, selection.reorderings) = (Some(orders.overtakes), orders.reorderings);
-        selection.orders_only_peers = orders.orders_only_peers;
+        (selection.orders_only_peers, selection.orders_bursts) = (orders.orders_only_peers, true);
         (selection.reorders_everywhere, selection.depth) = (true, (MAX_SOLO_STEPS.get() / 2) as u16);
         self.with_world(slot, data, selection, |world| interleavings::explore(world, data.now))
     }

@@ -58,6 +58,7 @@ impl Level {
         selection.max_idle = MAX_IDLE.get() + idle_together.min(MAX_IDLE_ALONE.get());
         selection.reorderings = settings.reorderings.unwrap_or(1);
         (selection.overtakes, selection.preemptions) = (Some(0), settings.preemptions);
+        selection.orders_bursts = settings.overtakes.is_none() && !scenario.is_strict();
         selection.is_monotone = scenario.all_properties().iter().all(Property::is_monotone);
         (selection.long_waits, selection.wait_idle) = (0, policy.short_wait);
         // A client that is idle for long before it ends must not be taken to have stalled.
