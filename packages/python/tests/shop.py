@@ -154,3 +154,15 @@ def is_open():
 
 def count_if_open():
     return "closed" if db.get("closed") or not is_open() else count()
+
+
+def place_order(is_stored_first):
+    steps = [lambda: db.lpush("jobs", "receipt"), lambda: db.set("order", "placed")]
+    for step in reversed(steps) if is_stored_first else steps:
+        step()
+
+
+def send_receipts():
+    while True:
+        if db.brpop("jobs", 2):
+            db.set("receipt", db.get("order") or "missing")

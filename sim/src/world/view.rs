@@ -6,7 +6,6 @@ use std::time::Duration;
 
 use overtake_recipes::Value;
 
-use super::clock::Phase;
 use super::server_state::ServerState;
 use super::state::Row;
 use super::{AbandonedCall, Budget, CRASHED, CallStatus, ClientState, Fault, World};

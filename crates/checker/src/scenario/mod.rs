@@ -367,7 +367,7 @@ impl Scenario {
 
     /// Sets the number of clients in the largest group.
     pub fn with_clients(mut self, count: usize) -> Self {
-        if let Some(group) = self.groups.iter_mut().max_by_key(|g| g.count) {
+        if let Some(group) = self.groups.iter_mut().max_by_key(|g| (!g.is_background, g.count)) {
             group.count = count;
         }
         self

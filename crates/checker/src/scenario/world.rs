@@ -17,7 +17,9 @@ impl Scenario {
             1 => format!("1 {one}"),
             n => format!("{n} {many}"),
         };
-        let mut parts = vec![count(self.size(), "client", "clients")];
+        let (clients, workers) = (self.foreground_size(), self.size() - self.foreground_size());
+        let mut parts = vec![count(clients, "client", "clients")];
+        parts.extend((workers > 0).then(|| count(workers, "background worker", "background workers")));
         for (fault, n) in self.budget().iter().filter(|(_, n)| *n > 0) {
             let (one, many) = self.fault_names(fault);
             // With ZooKeeper and a store, two kinds of faults have the same name.

@@ -189,3 +189,26 @@ fn a_request_that_a_pause_has_delayed_counts_once() {
     holds(delayed.clone().overtakes(0));
     breaks(delayed.overtakes(1));
 }
+
+/// Closes a pool of connections at once, and then increments a counter. The server must forget each `WATCH`.
+fn pool(size: usize) -> Scenario {
+    let client = move |host: Context| async move {
+        let mut pool = Vec::new();
+        for _ in 0..size {
+            pool.push(Redis::connect(&host).await?);
+            pool.last_mut().unwrap().call("WATCH n").await?;
+        }
+        let mut last = Redis::connect(&host).await?;
+        drop(pool);
+        last.call("INCR n").await.map(drop)
+    };
+    scenario("pool").redis().clients(2, client).serializable()
+}
+
+#[test]
+fn a_burst_of_connections_keeps_its_order_unless_overtakes_are_stated() {
+    let has_one_order = |scenario| holds(scenario).lines().iter().any(|line| line.ends_with("they keep their order"));
+    assert!(has_one_order(pool(5)));
+    assert!(!has_one_order(pool(3)));
+    assert!(!has_one_order(pool(5).overtakes(1)));
+}

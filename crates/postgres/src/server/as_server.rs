@@ -153,6 +153,10 @@ impl Server for Postgres {
         matches!(request.ask, Ask::Send { .. }).into()
     }
 
+    fn only_opens(request: &Request) -> bool {
+        matches!(request.ask, Ask::Open(_))
+    }
+
     fn only_closes(request: &Request) -> bool {
         request.ask == Ask::Close
     }

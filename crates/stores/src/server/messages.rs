@@ -88,6 +88,7 @@ functions! {
         fn may_block() -> bool;
         fn instance() -> u8;
         fn data_requests() -> usize;
+        fn only_opens() -> bool;
         fn only_closes() -> bool;
         fn was_implicit() -> bool;
         fn yields() -> bool;
@@ -214,6 +215,10 @@ impl AnyRequest {
 
     pub fn data_requests(&self) -> usize {
         self.functions.data_requests(&*self.value)
+    }
+
+    pub fn only_opens(&self) -> bool {
+        self.functions.only_opens(&*self.value)
     }
 
     pub fn only_closes(&self) -> bool {

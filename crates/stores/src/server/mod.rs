@@ -134,6 +134,11 @@ pub trait Server: Value + VisitIds {
         1
     }
 
+    /// Whether the request only opens a connection.
+    fn only_opens(request: &Self::Request) -> bool {
+        false
+    }
+
     /// Whether the request only tells the server that a connection is closed.
     fn only_closes(request: &Self::Request) -> bool {
         false

@@ -12,6 +12,8 @@ const { textOf } = require("./values.js");
 /** @typedef {import("../types.js").Plan} Plan */
 /** @typedef {{ group: number, text: string, failure?: string }} Ending */
 
+/** The longest delay of a timer. */
+const MAX_DELAY = 2 ** 31 - 1;
 const NOTHING = resultText(undefined);
 // No value has these texts.
 const [NO_RESULT, SUCCEEDED] = ["<no result>", "<succeeded>"];
@@ -94,6 +96,8 @@ const roles = {
   async worker({ workers }, [index]) {
     client.isRunning = true;
     await workers[index].run();
+    // A worker usually returns once it has started. The end of its role would let the process exit.
+    await new Promise(() => setInterval(() => {}, MAX_DELAY));
   },
 
   async together(plan, _, mayGiveUp) {

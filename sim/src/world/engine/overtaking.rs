@@ -11,7 +11,7 @@
 //! One deviation is thus enough to put a whole operation of one thread between two requests of another.
 //!
 //! A pool opens or closes many connections at once, and each order of those would be another history too. In such a
-//! *burst* of calls without data, none overtakes another.
+//! *burst*, no call overtakes another.
 
 use smallvec::SmallVec;
 
@@ -38,11 +38,11 @@ fn burst(scene: &Scene<'_>, slot: usize) -> SmallVec<[u8; 4]> {
     if !scene.selection.orders_bursts || client.flights.len() <= MAX_UNORDERED_CONNECTIONS.get() {
         return SmallVec::new();
     }
-    let has_no_data = |at: &u8| {
+    let is_of_connection = |at: &u8| {
         let call = client.open_call(&scene.world.automaton, usize::from(*at)).1;
-        call.data_requests() == 0 && !call.may_block()
+        call.only_opens() || call.only_closes()
     };
-    let calls: SmallVec<_> = (0..client.flights.len() as u8).filter(has_no_data).collect();
+    let calls: SmallVec<_> = (0..client.flights.len() as u8).filter(is_of_connection).collect();
     if calls.len() > MAX_UNORDERED_CONNECTIONS.get() { calls } else { SmallVec::new() }
 }
 
