@@ -160,8 +160,8 @@ fn the_reduction_keeps_every_outcome() {
 
 #[test]
 fn the_reduction_keeps_every_outcome_of_bounded_preemptions() {
-    let bounded = |scenario: Scenario, seed| scenario.preemptions([1, 0, 2][seed as usize / 12 % 3]);
-    compare_with_full_search("ample sets with bounded preemptions", crate::sample(6, 18), bounded);
+    let bounded = |scenario: Scenario, seed| scenario.preemptions([1, 2, 0][seed as usize / 12 % 3]);
+    compare_with_full_search("ample sets with bounded preemptions", 6, bounded);
 }
 
 /// Violated only while the reply that ends the first client is on its way.

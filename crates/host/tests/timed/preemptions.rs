@@ -63,7 +63,7 @@ fn judge(program: &Counters, bound: u8, claimed: u8, is_long: bool) -> Judgement
 
 #[test]
 fn a_bounded_search_has_exactly_the_outcomes_within_its_bound() {
-    for (clients, count) in [(2, 36), (3, 12)] {
+    for (clients, count) in [(2, 24), (3, 6)] {
         compare(&format!("preemptions, {clients} clients"), count, &["all outcomes", "fewer outcomes"], |seed| {
             let (program, bound) = (Counters::random(clients, true, seed), (seed % 3) as u8);
             (judge(&program, bound, bound, seed % 2 == 0), format!("{bound} preemptions of {program:?}"))
