@@ -46,9 +46,14 @@ pub fn is_housekeeping() -> bool {
 
 /// The uptime follows from the client's seed, because Java seeds its generators with it.
 pub fn start(wall: u64, seed: u64) {
-    WALL_AT_START.store(wall, Relaxed);
+    set_wall_at_start(wall);
     UPTIME_AT_START.store(1000 * (1000 + seed % 100_000), Relaxed);
     CPU_TIME.store(CPU_AT_START, Relaxed);
+}
+
+/// The monotonic clocks do not follow, as when an administrator sets the date.
+pub fn set_wall_at_start(wall: u64) {
+    WALL_AT_START.store(wall, Relaxed);
 }
 
 pub fn now() -> u64 {

@@ -4,7 +4,7 @@ use crate::abi;
 use crate::abi::error::EINTR;
 use crate::network::{bindings, names, origin, relay};
 use crate::raw::sys::{self, Fcntl};
-use crate::raw::{Global, UserPtr, context};
+use crate::raw::{Global, UserPtr, context, openssl};
 use crate::reserved::{self, CHANNEL};
 use crate::wire::{self, Frame, HEADER_LEN, NEVER, Obstacle, Tag};
 use crate::{children, clock, files, identity, orphans, signals, snapshot, threads, timers};
@@ -15,6 +15,7 @@ pub const SKIPS_FINALISERS: usize = 0x4F59;
 static MAY_SKIP_FINALISERS: Global<bool> = Global::new(false);
 static IS_SPECULATIVE: Global<bool> = Global::new(false);
 static HAS_CONNECTED: Global<bool> = Global::new(false);
+static HAS_OWN_IDENTITY: Global<bool> = Global::new(false);
 static IS_CONFINED: Global<bool> = Global::new(false);
 
 /// Whether the client must neither change files nor start processes.
@@ -117,7 +118,7 @@ pub fn greet() {
     if let Some(lifeline) = lifeline {
         orphans::arm(lifeline);
     }
-    identity::start(seed, id as u32);
+    identity::start(seed, first_seed, id as u32);
     clock::start(wall, first_seed);
     timers::start([alarm, interval]);
     relay::start(&ports);
@@ -143,6 +144,17 @@ pub fn pause_at_first_connection() {
     }
 }
 
+/// Stops after the client's imports. Returns whether it goes on with another identity than that of its template.
+pub fn pause_after_imports(has_chosen: bool) -> bool {
+    send(&Frame::new(Tag::Imported, [has_chosen.into()]));
+    wait_for_turn();
+    let has_own_identity = HAS_OWN_IDENTITY.with(|it| *it);
+    if has_own_identity {
+        openssl::bypass_generators();
+    }
+    has_own_identity
+}
+
 fn wait_for_turn() {
     loop {
         let (Frame { tag, words, bytes }, descriptor) = receive();
@@ -154,6 +166,11 @@ fn wait_for_turn() {
                 names::set_namespace(words[2]);
                 MAY_SKIP_FINALISERS.with(|it| *it = words[3] != 0);
                 IS_SPECULATIVE.with(|it| *it = words[4] != 0);
+                HAS_OWN_IDENTITY.with(|it| *it = words[5] != 0);
+                if words[5] != 0 {
+                    identity::reseed(words[6]);
+                    clock::set_wall_at_start(words[7]);
+                }
                 bindings::load(&bytes);
                 origin::begin_turn();
                 relay::flush();

@@ -6,7 +6,7 @@ use crate::network::{self, hosts, origin};
 use crate::raw::context::Call;
 use crate::raw::sys::{self, Lock};
 use crate::raw::{Global, Plain, UserPtr};
-use crate::wire::{IS_NEWEST_FIRST, ORIGIN_DESCRIPTOR, Obstacle};
+use crate::wire::{IMPORTS_DESCRIPTOR, IS_NEWEST_FIRST, ORIGIN_DESCRIPTOR, Obstacle};
 use crate::{
     children, clock, control, files, futex, identity, polling, processes, signals, snapshot, spawn, spin, syscalls,
     threads, timers,
@@ -33,6 +33,9 @@ pub fn handle(call: &mut Call<'_>) -> isize {
     if let (nr::WRITE, [ORIGIN_DESCRIPTOR, _, len, ..]) = (call.number(), call.arguments()) {
         origin::set(if len == 0 { Vec::new() } else { call.pointer(1).read_bytes(len) });
         return len as isize;
+    }
+    if let (nr::WRITE, [IMPORTS_DESCRIPTOR, _, 1, ..]) = (call.number(), call.arguments()) {
+        return control::pause_after_imports(call.pointer(1).read_bytes(1) != [0]).into();
     }
     threads::note_progress();
     let (number, result) = (call.number(), execute(call));

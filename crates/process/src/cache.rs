@@ -3,6 +3,9 @@
 //! A known turn costs nothing. A new one is given to the process that is parked at its node, or else to a copy of the
 //! nearest *snapshot* above it, which first repeats the turns in between. A snapshot is kept wherever that repetition
 //! has become more expensive than a copy. Parking affects only the cost: every repeated reaction must be the known one.
+//!
+//! A root stands for one start of the command. Runs with different seeds and start times can share a root, that of
+//! their [`Template`]. They branch after the imports, at the turn that gives each its [`Identity`].
 
 use std::collections::{BTreeMap, HashMap};
 use std::sync::atomic::Ordering;
@@ -10,14 +13,14 @@ use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError, Weak};
 use std::time::{Duration, Instant};
 
 use overtake_platform::Refusal;
-use overtake_sim::runner::{Allowance, ProcessSetup, Purpose};
+use overtake_sim::runner::{Allowance, ProcessSetup, Purpose, Template};
 
 use crate::instance::{Instance, Launch, Limits, reap_dying, refusals};
 use crate::parking::{self, Share};
 use crate::rehearsals::Rehearsals;
 use crate::running::Running;
 use crate::shared_files::{Contention, Run};
-use crate::turn::{Reaction, Rest, Turn};
+use crate::turn::{Identity, Reaction, Rest, Turn};
 use crate::{Command, Role};
 
 /// A snapshot is kept where the turns since the last one took this many times as long as a copy.
@@ -132,16 +135,23 @@ impl Drop for Cache {
 /// The position of one run in the tree.
 pub struct Cursor {
     cache: Arc<Cache>,
+    /// That of its template, if it has one.
     launch: Launch,
+    identity: Identity,
     lane: Lane,
     node: NodeId,
+    /// Whether the next turn has the same results in all lanes. The root then keeps verification apart.
+    is_shared: bool,
+    has_template: bool,
+    /// Whether the client has so far stopped for nothing but the end of its imports.
+    is_starting: bool,
     allowance: Allowance,
 }
 
 impl Cursor {
     /// Must be called on the thread of the driver.
-    pub fn new(cache: Arc<Cache>, launch: Launch, setup: ProcessSetup) -> Self {
-        let (mut tree, allowance) = (cache.tree(), Allowance::current());
+    pub fn new(cache: Arc<Cache>, mut launch: Launch, setup: ProcessSetup, template: Option<Template>) -> Self {
+        let (mut tree, allowance, identity) = (cache.tree(), Allowance::current(), launch.identity());
         let is_repetition = setup.purpose == Purpose::Repetition;
         tree.repetitions += usize::from(is_repetition);
         let lane = match setup.purpose {
@@ -149,30 +159,52 @@ impl Cursor {
             Purpose::Verification => (setup.purpose, tree.rehearsals.lane(allowance.is_speculative())),
             _ => (setup.purpose, 0),
         };
-        // The start of the runtime is verified at one time of day, and not again for every late start.
-        let root_lane = if setup.is_shifted && !is_repetition { (Purpose::Search, lane.1) } else { lane };
+        let root_lane = match template {
+            Some(Template { verifies: true, .. }) => {
+                (Purpose::Search, tree.rehearsals.lane(allowance.is_speculative()))
+            }
+            Some(_) => (Purpose::Search, 0),
+            // The start of the runtime is verified at one time of day, and not again for every late start.
+            None if setup.is_shifted && !is_repetition => (Purpose::Search, lane.1),
+            None => lane,
+        };
+        if let Some(template) = template {
+            (launch.seed, launch.wall_clock) = (template.seed, template.wall_clock);
+        }
         let new = tree.nodes.len();
         let node = *tree.roots.entry((root_lane, launch.clone())).or_insert(new);
         if node == new {
             tree.nodes.push(Node { edge: None, children: HashMap::new() });
         }
         drop(tree);
-        Self { cache, launch, lane, node, allowance }
+        let has_template = template.is_some();
+        Self { cache, launch, identity, lane, node, is_shared: true, has_template, is_starting: true, allowance }
+    }
+
+    /// What the client gets after its imports, if it is a copy of a template.
+    pub fn own_identity(&self) -> Option<Identity> {
+        self.has_template.then_some(self.identity)
+    }
+
+    /// Whether a refusal may be due to the seed or the time of the template.
+    pub fn suspects_template(&self) -> bool {
+        self.identity != self.launch.identity() && !self.allowance.is_speculative() && !self.allowance.is_over()
     }
 
     /// Gives the client its next turn.
     pub fn advance(&mut self, turn: Turn) -> Result<Arc<Reaction>, Refusal> {
-        let tree = self.cache.tree();
-        let is_root = tree.nodes[self.node].edge.is_none();
-        let mut key = (if is_root { (Purpose::Search, 0) } else { self.lane }, turn);
-        let known = tree.nodes[self.node].child(&mut key);
-        drop(tree);
-        self.node = known.map_or_else(|| self.grow(key, is_root), Ok).inspect_err(|_| {
+        let mut key = (if self.is_shared { (Purpose::Search, 0) } else { self.lane }, turn);
+        let known = self.cache.tree().nodes[self.node].child(&mut key);
+        self.node = known.map_or_else(|| self.grow(key), Ok).inspect_err(|_| {
             if !self.allowance.is_speculative() {
                 self.cache.contention.clean_up();
             }
         })?;
-        Ok(self.cache.tree().edge(self.node).reaction.clone())
+        let reaction = self.cache.tree().edge(self.node).reaction.clone();
+        let has_imported = matches!(reaction.rest, Rest::Imported { .. });
+        self.is_shared &= self.has_template && !has_imported;
+        self.is_starting &= has_imported;
+        Ok(reaction)
     }
 
     /// The bytes that the client may occupy. A command is told them, and a closure gets half of its check's.
@@ -210,6 +242,7 @@ impl Cursor {
         };
         self.cache.contention.review(&Run {
             launch: &self.launch,
+            identity: self.identity,
             paths: instance.paths(),
             has_exited: matches!(reaction.rest, Rest::Exited(_)),
             history: &history,
@@ -218,7 +251,7 @@ impl Cursor {
     }
 
     /// The tree is not locked during a turn, so that other cursors can run their processes meanwhile.
-    fn grow(&self, mut key: (Lane, Turn), is_root: bool) -> Result<NodeId, Refusal> {
+    fn grow(&self, mut key: (Lane, Turn)) -> Result<NodeId, Refusal> {
         let _claim = self.cache.running.claim((self.node, key.0, key.1.clone()));
         if let Some(known) = self.cache.tree().nodes[self.node].child(&mut key) {
             return Ok(known);
@@ -227,7 +260,7 @@ impl Cursor {
         let (mut instance, mut cost) = self.reach()?;
         let reaction = Arc::new(timed(&mut cost, || instance.take_turn(&key.1))?);
         key.1.may_skip_finalisers = reaction.has_skipped_finalisers;
-        if let (true, Rest::Exited(result)) = (is_root, &reaction.rest)
+        if let (true, Rest::Exited(result)) = (self.is_starting, &reaction.rest)
             && (self.cache.command.closure.is_none() || result.is_err())
         {
             return Err(refusals::never_connected(result, &reaction.log));

@@ -42,6 +42,8 @@ pub struct Driver {
     error: Option<String>,
     /// `None` before the first turn.
     rest: Option<Rest>,
+    /// Whether the client has stopped for anything but the end of its imports.
+    has_started: bool,
     timer: Option<Pin<Box<dyn Future<Output = ()>>>>,
     tape: Option<Tape>,
     origins: Option<Origins>,
@@ -70,13 +72,16 @@ impl Driver {
         let seeds_jvm = ctx.may_take(Shortcut::JvmSeed);
         let (addresses, reports_origins) = (addresses(&ctx), ctx.reports_origins());
         let launch = Launch { seed, wall_clock, addresses, ports, has_rivals, seeds_jvm, reports_origins };
+        // A replay on real servers starts each client in full, and so tests the template once more.
         let tape = sandbox::outside(|| Tape::start(&cache.command, &launch));
         let directory = sandbox::outside(|| cache.command.directory.canonicalize()).unwrap_or_default();
         let directory = directory.parent().map_or("\0".into(), |_| format!("{}/", directory.display()));
         let has_mongodb = ctx.instances(&overtake_sim::stores::mongodb::KIND) > 0;
         let replica_set = has_mongodb.then(|| sandbox::outside(|| cache.replica_set())).flatten();
         let network = Network::new(&ctx).with_replica_set(replica_set);
-        let cursor = sandbox::outside(|| Cursor::new(cache, launch, setup));
+        // Only the packages tell when a client's imports are done.
+        let template = cache.command.source.is_package().then(|| ctx.take_template()).flatten();
+        let cursor = sandbox::outside(|| Cursor::new(cache, launch, setup, template));
         Self {
             origins: Origins::of(&ctx),
             network,
@@ -88,6 +93,7 @@ impl Driver {
             steps: Steps::default(),
             error: None,
             rest: None,
+            has_started: false,
             timer: None,
             tape,
         }
@@ -97,7 +103,9 @@ impl Driver {
         self.timer.take().and_then(FutureExt::now_or_never);
         let now = self.ctx.local_millis();
         for _ in 0..MAX_TURNS_PER_STEP.get() {
-            let events = self.receive();
+            // The pause after the imports must not let a reply arrive sooner than it would without.
+            let has_imported = matches!(self.rest, Some(Rest::Imported { .. }));
+            let events = if has_imported { Vec::new() } else { self.receive() };
             match self.rest.clone() {
                 Some(Rest::Exited(result)) if self.closing.is_empty() && !self.network.is_draining() => {
                     let result = self.error.take().map_or(result, Err);
@@ -115,12 +123,14 @@ impl Driver {
                 _ => {}
             }
             // The runtime starts in one order, so that all runs share that turn.
-            let is_newest_first = self.rest.is_some() && self.ctx.reordering().is_some_and(|it| it.tasks && !it.second);
+            let is_newest_first = self.has_started && self.ctx.reordering().is_some_and(|it| it.tasks && !it.second);
             let may_skip_finalisers = self.ctx.may_take(Shortcut::Finalisers);
-            let turn = Turn { now, is_newest_first, may_skip_finalisers, events };
-            let taped = self.tape.as_mut().map(|tape| (tape, turn.clone()));
-            let reaction = sandbox::outside(|| self.cursor.advance(turn)).unwrap_or_else(|refusal| refusal.raise());
-            taped.into_iter().for_each(|(tape, turn)| tape.push(turn, reaction.clone()));
+            let identity = self.cursor.own_identity().filter(|_| has_imported);
+            let turn = Turn { now, is_newest_first, may_skip_finalisers, identity, events };
+            let taped = self.tape.is_some().then(|| turn.clone());
+            let reaction =
+                sandbox::outside(|| self.cursor.advance(turn)).unwrap_or_else(|refusal| self.refuse(refusal));
+            self.tape.iter_mut().zip(taped).for_each(|(tape, turn)| tape.push(turn, reaction.clone()));
             self.apply(&reaction);
             if let Rest::Exited(_) = reaction.rest {
                 self.closing.extend(std::mem::take(&mut self.ends).into_values());
@@ -129,6 +139,14 @@ impl Driver {
         }
         let evidence = "the client keeps sending commands that concern only its connection, such as `PING`";
         Refusal::limit(evidence, "sleep between them").raise()
+    }
+
+    /// Ends the run. The search restarts instead of ending if a full start may not be refused.
+    fn refuse(&self, refusal: Refusal) -> ! {
+        if self.cursor.suspects_template() {
+            self.ctx.give_up_shortcut(Shortcut::Imports);
+        }
+        refusal.raise()
     }
 
     /// Runs the servers' side of each connection once. Returns whether any made progress.
@@ -195,6 +213,13 @@ impl Driver {
         }
         if reaction.has_started_jvm && self.ctx.may_take(Shortcut::JvmSeed) {
             self.ctx.note_shortcut(Shortcut::JvmSeed);
+        }
+        match reaction.rest {
+            Rest::Imported { has_chosen: true } if self.cursor.own_identity().is_some() => {
+                self.ctx.give_up_shortcut(Shortcut::Imports);
+            }
+            Rest::Imported { .. } => {}
+            _ => self.has_started = true,
         }
         // A trace may quote the log, and must replay in another checkout.
         reaction.log.iter().for_each(|line| log(line.replace(&self.directory, "")));

@@ -18,7 +18,7 @@ use overtake_platform::Refusal;
 use crate::instance::paths::{self, Path, Paths, Record};
 use crate::instance::provenance::Redated;
 use crate::instance::{Instance, Launch, refusals};
-use crate::turn::{Reaction, Rest, Turn};
+use crate::turn::{Identity, Reaction, Rest, Turn};
 
 /// Who may take a path.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -47,6 +47,8 @@ struct Known {
 /// A run that has just finished a turn.
 pub struct Run<'a> {
     pub launch: &'a Launch,
+    /// That of the launch, unless the run is a copy of a template.
+    pub identity: Identity,
     pub paths: &'a Paths,
     pub has_exited: bool,
     /// All of its turns so far.
@@ -65,12 +67,12 @@ impl Contention {
         refuse_flags(run.paths)?;
         let scope = |path: &Path| self.known().scopes.get(path).copied();
         let is_new =
-            |path: &Path| scope(path).is_none_or(|it| matches!(it, Scope::Seed(seed) if seed != run.launch.seed));
+            |path: &Path| scope(path).is_none_or(|it| matches!(it, Scope::Seed(seed) if seed != run.identity.seed));
         let new: Vec<_> = run.paths.taken().map(|(path, _)| path).filter(|path| is_new(path)).collect();
         let mut scopes = BTreeMap::new();
         if !new.is_empty() {
             let rival = run.rival()?;
-            let seen_again = |path: &Path| scope(path).map_or(Scope::Seed(run.launch.seed), |_| Scope::Shared);
+            let seen_again = |path: &Path| scope(path).map_or(Scope::Seed(run.identity.seed), |_| Scope::Shared);
             scopes.extend(
                 new.into_iter().map(|path| (path.clone(), run.scope(path, &rival).unwrap_or(seen_again(path)))),
             );
@@ -119,7 +121,10 @@ impl Run<'_> {
     fn repeat(&self, launch: &Launch) -> Result<(Paths, Difference), Refusal> {
         let (mut other, mut difference, is_twin) = ((self.start)(launch)?, None, launch == self.launch);
         let mut result = Ok(());
-        for (turn, first) in (self.history)() {
+        for (mut turn, first) in (self.history)() {
+            if let Some(identity) = turn.identity.as_mut().filter(|_| !is_twin) {
+                identity.seed = !identity.seed;
+            }
             match other.take_turn(&turn) {
                 Ok(second) if is_twin && !second.matches(&first) => {
                     difference = Some(format!("{turn}; the first run {first}\nthe second run {second}"));
@@ -165,7 +170,7 @@ impl Run<'_> {
         // The twin would collide with the holder on a name that follows from their seed.
         held.undo(|path, _| is_private(path));
         // By the simulated clock, a real file is so old that a client would take a lock for stale.
-        let redated = Redated::new(paths::as_path(path), self.launch.wall_clock);
+        let redated = Redated::new(paths::as_path(path), self.identity.wall_clock);
         let repeated = started.and_then(|()| self.repeat(self.launch));
         drop(redated);
         held.undo(|path, _| !self.paths.get(path).is_some_and(|record| record.exists));

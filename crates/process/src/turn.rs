@@ -15,6 +15,14 @@ pub enum Event {
     Close(ConnectionId),
 }
 
+/// What tells a client from the other copies of its template.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub struct Identity {
+    pub seed: u64,
+    /// Its wall clock at its start, in milliseconds since 1970.
+    pub wall_clock: u64,
+}
+
 /// One input.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Turn {
@@ -24,6 +32,8 @@ pub struct Turn {
     pub is_newest_first: bool,
     /// Whether CPython may exit without running its finalisers.
     pub may_skip_finalisers: bool,
+    /// In the turn after the imports: what replaces the seed and the wall clock of the launch.
+    pub identity: Option<Identity>,
     pub events: Vec<Event>,
 }
 
@@ -32,6 +42,11 @@ pub struct Turn {
 pub enum Rest {
     /// Every thread is blocked, until the next event or this time.
     Idle(Option<u64>),
+    /// It has run its imports, and goes on in the next turn.
+    Imported {
+        /// They have made a random choice, on which two templates may agree by chance.
+        has_chosen: bool,
+    },
     /// It is about to open its first connection, and goes on in the next turn.
     Started,
     /// It has exited with status 0, or as described.
@@ -112,6 +127,7 @@ impl fmt::Display for Reaction {
         match &self.rest {
             Rest::Idle(None) => write!(f, "waits"),
             Rest::Idle(Some(deadline)) => write!(f, "waits until {deadline} ms"),
+            Rest::Imported { .. } => write!(f, "finishes its imports"),
             Rest::Started => write!(f, "connects"),
             Rest::Exited(Ok(())) => write!(f, "exits"),
             Rest::Exited(Err(how)) => write!(f, "ends with {how}"),

@@ -13,6 +13,11 @@ pub const IS_NEWEST_FIRST: usize = 0x4F57;
 /// A client writes `FILE:LINE` to this descriptor to say which line of its source is running, and nothing if none is.
 pub const ORIGIN_DESCRIPTOR: usize = 0x4F5A_0000;
 
+/// A client writes one byte to this descriptor when its imports are done: whether they have made a random choice. The
+/// result is 1 if it goes on as a copy of a template, and must seed its generators again. Otherwise it is 0.
+#[allow(dead_code, reason = "only the library compares it")]
+pub const IMPORTS_DESCRIPTOR: usize = 0x4F5A_0001;
+
 /// A flag of `Welcome`: the client has connected before.
 pub const HAS_CONNECTED: u64 = 1;
 /// A flag of `Welcome`: the client must neither change files nor start processes.
@@ -179,12 +184,15 @@ word! {
         /// are the servers' ports. The first process also gets the lifeline's descriptor.
         Welcome,
         /// To a process: milliseconds since the client's start, whether the newest thread runs first, a number that no
-        /// other running client has, whether it may skip finalisers, and whether the turn is speculative. The bytes are
-        /// the last `Bindings`.
+        /// other running client has, whether it may skip finalisers, whether the turn is speculative, and whether the
+        /// client has an identity of its own. If so, its first seed and its wall clock follow, which replace those of
+        /// `Welcome`. The bytes are the last `Bindings`.
         Resume,
         /// From a process that waits for `Resume`: its next deadline, whether it has run since the last one, and
         /// whether it stopped only to be copied.
         Idle,
+        /// From a process that waits for `Resume` after its imports: whether they have made a random choice.
+        Imported,
         /// From a process: connection and port, with the host's name unless that is `localhost`.
         Open,
         /// Either way: connection, with the bytes.

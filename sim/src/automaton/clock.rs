@@ -146,6 +146,11 @@ impl Automaton {
         self.table.verify_transitions(transitions);
     }
 
+    /// Records the run of one client that a property compares others with. [`verify`](Self::verify) covers it too.
+    pub(crate) fn note_reference(&self, transitions: &[(Option<NodeId>, NodeId)]) {
+        self.table.note_reference(transitions);
+    }
+
     /// Looks for nondeterminism that would restart the search, with one replay for each process.
     #[doc(hidden)]
     pub fn probe_longest_histories(&self) {

@@ -9,7 +9,7 @@ use super::context::Context;
 use super::observation::Observation;
 use super::operations::{Inner, Kind};
 use crate::runner::live_client::{Input, LocalTime, Renewal, Reordering};
-use crate::runner::{ProcessSetup, Shortcut};
+use crate::runner::{ProcessSetup, Shortcut, Template};
 use crate::time::duration::MILLISECOND;
 
 #[derive(Debug, Default)]
@@ -121,6 +121,19 @@ impl Context {
     /// Records that it has.
     pub fn note_shortcut(&self, shortcut: Shortcut) {
         self.inner.borrow().learnt.iter().for_each(|learnt| learnt.taken.insert(shortcut));
+    }
+
+    /// Makes all later runs exact in this respect, which restarts the search.
+    pub fn give_up_shortcut(&self, shortcut: Shortcut) {
+        self.inner.borrow().learnt.iter().for_each(|learnt| learnt.refuted.insert(shortcut));
+    }
+
+    /// Takes [`Shortcut::Imports`] if this run may, and returns the process that it is a copy of.
+    pub fn take_template(&self) -> Option<Template> {
+        let template = self.process_setup().filter(|_| self.may_take(Shortcut::Imports))?.template;
+        self.note_shortcut(Shortcut::Imports);
+        self.inner.borrow_mut().numbers_of_imports = Some(template.seed);
+        Some(template)
     }
 
     /// Whether this run gets other values than the search for what a client must not depend on.

@@ -125,6 +125,8 @@ pub(crate) struct Inner {
     /// The facts known about a hosted client. `numbers` identifies its random stream.
     pub learnt: Option<Arc<Learnt>>,
     pub numbers: u64,
+    /// The random stream of its imports, if it is a copy of a template.
+    pub numbers_of_imports: Option<u64>,
     /// The random UUIDs that the client has generated.
     pub uuids: Vec<uuids::Known>,
     /// The other ids that servers have sent to the client.

@@ -7,15 +7,18 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard};
 
+/// The seeds of a run during its imports and after them. An id may come from either.
+type Seeds = [u64; 2];
+
 /// What is known about the ids of one program, each by its hexadecimal digits.
 #[derive(Debug, Default)]
 pub(crate) struct Provenance(Mutex<Known>);
 
 #[derive(Debug, Default)]
 struct Known {
-    /// The ids that count as generated, each with the seed of the run that has sent it.
-    seeds: BTreeMap<String, u64>,
-    /// Those that were sent again under another seed.
+    /// The ids that count as generated, each with the seeds of the run that has sent it.
+    seeds: BTreeMap<String, Seeds>,
+    /// Those that were sent again under other seeds.
     repeated: BTreeSet<String>,
     /// Those that the setup has sent or received. They need no replay to be known as constants.
     of_setup: Arc<BTreeSet<String>>,
@@ -26,13 +29,14 @@ impl Provenance {
         self.0.lock().expect("provenance")
     }
 
-    /// Records that a run with this seed sends the id, and returns whether it counts as generated.
-    pub fn is_generated(&self, id: &str, seed: u64) -> bool {
+    /// Records that a run with these seeds sends the id, and returns whether it counts as generated.
+    pub fn is_generated(&self, id: &str, seeds: Seeds) -> bool {
         let mut known = self.known();
         if known.of_setup.contains(id) || known.repeated.contains(id) {
             return false;
         }
-        let is_repeated = *known.seeds.entry(id.into()).or_insert(seed) != seed;
+        let first = *known.seeds.entry(id.into()).or_insert(seeds);
+        let is_repeated = first.into_iter().zip(seeds).all(|(first, second)| first != second);
         if is_repeated {
             known.repeated.insert(id.into());
         }

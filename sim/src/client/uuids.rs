@@ -74,7 +74,8 @@ impl Inner {
             learnt.provenance.note_in_setup(digits);
             return false;
         }
-        !self.received_ids.contains(digits) && learnt.provenance.is_generated(digits, self.numbers)
+        let seeds = [self.numbers_of_imports.unwrap_or(self.numbers), self.numbers];
+        !self.received_ids.contains(digits) && learnt.provenance.is_generated(digits, seeds)
     }
 }
 

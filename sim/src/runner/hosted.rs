@@ -97,8 +97,7 @@ impl HostedRunner {
 /// The shortcuts that a run may take. A run that verifies another has all of its finalisers.
 fn shortcuts(request: &RunRequest<'_>) -> Shortcuts {
     let allowed = request.program.shortcuts.without(request.program.learnt.refuted.get());
-    let verifies = request.spec.disguise.is_worn() || request.spec.is_repetition;
-    if verifies { allowed.without(Shortcuts::NONE.with(Shortcut::Finalisers)) } else { allowed }
+    if request.spec.verifies() { allowed.without(Shortcuts::NONE.with(Shortcut::Finalisers)) } else { allowed }
 }
 
 /// The random bytes of a run.
@@ -127,7 +126,16 @@ pub(super) fn seed(request: &RunRequest<'_>) -> u64 {
         Perturbation::All { variant, .. } if !learnt.draws() => u64::from(variant) + 1,
         _ => 0,
     };
-    perturbed << 48 | learnt.stream.load(Ordering::Relaxed) << 32 | u64::from(spec.program) << 8 | u64::from(spec.born)
+    pack_seed(perturbed, learnt.stream.load(Ordering::Relaxed), spec.program, spec.born)
+}
+
+/// The seed of the first client of a check, or that of its first perturbed run.
+pub(super) fn first_seed(is_perturbed: bool) -> u64 {
+    pack_seed(is_perturbed.into(), 0, 0, 1)
+}
+
+fn pack_seed(perturbed: u64, stream: u64, program: u16, born: u8) -> u64 {
+    perturbed << 48 | stream << 32 | u64::from(program) << 8 | u64::from(born)
 }
 
 fn fill(seed: u64, bytes: &mut [u8]) -> u64 {

@@ -35,7 +35,7 @@ mod wakers;
 pub use allowance::Allowance;
 pub(crate) use error_messages::ProgramError;
 pub use live_client::{Input, LiveClient, LiveClient as Process, Reordering};
-pub use process::{ProcessSetup, Purpose};
+pub use process::{ProcessSetup, Purpose, Template};
 pub use profile::{Cost, Identity, Profile};
 pub(crate) use program::{Program, ProgramResult};
 pub use report::RunReport;

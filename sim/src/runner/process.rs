@@ -7,9 +7,14 @@ use overtake_platform::Refusal;
 use overtake_platform::environment::{EPOCH, Perturbation};
 
 use super::closure::Closure;
-use super::hosted::{HostedRunner, seed};
+use super::hosted::{HostedRunner, first_seed, seed};
 use super::parked::Parked;
 use super::{LiveClient, Profile, ProgramError, RunReport, RunRequest, Runner};
+
+/// The wall clock of a client that starts at once, in milliseconds since 1970.
+const START: i64 = 1000 * EPOCH + 999;
+/// By how much the wall clock of a process is set ahead to see whether it matters: 100 days, and an odd time of day.
+pub(crate) const WALL_SHIFT: i64 = 100 * 86_400_000 + 45_296_789;
 
 /// The inputs of a process that do not come from the servers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -26,6 +31,36 @@ pub struct ProcessSetup {
     /// Whether the scenario has another client, or another life of this one.
     #[doc(hidden)]
     pub has_rivals: bool,
+    /// What its imports see if it takes [`Shortcut::Imports`](super::Shortcut::Imports).
+    #[doc(hidden)]
+    pub template: Template,
+}
+
+/// A process that has run its imports, and whose copies stand for clients with any seed and start time.
+///
+/// A command has two: one for the search, and one for the runs that verify it. They differ in everything that a copy
+/// inherits: process id, hash keys, monotonic clock, and the random bytes and the time that the imports have read. So a
+/// client that depends on any of those diverges in its verification, and is started in full from then on.
+///
+/// A copy's wall clock jumps. It jumps forward from the first template and backward from the second, so both cannot
+/// agree on a wrong answer to whether some time has elapsed since the imports.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+#[non_exhaustive]
+pub struct Template {
+    /// Determines its random bytes and its process id.
+    pub seed: u64,
+    /// Its wall clock at its start, in milliseconds since 1970.
+    pub wall_clock: u64,
+    /// Whether it is the second one.
+    pub verifies: bool,
+}
+
+impl Template {
+    /// Both are also the full starts with which a check without the shortcut begins, and so are never wasted.
+    fn new(verifies: bool) -> Self {
+        let wall_clock = (START + if verifies { WALL_SHIFT } else { 0 }) as u64;
+        Self { seed: first_seed(verifies), wall_clock, verifies }
+    }
 }
 
 /// Why a process is run.
@@ -48,8 +83,14 @@ impl ProcessSetup {
             Perturbation::All { .. } => Purpose::Verification,
             _ => Purpose::Search,
         };
-        let (wall_clock, has_rivals) = ((1000 * EPOCH + 999 + offset) as u64, request.program.has_rivals);
-        Self { seed: seed(request), wall_clock, is_shifted: offset != 0, purpose, has_rivals }
+        Self {
+            seed: seed(request),
+            wall_clock: (START + offset) as u64,
+            is_shifted: offset != 0,
+            purpose,
+            has_rivals: request.program.has_rivals,
+            template: Template::new(spec.verifies()),
+        }
     }
 }
 

@@ -212,6 +212,12 @@ impl Program {
         self.learnt.relies_on(shortcut)
     }
 
+    /// Whether its runs share their imports with runs that have other random numbers or another start time.
+    #[doc(hidden)]
+    pub fn shares_imports(&self) -> bool {
+        self.relies_on(Shortcut::Imports) && (self.draws_numbers() || self.reads_wall_clock())
+    }
+
     /// Makes all further runs exact in this respect.
     #[doc(hidden)]
     pub fn give_up(&self, shortcut: Shortcut) {

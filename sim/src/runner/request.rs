@@ -34,6 +34,11 @@ pub(crate) struct RunSpec {
 }
 
 impl RunSpec {
+    /// Whether the run is compared with one of the search.
+    pub fn verifies(&self) -> bool {
+        self.disguise.is_worn() || self.is_repetition
+    }
+
     /// Whether a model's memory is read at the end of the run.
     pub fn takes_snapshot(&self) -> bool {
         self.needs_identity && !self.naming.whole_histories

@@ -15,6 +15,8 @@ pub enum Shortcut {
     JvmSeed,
     /// CPython exits after its threads and `atexit` functions, without running finalisers.
     Finalisers,
+    /// A process is a copy of a [`Template`](super::Template), and gets its seed and wall clock after its imports.
+    Imports,
 }
 
 /// A set of [`Shortcut`]s.
@@ -25,7 +27,7 @@ impl Shortcuts {
     /// Exact runs.
     pub const NONE: Self = Self(0);
     /// Those under which the trace of a check replays.
-    pub const OF_TRACES: Self = Self::NONE.with(Shortcut::JvmSeed);
+    pub const OF_TRACES: Self = Self::NONE.with(Shortcut::JvmSeed).with(Shortcut::Imports);
     /// Those of a check in which `INFO` is a step.
     pub const WITH_TRUE_STATISTICS: Self = Self::OF_TRACES.with(Shortcut::Finalisers);
     /// Those of a check.
@@ -37,6 +39,11 @@ impl Shortcuts {
 
     pub(crate) fn without(self, others: Self) -> Self {
         Self(self.0 & !others.0)
+    }
+
+    /// The set without any but this one.
+    pub fn only(self, shortcut: Shortcut) -> Self {
+        Self(self.0 & Self::NONE.with(shortcut).0)
     }
 
     /// Whether the set has this one.

@@ -49,6 +49,8 @@ pub enum Assumption {
     FixedStatistics,
     /// CPython's finalisers have run in only one replay of each history.
     SampledFinalisers,
+    /// Clients are copies of one process after its imports. None could tell that process from a second one.
+    SharedImports,
     /// What a real server is taken to do, with its version.
     RealServer(String),
 }
@@ -79,6 +81,9 @@ impl fmt::Display for Assumption {
                 "no client depends on the counters in `INFO`, which is answered at once; two values were tried",
             ),
             Self::SampledFinalisers => f.write_str("the finalisers at CPython's exit need no second seed or order"),
+            Self::SharedImports => f.write_str(
+                "no client depends on the random numbers or the time that its imports have read; two starts were tried",
+            ),
             Self::RealServer(assumption) => f.write_str(assumption),
             Self::OneServer(addresses) => write!(f, "{} are the same server", addresses.join(" and ")),
             Self::Spared(client) => write!(f, "no fault hits {client}"),
@@ -116,6 +121,7 @@ pub(super) fn of_proof(searched: &World) -> Vec<Assumption> {
     }
     let statics = if ledger::has_gaps() { Assumption::SharedStatics } else { Assumption::InitialisedStatics };
     let relies_on = |shortcut| setup.programs.iter().any(|program| program.relies_on(shortcut));
+    let shares_imports = setup.programs.iter().any(Program::shares_imports) || Judges::share_imports(searched);
     let general = [
         (equivalent > 0).then_some(Assumption::EquivalentStates(equivalent)),
         (setup.budget.key_expiries == 0 && searched.ever_had_keys_that_expire()).then_some(no_expiries),
@@ -125,6 +131,7 @@ pub(super) fn of_proof(searched: &World) -> Vec<Assumption> {
         setup.programs.iter().any(Program::lists_connections).then_some(Assumption::OwnConnections),
         relies_on(Shortcut::Statistics).then_some(Assumption::FixedStatistics),
         relies_on(Shortcut::Finalisers).then_some(Assumption::SampledFinalisers),
+        shares_imports.then_some(Assumption::SharedImports),
         (!undetectable.is_empty()).then_some(Assumption::Undetectable(undetectable)),
         Some(Judges::left_out(searched)).filter(|data| !data.is_empty()).map(Assumption::NotCompared),
     ];

@@ -157,11 +157,12 @@ pub(crate) fn replay_in(scenario: &Scenario, translated: &Translated) -> Result<
     Ok(if clockless.reproduced { clockless } else { replay })
 }
 
-/// A check seeds a JVM in another way than hunts and earlier releases. A trace does not say where it comes from.
+/// A check seeds a JVM, and the copies of a template, in another way than hunts and earlier releases. A trace does not
+/// say where it comes from.
 fn replay_with_either_seed(scenario: &Scenario, translated: &Translated) -> Result<Replay<Run>, String> {
     let scenario = scenario.clone().with_shortcuts(Shortcuts::OF_TRACES);
     let first = replay_in_any_stream(&scenario, translated)?;
-    if first.reproduced || !scenario.relies_on(Shortcut::JvmSeed) {
+    if first.reproduced || ![Shortcut::JvmSeed, Shortcut::Imports].into_iter().any(|it| scenario.relies_on(it)) {
         return Ok(first);
     }
     let exact = scenario.with_programs(Program::unlearnt).with_shortcuts(Shortcuts::NONE);

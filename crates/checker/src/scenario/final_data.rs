@@ -1,6 +1,7 @@
 //! The properties of the final data, which need no code beside ordinary programs.
 
 use overtake_sim::program::{Context, End, Program, ProgramResult};
+use overtake_sim::runner::Shortcut;
 use overtake_sim::world::{Ignored, Setup, World};
 
 use super::Scenario;
@@ -192,7 +193,11 @@ impl Scenario {
             &self.final_data;
         let skew = self.time.bounds().skew;
         let Setup { naming, zxids, .. } = *world.setup();
-        let check = check.as_ref().map(|check| FinalCheck::new(self.alone(check, naming, zxids), end.cloned()));
+        let check = check.as_ref().map(|check| {
+            let (mut setup, shortcuts) = (self.alone(check, naming, zxids), self.shortcuts.only(Shortcut::Imports));
+            setup.programs[0] = setup.programs[0].clone().with_shortcuts(shortcuts);
+            FinalCheck::new(setup, end.cloned())
+        });
         let serial = is_serializable.then(|| {
             let ignored = Ignored::new(ignored, !naming.literal_numbers);
             world.track_writes(ignored.clone());

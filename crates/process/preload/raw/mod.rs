@@ -11,6 +11,7 @@ mod exports;
 mod gate;
 mod heap;
 mod memory;
+pub mod openssl;
 mod resolver;
 pub mod sys;
 

@@ -10,10 +10,10 @@ use rustix::process::{PidfdFlags, pidfd_open};
 
 use super::channel::{Channel, Received};
 use super::patience::Patience;
-use super::start::Lineage;
+use super::start::{Lineage, seed_of};
 use super::{Instance, Process, Progress, State, Stop, executable, process_id, provenance, refusals};
 use crate::bounds::MAX_TURN_BYTES;
-use crate::turn::{Event, Reaction, Turn};
+use crate::turn::{Event, Reaction, Rest, Turn};
 use crate::wire::{Frame, HAS_CONNECTED, IS_CONFINED, Life, NEVER, Obstacle, Tag};
 
 impl Instance {
@@ -47,7 +47,12 @@ impl Instance {
                 Tag::Idle => {
                     (state.is_idle, state.deadline) = (true, Some(words[0]).filter(|it| *it != NEVER));
                     self.progress.has_connected |= words[2] != 0;
-                    return Ok(if words[2] != 0 { Stop::Started } else { Stop::Idle { has_run: words[1] != 0 } });
+                    let has_run = words[1] != 0;
+                    return Ok(if words[2] != 0 { Stop::Paused(Rest::Started) } else { Stop::Idle { has_run } });
+                }
+                Tag::Imported => {
+                    (state.is_idle, state.deadline) = (true, None);
+                    return Ok(Stop::Paused(Rest::Imported { has_chosen: words[0] != 0 }));
                 }
                 Tag::Hello => {
                     reaction.events.extend(std::mem::take(&mut state.connections).into_values().map(Event::Close));
@@ -136,7 +141,7 @@ impl Instance {
         let (Process { entry, channel, state, .. }, progress) = (&self.processes[at], &mut self.progress);
         let Lineage { launch, is_confined, streams: [device, stdout, stderr], .. } = &*self.lineage;
         progress.greetings += 1;
-        let (seed, first_seed) = (launch.seed_of(progress.greetings), launch.seed_of(1));
+        let (seed, first_seed) = (seed_of(launch.seed, progress.greetings), seed_of(launch.seed, 1));
         let flags = (u64::from(progress.has_connected) * HAS_CONNECTED) | (u64::from(*is_confined) * IS_CONFINED);
         let (id, [alarm, interval]) = (progress.table.get(*entry).id.into(), state.alarm);
         let words = [seed, launch.wall_clock, flags, *device, *stdout, *stderr, id, first_seed, alarm, interval];
@@ -148,8 +153,12 @@ impl Instance {
     fn resume(&self, at: usize, turn: &Turn) {
         let [is_newest_first, may_skip_finalisers, is_speculative] =
             [turn.is_newest_first, turn.may_skip_finalisers, self.limits.is_speculative()].map(u64::from);
-        let frame =
-            Frame::new(Tag::Resume, [turn.now, is_newest_first, self.namespace, may_skip_finalisers, is_speculative]);
+        let [has_identity, seed, wall_clock] =
+            self.progress.identity.map_or([0; 3], |it| [1, seed_of(it.seed, 1), it.wall_clock]);
+        let (now, namespace) = (turn.now, self.namespace);
+        let words =
+            [now, is_newest_first, namespace, may_skip_finalisers, is_speculative, has_identity, seed, wall_clock];
+        let frame = Frame::new(Tag::Resume, words);
         self.processes[at].channel.send(&frame.with_bytes(&self.progress.bindings[..]), None);
     }
 

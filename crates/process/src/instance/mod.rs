@@ -37,7 +37,7 @@ pub use self::start::Launch;
 use self::start::{Lineage, Started, Unwelcomed};
 use self::table::Table;
 use crate::output::Lines;
-use crate::turn::{ConnectionId, Event, Reaction, Rest, Turn};
+use crate::turn::{ConnectionId, Event, Identity, Reaction, Rest, Turn};
 use crate::wire::{Frame, Tag};
 use crate::{Command, Role};
 
@@ -77,6 +77,8 @@ struct Progress {
     /// How many bytes it has sent on each connection.
     sent: BTreeMap<ConnectionId, usize>,
     greetings: u64,
+    /// Set once it has replaced that of the launch.
+    identity: Option<Identity>,
     connections: ConnectionId,
     has_connected: bool,
     cannot_be_copied: bool,
@@ -106,7 +108,8 @@ enum Stop {
     Idle {
         has_run: bool,
     },
-    Started,
+    /// It has stopped only to be copied.
+    Paused(Rest),
     /// It has executed a program, and its parent goes on first.
     Spawned,
     Exited,
@@ -121,7 +124,7 @@ impl Instance {
         let Started { child, channel, lineage, unwelcomed } = start::start(command, launch)?;
         let namespace = channel.inode().map_err(|error| refusals::system("start a client", &error))?;
         let processes = vec![Process { id: child.id(), entry: 0, channel, exit: None, state: State::default() }];
-        let table = Table::new(child.id(), launch.seed_of(1));
+        let table = Table::new(child.id(), start::seed_of(launch.seed, 1));
         let (is_client, source) = (command.role == Role::Client, command.source);
         Ok(Self {
             child,
@@ -196,6 +199,7 @@ impl Instance {
     /// Runs the processes in turn until all are idle.
     pub fn take_turn(&mut self, turn: &Turn) -> Result<Reaction, Refusal> {
         self.progress.paths.begin_turn();
+        self.progress.identity = turn.identity.or(self.progress.identity);
         turn.events.iter().for_each(|event| self.deliver(event));
         let mut reaction = Reaction::new();
         let (mut patience, mut at, mut settled) = (Patience::new(), 0, 0);
@@ -203,7 +207,11 @@ impl Instance {
             at %= self.processes.len();
             match self.run(at, turn, &mut reaction, &mut patience)? {
                 Stop::Idle { has_run } => (at, settled) = (at + 1, if has_run { 1 } else { settled + 1 }),
-                Stop::Started => return Ok(reaction),
+                Stop::Paused(rest) => {
+                    // What has prevented a copy at an earlier pause may be gone.
+                    self.progress.cannot_be_copied = false;
+                    return Ok(Reaction { rest, ..reaction });
+                }
                 Stop::Spawned => (at, settled) = (at + 1, 0),
                 Stop::Exited => {
                     let Process { entry, exit, state, .. } = self.processes.remove(at);

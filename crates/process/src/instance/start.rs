@@ -21,6 +21,7 @@ use super::gauge::Gauge;
 use super::hooks::Hooks;
 use super::{executable, fork, probe, refusals};
 use crate::Command;
+use crate::turn::Identity;
 use crate::wire::MIN_DESCRIPTORS;
 
 const LIBRARY: &[u8] = include_bytes!(concat!(env!("OUT_DIR"), "/preload.so"));
@@ -49,10 +50,14 @@ pub struct Launch {
 }
 
 impl Launch {
-    /// The seed of the process that greets as this one in order, counted from 1.
-    pub(super) fn seed_of(&self, greeting: u64) -> u64 {
-        self.seed.wrapping_mul(0x2545_F491_4F6C_DD1D).rotate_left(29) ^ greeting
+    pub fn identity(&self) -> Identity {
+        Identity { seed: self.seed, wall_clock: self.wall_clock }
     }
+}
+
+/// The seed of the process that greets as this one in order, counted from 1, in a client with this seed.
+pub(super) fn seed_of(client: u64, greeting: u64) -> u64 {
+    client.wrapping_mul(0x2545_F491_4F6C_DD1D).rotate_left(29) ^ greeting
 }
 
 /// What a process shares with its copies.

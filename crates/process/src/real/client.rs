@@ -239,7 +239,7 @@ impl Client {
             turn.events = self.exchange(stage)?;
             self.disconnect(|_| true);
             match reaction.rest {
-                Rest::Started => {}
+                Rest::Imported { .. } | Rest::Started => {}
                 Rest::Idle(_) if !turn.events.is_empty() => {}
                 Rest::Idle(Some(deadline)) => {
                     turn.now = turn.now.max(deadline);
@@ -294,6 +294,7 @@ fn describe(reaction: &Reaction, sent: &BTreeMap<ConnectionId, usize>) -> String
     let rest = match &reaction.rest {
         Rest::Idle(None) => "waits".into(),
         Rest::Idle(Some(_)) => "waits with a timer".into(),
+        Rest::Imported { .. } => "finishes its imports".into(),
         Rest::Started => "connects".into(),
         Rest::Exited(Ok(())) => "exits".into(),
         Rest::Exited(Err(how)) => format!("ends with {how}"),

@@ -7,9 +7,11 @@ pub(crate) mod branching;
 mod fresh;
 mod jitter;
 mod parking;
+mod references;
 mod screen;
 mod verify;
 
+use std::collections::BTreeSet;
 use std::hash::BuildHasher;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Mutex, MutexGuard, PoisonError};
@@ -99,6 +101,8 @@ struct Growth {
     /// The vertex behind a transition into a node that all clients with the same end share.
     ends: FxHashMap<(Option<VertexId>, NodeId), VertexId>,
     parked: ParkedClients,
+    /// The ends of the runs with which properties have compared others.
+    references: BTreeSet<VertexId>,
     /// How many replays are left for rarely needed variants.
     extra_replays: usize,
     second_replays: usize,

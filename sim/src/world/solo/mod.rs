@@ -130,7 +130,7 @@ impl Solo {
     pub fn measuring(mut setup: Config, max_growth: usize) -> Self {
         for program in &mut setup.programs {
             *program = program.unlearnt();
-            // These runs are not verified.
+            // These runs are not verified. They may share imports, because each is alone and starts at once.
             program.learnt.refuted.extend(Shortcuts::NONE.with(Shortcut::Statistics).with(Shortcut::Finalisers));
         }
         Self { max_growth: Some(max_growth), ..Self::new(setup) }
@@ -296,6 +296,8 @@ fn run_to_end(world: &World, now: u64, max_growth: Option<usize>) -> SoloRun {
     let (first_size, mut growth) = (measure::data_size(world, &state), 0);
     let mut last_effect = LastEffect::default();
     last_effect.note(world, &state);
+    let node = |state: &[u32]| world.clients.get(state.client(0)).node;
+    let mut transitions = vec![(None, node(&state))];
     for _ in 0..MAX_SOLO_STEPS.get() {
         if world.view(&state).everybody_is_done() || world.error().is_some() || max_growth.is_some_and(|it| growth > it)
         {
@@ -310,12 +312,14 @@ fn run_to_end(world: &World, now: u64, max_growth: Option<usize>) -> SoloRun {
         };
         let before = state.clone();
         engine.take(&mut state, step);
+        transitions.push((Some(node(&before)), node(&state)));
         last_effect.note(world, &state);
         logged.extend(world.view(&state).client(0).logged_since(Some(&world.view(&before).client(0))));
         if max_growth.is_some() && state.services() != before.services() {
             growth += measure::data_size(world, &state).saturating_sub(first_size);
         }
     }
+    world.automaton.note_reference(&transitions);
     let last_effect = last_effect.state.map(|state| ServerData::of(&world.view(&state)));
     SoloRun { logged, measures, last_effect, ..SoloRun::of(&world.view(&state), is_cut) }
 }

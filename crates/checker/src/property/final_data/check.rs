@@ -2,7 +2,7 @@
 
 use overtake_platform::Refusal;
 use overtake_sim::bounds::MAX_SOLO_STEPS;
-use overtake_sim::program::{End, Outcome, ProgramError};
+use overtake_sim::program::{End, Outcome, Program, ProgramError};
 use overtake_sim::world::{Ending, Ignored, Record, ServerData, Setup, Solo, View};
 use rustc_hash::FxHashMap;
 
@@ -12,7 +12,7 @@ use super::{Judgement, timestamps};
 const MAX_LINES: usize = 20;
 
 pub(crate) struct FinalCheck {
-    name: String,
+    pub(super) program: Program,
     solo: Solo,
     known: FxHashMap<ServerData, Option<String>>,
     /// The first data that was searched for timestamps, and how many of its records have one.
@@ -22,8 +22,8 @@ pub(crate) struct FinalCheck {
 impl FinalCheck {
     /// The setup's only client is the check.
     pub fn new(setup: Setup, end: Option<End>) -> Self {
-        let name = setup.programs[0].name().into();
-        Self { name, solo: Solo::new(setup.into()).verifying().until(end), known: FxHashMap::default(), first: None }
+        let program = setup.programs[0].clone();
+        Self { program, solo: Solo::new(setup.into()).verifying().until(end), known: FxHashMap::default(), first: None }
     }
 
     pub(super) fn judge(&mut self, view: &View<'_>) -> Judgement {
@@ -57,7 +57,7 @@ impl FinalCheck {
             Ending::Cut => {
                 let evidence = format!("the check has not ended within {} steps", MAX_SOLO_STEPS.get());
                 let what = Refusal::limit(with_log(evidence, &run.logged), "bound the check's loops").to_string();
-                return Err(ProgramError::Limit { program: self.name.clone(), what });
+                return Err(ProgramError::Limit { program: self.program.name().into(), what });
             }
         };
         let violation = violation.map(|sentence| with_log(sentence, &run.logged));

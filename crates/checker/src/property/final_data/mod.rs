@@ -80,6 +80,12 @@ impl Judges {
         Self::serial(world).is_some_and(|serial| serial.needed.contains(&leniency))
     }
 
+    /// Whether the check [shares its imports](overtake_sim::program::Program::shares_imports).
+    pub fn share_imports(world: &World) -> bool {
+        let check = world.attachment::<Self>().and_then(|judges| judges.check.as_ref());
+        check.is_some_and(|check| check.lock().unwrap_or_else(PoisonError::into_inner).program.shares_imports())
+    }
+
     fn serial(world: &World) -> Option<MutexGuard<'_, SerialOrders>> {
         Some(world.attachment::<Self>()?.serial.as_ref()?.lock().unwrap_or_else(PoisonError::into_inner))
     }

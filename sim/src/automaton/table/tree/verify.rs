@@ -16,15 +16,13 @@ use crate::bounds::{MAX_EXTRA_DEPTH, MAX_PARKED_SAMPLES};
 use crate::names::{Id, VisitIds, slot_of};
 use crate::runner::history::History;
 use crate::runner::hosted::{HIGH_STREAM, LOW_STREAM};
+use crate::runner::process::WALL_SHIFT;
 use crate::runner::{ProgramError, Reordering, Shortcut};
 
 /// The further perturbations that the first leaves get.
 const EXTRA_VARIANTS: [u16; 3] = [1, 2, 3];
 /// The variant that polls the second of several ready things first. The others poll the last one first.
 const SECOND_FIRST: u16 = 1;
-
-/// By how much the wall clock of a process is set ahead to see whether it matters: 100 days, and an odd time of day.
-const WALL_SHIFT: i64 = 100 * 86_400_000 + 45_296_789;
 
 /// How a replay differs from the first run.
 #[derive(Clone, Copy)]
@@ -96,6 +94,9 @@ impl Table {
         }
         let ends: Vec<_> = ends.into_iter().collect();
         self.verify_all(&mut growth, &ends);
+        if self.error().is_none() {
+            self.verify_references(&mut growth).unwrap_or_else(|error| self.fail(error));
+        }
         if self.error().is_none() {
             self.collect_logs(&mut growth, &ends);
         }
@@ -233,7 +234,8 @@ impl Table {
         for _ in 0..if is_process { 1 } else { 3 } {
             let repeated = Variation { environment: Replay::Repeated, ..EXACT };
             if let Some(Divergence { behaviour: second, at, .. }) = self.diverges(path, repeated)? {
-                if learnt.refute(Shortcut::Finalisers) {
+                // A repetition has the other template, and all of its finalisers.
+                if learnt.refute(Shortcut::Imports) || learnt.refute(Shortcut::Finalisers) {
                     return Err(ProgramError::LearntMore { program: name });
                 }
                 self.blame_sharing(path)?;
@@ -278,8 +280,8 @@ impl Table {
             learnt.learn_draws();
             return Err(ProgramError::LearntMore { program: name });
         }
-        // The replays above had no finalisers.
-        if learnt.refute(Shortcut::Finalisers) {
+        // The replays above had the template of the search, and no finalisers.
+        if learnt.refute(Shortcut::Imports) || learnt.refute(Shortcut::Finalisers) {
             return Err(ProgramError::LearntMore { program: name });
         }
         // An id in a static stays that of the first run.
@@ -323,6 +325,11 @@ impl Table {
     /// Whether an exact replay of a path has the recorded reports.
     pub(super) fn repeats(&self, path: &[&Vertex]) -> Result<bool, ProgramError> {
         Ok(self.diverges(path, EXACT)?.is_none())
+    }
+
+    /// Whether a replay of a path with the same seed and start time, but the other template, has the recorded reports.
+    pub(super) fn repeats_after_other_imports(&self, path: &[&Vertex]) -> Result<bool, ProgramError> {
+        Ok(self.diverges(path, Variation { environment: Replay::Masked, ..EXACT })?.is_none())
     }
 
     /// Replays a path, and compares each report with the recorded one.
