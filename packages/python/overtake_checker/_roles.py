@@ -5,7 +5,7 @@ import pickle
 import sys
 from collections.abc import Sequence
 
-from . import _background, _django, _effects, _marks, _private, _refusal
+from . import _background, _django, _effects, _marks, _private, _refusal, _template
 from ._calls import Call
 from ._checker import CheckInClient
 from ._job import RETURNED_NONE, SKIPPED, SUCCEEDED, Job
@@ -25,7 +25,8 @@ def run(job: Job, folder: str, role: str, arguments: Sequence[str]) -> int:
     part = {"client": "".join(arguments), "together": "calls", "serial": "calls"}.get(role, role)
     if role not in ("setup", "invariant"):
         _background.install(job["modules"])
-    calls = _load(job, part)
+    with _template.importing():
+        calls = _load(job, part)
     _effects.are_counted = role not in ("setup", "invariant")
     if part == "calls":
         from ._one_process import run_calls

@@ -15,6 +15,13 @@ SCRIPT = "__overtake_main__"
 """The name under which a client imports the main script, so that `if __name__ == "__main__"` is false."""
 
 
+class _Loader(importlib.machinery.SourceFileLoader):
+    """Writes no bytecode. Otherwise the first client would compile a module that later ones only load."""
+
+    def set_data(self, path: str, data: object, *, _mode: int = 0o666) -> None:
+        pass
+
+
 class Finder:
     """Imports each of the user's modules from the file that the test has loaded."""
 
@@ -24,9 +31,10 @@ class Finder:
     def find_spec(self, name: str, path: object, target: object = None) -> importlib.machinery.ModuleSpec | None:
         if not (module := self.modules.get(name)):
             return None
-        if module["file"]:
-            locations = module["path"]
-            return importlib.util.spec_from_file_location(name, module["file"], submodule_search_locations=locations)
+        if file := module["file"]:
+            return importlib.util.spec_from_file_location(
+                name, file, loader=_Loader(name, file), submodule_search_locations=module["path"]
+            )
         spec = importlib.machinery.ModuleSpec(name, None)
         spec.submodule_search_locations = module["path"]
         return spec

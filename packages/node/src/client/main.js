@@ -13,6 +13,7 @@ const { errorLine, exit, fail, refuse } = require("./failure.js");
 const { client } = require("./marks.js");
 const { plannedOrder } = require("./order.js");
 const { roles } = require("./roles.js");
+const { watchImports } = require("./template.js");
 const { watchTimers } = require("./timers.js");
 
 const NOT_REACHED =
@@ -29,6 +30,7 @@ const standIn = job.runner === "vitest" ? require("./vitest.js") : require("./no
 let stage = "loading";
 let checksSeen = 0;
 
+const endImports = watchImports();
 const releaseTimers = watchTimers();
 const releaseConnections = watchConnections((request) => {
   if (stage !== "loading") return;
@@ -48,6 +50,7 @@ async function arrive(plan) {
   if (differs) refuse(differs);
   stage = "running";
   standIn.arrive();
+  endImports();
   const { groups, order } = plannedOrder(plan, indices.map(Number));
   await roles[role]({ ...plan, groups }, order, job.mayGiveUp).catch(fail);
   stage = "ended";
