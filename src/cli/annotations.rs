@@ -29,7 +29,9 @@ pub(super) fn of_warnings(result: &ScenarioResult) {
 /// Annotates counterexamples that are not printed.
 pub(super) fn of_findings(scenario: &Scenario, checked: &Checked) {
     if let (true, Verdict::Falsified(findings)) = (are_wanted(), &checked.verdict) {
-        findings.iter().for_each(|finding| Counterexample::of(&checked.world, finding).annotate(scenario.name()));
+        for finding in findings {
+            Counterexample::of(scenario, &checked.world, finding).annotate(scenario.name());
+        }
     }
 }
 

@@ -158,7 +158,7 @@ pub(super) fn check(
                     if is_told {
                         by_the_same_steps(found)?;
                     } else {
-                        let counterexample = Counterexample::of(&checked.world, found);
+                        let counterexample = Counterexample::of(scenario, &checked.world, found);
                         counterexample.annotate(scenario.name());
                         counterexample.print(Some(found.property), output.is_verbose())?;
                     }

@@ -1,12 +1,12 @@
 //! Prints a counterexample in the terminal: its cause and main steps or its timeline, and what its processes have
 //! printed.
 
-use overtake_checker::Finding;
 use overtake_checker::finding::replay::Taken;
 use overtake_checker::output::escape;
 use overtake_checker::story::{
     Digest, Origins, Timeline, advice, has_only_commands, headline, opening, sentences, standing,
 };
+use overtake_checker::{Finding, Property, Scenario};
 use overtake_sim::program::Outcome as Ending;
 use overtake_sim::world::World;
 
@@ -26,15 +26,23 @@ pub(super) struct Counterexample<'a> {
 }
 
 impl<'a> Counterexample<'a> {
-    /// Replays a run of production code once more, to find the source lines of its requests.
-    pub fn new(world: &'a World, taken: &'a [Taken], cycle: usize, because: &'a str) -> Self {
+    /// Replays a run of production code once more, to find the source lines of its requests. A run of commands is also
+    /// tried in other orders, to find the cause.
+    pub fn new(
+        world: &'a World,
+        taken: &'a [Taken],
+        cycle: usize,
+        because: &'a str,
+        property: Option<&Property>,
+    ) -> Self {
         let origins = Origins::of(world, taken);
-        let digest = has_only_commands(world).then(|| Digest::new(world, taken, cycle, because, &origins));
+        let digest = has_only_commands(world).then(|| Digest::new(world, taken, cycle, because, property, &origins));
         Self { world, taken, cycle, because, origins, digest }
     }
 
-    pub fn of(world: &'a World, finding: &'a Finding) -> Self {
-        Self::new(world, &finding.taken, finding.cycle, &finding.because)
+    pub fn of(scenario: &Scenario, world: &'a World, finding: &'a Finding) -> Self {
+        let property = scenario.violated_property(finding.property);
+        Self::new(world, &finding.taken, finding.cycle, &finding.because, property.as_ref())
     }
 
     /// In a GitHub workflow, annotates the lines that have sent its requests.

@@ -106,7 +106,8 @@ fn details(line: &CommandLine, margin: &Margin, file: Option<String>) -> Outcome
     let Some((probe, finding)) = margin.broken.as_ref().zip(margin.counterexample()) else { return Ok(()) };
     // A bug that needs no time at all is the same in every dimension.
     if margin.dimension == Dimension::Pause || !probe.length.is_zero() {
-        counterexample::Counterexample::of(&probe.checked.world, finding).print(Some(finding.property), false)?;
+        let counterexample = counterexample::Counterexample::of(&probe.scenario, &probe.checked.world, finding);
+        counterexample.print(Some(finding.property), false)?;
     }
     file.map_or(Ok(()), |file| field("replay", format!("{} replay {}", line.program, quoted(&file))))
 }

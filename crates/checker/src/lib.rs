@@ -11,6 +11,7 @@ pub mod finding {
     pub mod former;
     #[doc(hidden)]
     pub mod matching;
+    pub(crate) mod race;
     pub mod replay;
     #[doc(hidden)]
     pub mod shape;

@@ -12,17 +12,33 @@ use crate::wire::{self, Fields, text};
 const MAX_ROWS: usize = 5;
 const MAX_VALUE_LEN: usize = 80;
 const MAX_SQL_LEN: usize = 600;
+/// Enough for the columns that an ORM lists before `FROM`.
+const MAX_WHOLE_SQL_LEN: usize = 20_000;
 
 /// Each statement, with its parameters.
 pub fn request(bytes: &[u8]) -> String {
+    statements(bytes, MAX_SQL_LEN)
+}
+
+/// Like [`request`], for explanations, which shorten a statement by themselves.
+pub fn whole_request(bytes: &[u8]) -> String {
+    statements(bytes, MAX_WHOLE_SQL_LEN)
+}
+
+/// The text of a request with the number of its connection, unless that is the client's first.
+pub fn on_connection(request: String, index: usize) -> String {
+    if index == 0 { request } else { format!("{request} (connection {})", index + 1) }
+}
+
+fn statements(bytes: &[u8], max_len: usize) -> String {
     let (mut statements, mut parts, mut prepared) = (BTreeMap::new(), Vec::new(), None);
     for (kind, body) in wire::split(bytes) {
         let mut fields = Fields(body);
         match kind {
-            b'Q' => parts.extend(fields.string().map(|sql| one_line(sql, MAX_SQL_LEN))),
+            b'Q' => parts.extend(fields.string().map(|sql| one_line(sql, max_len))),
             b'P' => {
                 let (Some(name), Some(sql)) = (fields.string(), fields.string()) else { continue };
-                let sql = one_line(sql, MAX_SQL_LEN);
+                let sql = one_line(sql, max_len);
                 prepared = Some(format!("prepare {sql}"));
                 statements.insert(name, (sql, fields.list(Fields::integer).unwrap_or_default()));
             }

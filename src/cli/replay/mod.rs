@@ -13,12 +13,13 @@ mod report;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use overtake_checker::Property;
 use overtake_checker::check::guarded;
 use overtake_checker::finding::former;
 use overtake_checker::finding::guard::judge_scenario;
 use overtake_checker::finding::stored::{Replayed, Run, replay_stored};
 use overtake_checker::finding::trace::excerpt;
-use overtake_checker::story::{Timeline, has_only_commands, page_with_command, text_page};
+use overtake_checker::story::{Timeline, has_only_commands, page_with_cause, text_page};
 use overtake_checker::{Options, Trace};
 use overtake_threads::checker::{Limits, Program, judge_program};
 use serde_json::json;
@@ -150,14 +151,18 @@ fn replay_scenario(line: &CommandLine, file: &Path, trace: &Trace, how: &Replayi
     let replay = guarded(|| replay_stored(&line.scenarios, trace)).map_err(Failure::bad_input)?;
     if how.explains() {
         match &replay.outcome {
-            Replayed::Violates(run) | Replayed::ForAnotherReason(run, _) => print_run(run, replay.reason(), how)?,
+            Replayed::Violates(run) | Replayed::ForAnotherReason(run, _) => {
+                let property = run.scenario.violated_property(&replay.trace.violates).filter(|_| replay.reproduced);
+                print_run(run, replay.reason(), property.as_ref(), how)?;
+            }
             Replayed::ViolatesNothing(run) => explain(&run.world, &run.taken, run.cycle)?,
             Replayed::Stale(_) | Replayed::NotCheckable(_) => {}
         }
     }
     if let (true, Replayed::Violates(run)) = (how.html, &replay.outcome) {
         let command = format!("{} replay {}", line.program, quoted(&file.display().to_string()));
-        write_page(file, &page_with_command(&run.world, &run.taken, &replay.trace, &command), how)?;
+        let property = run.scenario.violated_property(&replay.trace.violates);
+        write_page(file, &page_with_cause(&run.world, &run.taken, &replay.trace, &command, property.as_ref()), how)?;
     }
     let judged = how.guard.then(|| guarded(|| judge_scenario(&line.scenarios, &replay, &how.options())));
     let report = conclude(Report::of(&replay, judged.transpose().map_err(Failure::bad_input)?), &replay.trace, how)?;
@@ -221,9 +226,9 @@ fn write_page(file: &Path, page: &str, how: &Replaying) -> Outcome<()> {
     if how.json { Ok(()) } else { say(format!("wrote {}", to.display())) }
 }
 
-fn print_run(run: &Run, because: &str, how: &Replaying) -> Outcome<()> {
+fn print_run(run: &Run, because: &str, property: Option<&Property>, how: &Replaying) -> Outcome<()> {
     say(format!("{} {}", styled(STRONG, run.scenario.name()), styled(FAINT, format!("({})", run.scenario.bounds()))))?;
-    let counterexample = Counterexample::new(&run.world, &run.taken, run.cycle, because);
+    let counterexample = Counterexample::new(&run.world, &run.taken, run.cycle, because, property);
     if how.guard {
         counterexample.annotate(run.scenario.name());
     }

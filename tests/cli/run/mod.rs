@@ -2,6 +2,7 @@
 #![cfg(all(feature = "process", target_os = "linux", target_arch = "x86_64", target_env = "gnu"))]
 
 mod action;
+mod cause;
 #[expect(dead_code, reason = "it is a program of its own, and a module only so that it is linted")]
 mod client;
 mod clock;

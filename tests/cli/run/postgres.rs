@@ -104,7 +104,7 @@ fn a_deadlock_says_who_waits_for_whom() {
 fn a_failure_is_explained_by_the_rejected_statement_and_not_by_a_harmless_race() {
     let queries =
         [READ, "update c set n = 5 where id = 1", "select count(*) from c", "insert into c values (7 + $, 0)"];
-    check("--without serial", &queries, 1, &["and the server rejected client", "error 23505"]);
+    check("--without serial", &queries, 1, &["read `c` in step", "The server rejected client", "error 23505"]);
 }
 
 #[test]

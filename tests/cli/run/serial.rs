@@ -7,7 +7,7 @@ const TWICE: &str = "--clients 1 --deny-warnings --serial './client twice'";
 
 #[test]
 fn a_race_inside_the_only_client_is_a_violation() {
-    let texts = [SERIAL, "its calls one after another", r#"count is "1", and would be "2""#, "steps 1 and 2"];
+    let texts = [SERIAL, "its calls one after another", r#"count is "1", and would be "2""#, "step 2 waits for step 3"];
     expect(&run(TWICE, "threads"), 1, &texts);
     expect(&run("--clients 1", "threads"), 0, &["warning"]);
 }

@@ -72,6 +72,12 @@ impl Scenario {
         &self.properties
     }
 
+    /// The property that a counterexample of this scenario names. A check may have added it.
+    #[doc(hidden)]
+    pub fn violated_property(&self, name: &str) -> Option<Property> {
+        self.clone().with_implied_property(name).properties.iter().find(|property| property.name == name).cloned()
+    }
+
     /// Derives a scenario whose counterexample is the shortest run to the named reachability goal. Returns `None` if
     /// there is no such goal.
     pub fn showing(&self, name: &str) -> Option<Self> {

@@ -15,6 +15,8 @@ pub use digest::Digest;
 #[doc(hidden)]
 pub use origins::{Origin, Origins};
 pub(crate) use page::linked_page;
+#[doc(hidden)]
+pub use page::page_with_cause;
 pub use page::{page, page_with_command, text_page};
 pub use timeline::Timeline;
 

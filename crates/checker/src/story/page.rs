@@ -8,6 +8,7 @@ use super::{Digest, Origins, REPEATS, Timeline, changes, moment::moments, openin
 use crate::finding::replay::{Taken, enabled};
 use crate::finding::trace::Trace;
 use crate::output::escape::{markup as escaped, shell};
+use crate::property::Property;
 
 /// The timeline is fixed at the top. The list of steps and the details scroll independently below it.
 const STYLE: &str = "
@@ -47,19 +48,32 @@ pub fn page(world: &World, taken: &[Taken], trace: &Trace) -> String {
 
 /// Like [`page`], with the command that reproduces the run.
 pub fn page_with_command(world: &World, taken: &[Taken], trace: &Trace, command: &str) -> String {
-    write(world, taken, trace, Some(command), None)
+    page_with_cause(world, taken, trace, command, None)
+}
+
+/// Like [`page_with_command`]. With the violated property, the page of a run of commands names the tested cause.
+#[doc(hidden)]
+pub fn page_with_cause(
+    world: &World,
+    taken: &[Taken],
+    trace: &Trace,
+    command: &str,
+    property: Option<&Property>,
+) -> String {
+    write(world, taken, trace, property, Some(command), None)
 }
 
 /// The explorer's page, with links to alternative runs. Each note has a flag that marks it as a failure. A run's URL
 /// lists the index of each step among the enabled ones.
 pub(crate) fn linked_page(world: &World, taken: &[Taken], trace: &Trace, notes: &[(bool, String)]) -> String {
-    write(world, taken, trace, None, Some(notes))
+    write(world, taken, trace, None, None, Some(notes))
 }
 
 fn write(
     world: &World,
     taken: &[Taken],
     trace: &Trace,
+    property: Option<&Property>,
     command: Option<&str>,
     notes: Option<&[(bool, String)]>,
 ) -> String {
@@ -133,7 +147,7 @@ fn write(
          <p class=\"faint\">Arrow keys go from step to step.</p></div></main>\
          <script>{SCRIPT}</script></html>\n",
         title = escaped(&trace.title),
-        digest = if notes.is_none() { digest(world, taken, trace, &origins) } else { String::new() },
+        digest = if notes.is_none() { digest(world, taken, trace, property, &origins) } else { String::new() },
         advice = super::advice(&trace.because).map(|it| format!("<p>{}</p>", escaped(&it))).unwrap_or_default(),
         bounds = escaped(&bounds(trace)),
         command =
@@ -143,12 +157,12 @@ fn write(
 }
 
 /// The cause and the main steps of a violation by commands.
-fn digest(world: &World, taken: &[Taken], trace: &Trace, origins: &Origins) -> String {
+fn digest(world: &World, taken: &[Taken], trace: &Trace, property: Option<&Property>, origins: &Origins) -> String {
     const COLUMNS: usize = 80;
     if trace.violates.is_empty() || !super::has_only_commands(world) {
         return String::new();
     }
-    let digest = Digest::new(world, taken, trace.cycle.len(), &trace.because, origins);
+    let digest = Digest::new(world, taken, trace.cycle.len(), &trace.because, property, origins);
     let [headline, cause, table] = [&digest.headline, &digest.cause, &digest.table(COLUMNS)].map(|it| escaped(it));
     format!(
         "<aside><h2>In short</h2><pre class=\"bad\">{headline}</pre><p>{cause}</p>\

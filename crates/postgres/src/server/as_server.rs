@@ -129,7 +129,12 @@ impl Server for Postgres {
             Ask::Cancel => "cancel the statement".into(),
             Ask::Close => "close the connection".into(),
         };
-        if *connection == 0 { what } else { format!("{what} (connection {})", connection + 1) }
+        describe::on_connection(what, (*connection).into())
+    }
+
+    fn whole_sql(Request { connection, ask }: &Request) -> Option<String> {
+        let Ask::Send { messages, .. } = ask else { return None };
+        Some(describe::on_connection(describe::whole_request(&bytes(messages)), (*connection).into()))
     }
 
     fn describe_reply(reply: &Reply) -> String {

@@ -82,6 +82,7 @@ macro_rules! functions {
 functions! {
     reads {
         fn describe_request() -> String;
+        fn whole_sql() -> Option<String>;
         fn describe_reply() -> String;
         fn outlives_its_caller() -> bool;
         fn may_write() -> bool;
@@ -219,6 +220,10 @@ impl AnyRequest {
 
     pub fn only_opens(&self) -> bool {
         self.functions.only_opens(&*self.value)
+    }
+
+    pub fn whole_sql(&self) -> Option<String> {
+        self.functions.whole_sql(&*self.value)
     }
 
     pub fn only_closes(&self) -> bool {

@@ -108,6 +108,11 @@ pub trait Server: Value + VisitIds {
     /// The request as it appears in traces.
     fn describe_request(request: &Self::Request) -> String;
 
+    /// For a request with SQL: its text as in traces, but with whole statements.
+    fn whole_sql(request: &Self::Request) -> Option<String> {
+        None
+    }
+
     /// The reply as it appears in traces.
     fn describe_reply(reply: &Self::Reply) -> String;
 

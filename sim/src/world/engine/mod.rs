@@ -15,7 +15,8 @@
 //! | background workers before the other clients start | `warm_up.rs` | as for any client |
 //!
 //! In a world with a clock, its two files also decide when any other step may be taken, and how that affects the clock.
-//! `call_recording.rs` adds each step to the history of calls, in worlds that record one.
+//! `call_recording.rs` adds each step to the history of calls, in worlds that record one. `steering.rs` has the
+//! single steps of a run that follows a schedule.
 //!
 //! | reduction or bound | file |
 //! |---|---|
@@ -45,6 +46,7 @@ mod overtaking;
 mod partial_order;
 mod preemptions;
 mod service_memo;
+mod steering;
 mod step_effects;
 mod steps_and_faults;
 mod store_steps_and_faults;

@@ -43,6 +43,14 @@ overtake_platform::bounds! {
         /// A replay inserts at most this many steps, because a client may declare its schema in an endless loop.
         MAX_IMPLICIT_STEPS: usize = 512;
     }
+    "Testing the cause of a counterexample" {
+        /// A client may take this many steps more than the whole counterexample has, because it may never end.
+        MAX_EXTRA_TRIAL_STEPS: usize = 200;
+        /// All trials together may cost this many observations of clients, because an explanation is optional.
+        TRIAL_OBSERVATIONS: u64 = 1_000;
+        /// They get this many more for each step of the counterexample, because bisection repeats parts of it.
+        TRIAL_OBSERVATIONS_PER_STEP: u64 = 10;
+    }
     "Other commands" {
         /// The search for a linearization visits this many configurations of each object, because it is exponential.
         MAX_CONFIGURATIONS: usize = 5_000_000;

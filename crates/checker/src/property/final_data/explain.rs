@@ -21,6 +21,9 @@ pub(super) const ADVICE: &str = "\nif that is intended, ";
 /// The same for a violation by results.
 pub(super) const ADVICE_ON_RESULTS: &str = "\nmake the read that decides a result ";
 
+/// Ends the first line of a violation by results.
+const OTHER_RESULTS: &str = "; no serial order does";
+
 /// The name of the only client, if a package runs several calls in it.
 const THE_CALLS: &str = "the calls";
 
@@ -69,7 +72,7 @@ pub(super) fn violation(
         lines => format!(", and leaves other data:{lines}"),
     };
     format!(
-        "{returned}; no serial order does\n\
+        "{returned}{OTHER_RESULTS}\n\
          the nearest is {nearest}, which returns {serial}{data}\
          {ADVICE_ON_RESULTS}and its write one step: a conditional write, a transaction or a lock;\n\
          only a client that rightly gives up without doing anything should {skip}"
@@ -93,7 +96,11 @@ pub(super) fn without_subject(reason: &str) -> &str {
 
 /// Two reasons without the values of each record that either has cut. Releases cut long values in different places.
 pub(super) fn without_cut_values(left: &str, right: &str) -> [String; 2] {
-    let is_cut = |at| [left, right].iter().any(|it| it.lines().nth(at).is_some_and(|line| line.contains(['…'])));
+    let is_cut = |at| {
+        [left, right]
+            .iter()
+            .any(|it| it.lines().nth(at).is_some_and(|line| ["…", "a list of "].iter().any(|it| line.contains(it))))
+    };
     [left, right].map(|text| {
         let name = |line| str::split_once(line, " is ").filter(|_| str::starts_with(line, "  ")).map(|it| it.0);
         text.lines()
@@ -102,6 +109,20 @@ pub(super) fn without_cut_values(left: &str, right: &str) -> [String; 2] {
             .collect::<Vec<_>>()
             .join("\n")
     })
+}
+
+/// Whether the other reason has wrong results if the original has, and else differs in one of the same keys, tables or
+/// collections.
+pub(super) fn shares_symptom(original: &str, other: &str) -> bool {
+    fn groups(reason: &str) -> impl Iterator<Item = &str> {
+        let names = reason.lines().filter_map(|line| Some(line.strip_prefix("  ")?.split_once(" is ")?.0));
+        names.filter_map(|name| name.split(['[', ' ', '<']).next())
+    }
+    let has_other_results = |reason: &str| reason.lines().any(|line| line.ends_with(OTHER_RESULTS));
+    if has_other_results(original) {
+        return has_other_results(other);
+    }
+    groups(original).next().is_none() || groups(original).any(|group| groups(other).any(|it| it == group))
 }
 
 /// A line for each record, with a line break before it.

@@ -122,6 +122,11 @@ pub(crate) fn comparable(property: &str, texts: [&str; 2]) -> [String; 2] {
     }
 }
 
+/// Whether two texts of a violation of this property may describe the same bug, although their values differ.
+pub(crate) fn is_alike(property: &str, original: &str, other: &str) -> bool {
+    property != SERIALIZABLE || explain::shares_symptom(split_advice(original).0, split_advice(other).0)
+}
+
 /// The comparison with serial orders, without this leniency.
 pub(super) fn strictly(leniency: Leniency) -> Property {
     let judge = move |serial: &mut SerialOrders, view: &View<'_>| serial.judge_without(view, leniency);

@@ -107,6 +107,10 @@ fn access(rows: &[Row], at: usize, record: &str, all: &BTreeSet<&str>) -> Option
     if changes(row) {
         return (!is_any(verb(&row.text), &["commit", "end"])).then_some((Mode::Write, false));
     }
+    // Such a request executes no query, although it may have the text of one.
+    if row.is_sql && !may_write {
+        return None;
+    }
     let commands = split(&row.text, "; ");
     let of = |name| commands.iter().filter(|it| mentions(it, name)).filter_map(|it| mode(it, reply, *may_write)).max();
     if let Some(mode) = of(record) {

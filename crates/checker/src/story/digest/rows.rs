@@ -41,12 +41,15 @@ pub enum Kind {
 #[derive(Clone, Debug)]
 pub struct Row {
     pub kind: Kind,
+    /// The index of its step in the run.
+    pub step: usize,
     pub slot: Option<usize>,
     /// The client's name; empty for a server.
     pub actor: String,
     /// The session of a request, if its client has several with ZooKeeper.
     pub session: String,
     pub text: String,
+    pub is_sql: bool,
     pub changes: Vec<Change>,
     pub origins: Vec<Origin>,
     /// Milliseconds since the start.
@@ -61,15 +64,18 @@ impl Row {
         let text = text.strip_prefix(&(named(&actor) + " ")).unwrap_or(&text).to_owned();
         let (changes, origins, time) = (Vec::new(), Vec::new(), moment.after.now().as_millis() as u64);
         let session = if matches!(kind, Kind::Request { .. }) { moment.session_label().trim() } else { "" }.into();
-        Self { kind, slot, actor, session, text, changes, origins, time, is_in_cycle: false }
+        let step = moment.number - 1;
+        Self { kind, step, slot, actor, session, text, is_sql: false, changes, origins, time, is_in_cycle: false }
     }
 }
 
-pub fn rows(moments: &[Moment<'_>], cycle: usize, origins: &Origins) -> Vec<Row> {
+/// The requests in the `required` steps get a row even if nothing about them seems worth one.
+pub fn rows(moments: &[Moment<'_>], cycle: usize, origins: &Origins, required: &[usize]) -> Vec<Row> {
     let mut rows = Vec::new();
     for moment in moments {
         let is_in_cycle = moment.number + cycle > moments.len();
-        let own = of_step(moment, changes(moment)).map(|row| Row { origins: origins.at(moment.number).into(), ..row });
+        let own = of_step(moment, changes(moment), required.contains(&(moment.number - 1)));
+        let own = own.map(|row| Row { origins: origins.at(moment.number).into(), ..row });
         let effects = (0..moment.after.clients().count()).flat_map(|slot| of_client(moment, slot));
         rows.extend(own.into_iter().chain(effects).map(|row| Row { is_in_cycle, ..row }));
     }
@@ -104,10 +110,11 @@ pub fn is_upsert(call: &str) -> bool {
     call.ends_with(", or insert")
 }
 
-fn of_step(moment: &Moment<'_>, changes: Vec<Change>) -> Option<Row> {
+fn of_step(moment: &Moment<'_>, changes: Vec<Change>, is_required: bool) -> Option<Row> {
     let (taken, slot) = (moment.taken, moment.taken.step.client());
+    let is_required = is_required || !changes.is_empty();
     let request = |call: &str, reply: String, may_write| {
-        let is_shown = !changes.is_empty() || !is_housekeeping(call, &reply);
+        let is_shown = is_required || !is_housekeeping(call, &reply);
         is_shown.then(|| Row::new(moment, slot, Kind::Request { reply, may_write }, as_sent(&moment.before, call)))
     };
     let told = |kind| {
@@ -121,9 +128,11 @@ fn of_step(moment: &Moment<'_>, changes: Vec<Change>) -> Option<Row> {
             if outcome.is_none() && changes.is_empty() && is_upsert(call) {
                 return request(call, "no match; it inserts later".into(), false);
             }
-            let reply = outcome.clone().or(wait).or((!changes.is_empty()).then(|| "in progress".into()))?;
+            let reply = outcome.clone().or(wait).or(is_required.then(|| "in progress".into()))?;
             let reply = if *late { format!("{reply} (arrives late)") } else { reply };
-            request(call, reply, pending.is_none_or(|(call, _)| call.may_write()))
+            let sql = pending.as_ref().and_then(|(call, _)| call.whole_sql());
+            let row = request(sql.as_ref().unwrap_or(call), reply, pending.is_none_or(|(call, _)| call.may_write()));
+            row.map(|row| Row { is_sql: sql.is_some(), ..row })
         }
         Action::Request { request: text, .. } => {
             let reply = answer(&moment.new_frames(slot?)).map_or("no reply".into(), ToString::to_string);

@@ -19,22 +19,28 @@ enum Importance {
     OwnWrite,
     ContestedRead,
     ContestedWrite,
+    /// It reads a record of the race.
+    CentralRead,
     /// It writes a record of the cause or of the violation.
     CentralWrite,
     Essential,
     Cause,
 }
 
-/// The indices of the rows to show, in order.
-pub fn select(rows: &[Row], accesses: &[Access], cause: &[usize]) -> Vec<usize> {
+/// The indices of the rows to show, in order. `race` is the first row of a tested race.
+pub fn select(rows: &[Row], accesses: &[Access], cause: &[usize], race: Option<usize>) -> Vec<usize> {
     let mut shown: Vec<_> = (0..rows.len()).collect();
     if rows.len() <= MAX_WHOLE {
         return shown;
     }
     let in_cause =
         |record: &str| accesses.iter().any(|it| it.record == record && it.is_contested && cause.contains(&it.row));
+    // Other conflicts before the race are harmless, unless they set the scene for a fault, as taking a lock does.
+    let start = race.filter(|_| rows.iter().all(|row| row.kind != Kind::Fault)).unwrap_or(0);
     let of_access = |access: &Access| match (access.mode, access.is_contested) {
         (Mode::Write, _) if access.is_named || in_cause(&access.record) => Importance::CentralWrite,
+        (Mode::Read, _) if race.is_some() && in_cause(&access.record) => Importance::CentralRead,
+        _ if access.effect < start => Importance::Unrelated,
         (Mode::Write, true) => Importance::ContestedWrite,
         (Mode::Write, false) => Importance::OwnWrite,
         (_, true) if !access.is_by_predicate || access.mode == Mode::Read => Importance::ContestedRead,

@@ -9,14 +9,17 @@ use textwrap::{Options, WordSplitter, wrap};
 use super::super::origins::Origin;
 use super::access::Access;
 use super::rows::{Kind, Row};
-use super::{Digest, cells};
+use super::{Digest, cells, sql};
 use crate::output::values::{TIME_LEGEND, clipped, has_times};
 
 /// The most lines of text for one request with its reply, and for one change.
 const MAX_REQUEST_LINES: usize = 2;
 const MAX_CHANGE_LINES: usize = 1;
+/// SQL without its columns gets one more line, and its shortest form two more.
+const MAX_SQL_LINES: usize = MAX_REQUEST_LINES + 1;
 /// How many lines of the user's code are quoted.
 const MAX_QUOTED: usize = 6;
+const MAX_BRIEF: usize = 600;
 const MAX_ACTOR: usize = 16;
 const MAX_ORIGIN: usize = 24;
 
@@ -26,8 +29,9 @@ pub struct Line {
     /// `None` for a fold.
     pub number: Option<usize>,
     pub actor: String,
-    pub text: String,
+    text: String,
     pub origins: Vec<Origin>,
+    is_sql: bool,
     reply: String,
     changes: Vec<String>,
     sign: Option<char>,
@@ -49,6 +53,7 @@ pub fn lines(rows: &[Row], shown: &[usize], accesses: &[Access]) -> Vec<Line> {
             actor: row.actor.clone(),
             text: if row.session.is_empty() { text } else { format!("{} {text}", row.session) },
             origins: row.origins.clone(),
+            is_sql: row.is_sql,
             reply,
             changes: cells::changes(rows, at, accesses),
             sign: if row.is_in_cycle { Some('↻') } else { (row.kind == Kind::Fault).then_some('✕') },
@@ -79,6 +84,26 @@ fn padded(text: &str, width: usize) -> String {
 }
 
 impl Line {
+    /// The text with its reply, in lines of this width.
+    fn request(&self, width: usize) -> Vec<String> {
+        if !self.is_sql {
+            return fitted(&self.text, &self.reply, width, MAX_REQUEST_LINES);
+        }
+        let whole =
+            |text: &str, max: usize| Some(fitted(text, &self.reply, width, max + 1)).filter(|it| it.len() <= max);
+        let forms = sql::shorter_forms(&self.text);
+        let shorter = |max| forms.iter().find_map(|form| whole(form, max));
+        whole(&self.text, MAX_REQUEST_LINES)
+            .or_else(|| shorter(MAX_REQUEST_LINES))
+            .or_else(|| shorter(MAX_SQL_LINES))
+            .unwrap_or_else(|| fitted(&forms[forms.len() - 1], &self.reply, width, MAX_SQL_LINES + 1))
+    }
+
+    /// The text for one line of a log.
+    pub fn brief(&self) -> String {
+        if self.is_sql { clipped(&sql::shorter_forms(&self.text)[0], MAX_BRIEF) } else { self.text.clone() }
+    }
+
     /// The first file with its lines, cut at the start if that is long.
     fn origin(&self) -> String {
         const MAX_LINES: usize = 3;
@@ -112,7 +137,7 @@ impl Digest {
             };
             let (sign, name) = (line.sign.unwrap_or(' '), clipped(&line.actor, MAX_ACTOR));
             let head = format!("{sign}{number:>3}  {}{}", padded(&line.time(), time), padded(&name, actor));
-            let mut texts = fitted(&line.text, &line.reply, room, MAX_REQUEST_LINES).into_iter();
+            let mut texts = line.request(room).into_iter();
             out.push(format!("{head}{}  {}", padded(&texts.next().unwrap_or_default(), room), line.origin()));
             out.extend(texts.map(|text| padded("", margin) + &text));
             let changes = line.changes.iter().flat_map(|it| fitted(it, "", room + origin - 2, MAX_CHANGE_LINES));
