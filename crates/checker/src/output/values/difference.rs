@@ -1,6 +1,6 @@
 //! Reduces two values to the part in which they differ.
 
-use super::structure::{elements, fields};
+use super::structure::{elements, fields, split};
 use super::{clipped, readable};
 
 /// A value of at most so many characters is shown whole.
@@ -30,7 +30,7 @@ pub fn contrast(left: &str, right: &str) -> [String; 2] {
     if let Some(both) = fields(left).zip(fields(right)).and_then(|(left, right)| contrast_fields(&left, &right)) {
         return both;
     }
-    if let Some(((left, _), (right, _))) = elements(left).zip(elements(right))
+    if let Some((left, right)) = items(left).zip(items(right))
         && left.len() != right.len()
     {
         let count = |len| format!("a list of {len} item{}", if len == 1 { "" } else { "s" });
@@ -40,6 +40,13 @@ pub fn contrast(left: &str, right: &str) -> [String; 2] {
     // The readable forms may have lost the difference.
     let cut = around_difference(&whole[0], &whole[1]);
     if cut[0] == cut[1] { around_difference(left, right) } else { cut }
+}
+
+/// The items of a list or a set. A named element of a list describes it, as the backlog of a stream's group does.
+fn items(text: &str) -> Option<Vec<&str>> {
+    let (mut items, _) = elements(text)?;
+    items.retain(|item| !text.starts_with('[') || split(item, ": ").len() < 2);
+    Some(items)
 }
 
 fn contrast_fields(left: &Fields<'_>, right: &Fields<'_>) -> Option<[String; 2]> {
@@ -128,6 +135,15 @@ mod tests {
         let item = "m".repeat(50);
         assert_eq!(
             contrast(&format!("[{item}, {item}]"), &format!("[{item}]")),
+            ["a list of 2 items", "a list of 1 item"]
+        );
+    }
+
+    #[test]
+    fn the_backlog_of_a_stream_is_no_item() {
+        let entry = r#"{task: "send the welcome mail"}"#;
+        assert_eq!(
+            contrast(&format!("[{entry}, {entry}, left for workers: 2]"), &format!("[{entry}, left for workers: 1]")),
             ["a list of 2 items", "a list of 1 item"]
         );
     }
