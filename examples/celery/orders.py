@@ -1,4 +1,7 @@
-"""A request that stores an order in PostgreSQL, and a Celery task that sends its receipt."""
+"""A request that stores an order in PostgreSQL, and a Celery task that sends its receipt.
+
+The worker can run the task before the order is committed, and then finds no row.
+"""
 
 import os
 
@@ -20,7 +23,6 @@ def send_receipt(order: int) -> None:
 
 
 def place_order() -> None:
-    """The worker can run the task before the order is committed, and then finds no row."""
     with psycopg.connect() as db:
         [(order,)] = db.execute("INSERT INTO orders DEFAULT VALUES RETURNING id")
         send_receipt.delay(order)

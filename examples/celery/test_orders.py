@@ -10,7 +10,7 @@ def every_order_has_a_receipt():
 
 
 def check(overtake, request):
-    return overtake.check(
+    overtake.check(
         [request], background=work, setup=create_tables, invariant=every_order_has_a_receipt, postgres=True, redis=True
     )
 
