@@ -78,7 +78,7 @@ impl Relations {
 
     pub fn contains(&self, id: u32) -> bool {
         let bit = id as usize % Self::BITS;
-        self.0[bit / 8] & 1 << (bit % 8) != 0
+        self.0[bit / 8] & (1 << (bit % 8)) != 0
     }
 
     pub fn add(&mut self, other: &Self) {
@@ -103,9 +103,9 @@ pub struct Footprint {
     pub locked: Relations,
     /// It has a statement that writes or locks rows, or that calls `nextval`.
     pub may_write: bool,
-    /// It may have observed or changed something other than rows and `nextval`. It has called a function that is volatile
-    /// or not parallel safe, scanned a sequence, skipped a locked row, aborted a subtransaction, changed an object of the
-    /// schema, or run under SERIALIZABLE.
+    /// It may have observed or changed something other than rows and `nextval`. It has called a function that is
+    /// volatile or not parallel safe, scanned a sequence, skipped a locked row, aborted a subtransaction, run a utility
+    /// command within another statement, changed an object of the schema, or run under SERIALIZABLE.
     pub is_opaque: bool,
 }
 

@@ -21,6 +21,8 @@ pub enum Variant {
     MemoForgetsRows,
     /// A memoised read does not depend on its session's writes.
     MemoForgetsOwnWrites,
+    /// A read is memoised although it is opaque.
+    MemoisesOpaqueReads,
     /// A restore skips a table that a client has written.
     KeepsWrittenTables,
     /// The version of a table stays cached when a client writes it.

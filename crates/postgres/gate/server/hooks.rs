@@ -25,6 +25,16 @@ const PHASES_TO_AFTER_LOCKS: c_int = 2;
 type StartHook = unsafe extern "C" fn(*mut c_void, c_int);
 type EndHook = unsafe extern "C" fn(*mut c_void);
 type AccessHook = unsafe extern "C" fn(c_int, u32, u32, c_int, *mut c_void);
+type UtilityHook =
+    unsafe extern "C" fn(*mut c_void, *const c_char, bool, c_int, *mut c_void, *mut c_void, *mut c_void, *mut c_void);
+
+/// The hooks that an extension had installed before, or else the server's own functions.
+struct Next {
+    start: StartHook,
+    end: EndHook,
+    utility: UtilityHook,
+    access: Option<AccessHook>,
+}
 
 /// The beginning of a `QueryDesc`.
 #[repr(C)]
@@ -37,10 +47,21 @@ struct Query {
 unsafe extern "C" {
     static mut ExecutorStart_hook: Option<StartHook>;
     static mut ExecutorEnd_hook: Option<EndHook>;
+    static mut ProcessUtility_hook: Option<UtilityHook>;
     static mut object_access_hook: Option<AccessHook>;
 
     fn standard_ExecutorStart(query: *mut c_void, flags: c_int);
     fn standard_ExecutorEnd(query: *mut c_void);
+    fn standard_ProcessUtility(
+        plan: *mut c_void,
+        text: *const c_char,
+        is_read_only: bool,
+        context: c_int,
+        parameters: *mut c_void,
+        environment: *mut c_void,
+        receiver: *mut c_void,
+        completion: *mut c_void,
+    );
     fn RegisterXactCallback(callback: extern "C" fn(c_int, *mut c_void), argument: *mut c_void);
     fn RegisterSubXactCallback(callback: extern "C" fn(c_int, u32, u32, *mut c_void), argument: *mut c_void);
     fn RegisterResourceReleaseCallback(callback: extern "C" fn(c_int, bool, bool, *mut c_void), argument: *mut c_void);
@@ -53,8 +74,7 @@ unsafe extern "C" {
     safe fn InNoForceRLSOperation() -> bool;
 }
 
-/// The hooks that an extension had installed before.
-static NEXT_HOOKS: OnceLock<(StartHook, EndHook, Option<AccessHook>)> = OnceLock::new();
+static NEXT_HOOKS: OnceLock<Next> = OnceLock::new();
 /// A transaction has ended or a subtransaction has aborted, and it still has its locks.
 static IS_ENDING: AtomicBool = AtomicBool::new(false);
 static FIRST_PHASE: OnceLock<c_int> = OnceLock::new();
@@ -62,11 +82,16 @@ static FIRST_PHASE: OnceLock<c_int> = OnceLock::new();
 pub fn install() {
     // SAFETY: the backend has one thread, and no statement is running.
     unsafe {
-        let (start, end, access) = (ExecutorStart_hook, ExecutorEnd_hook, object_access_hook);
-        let (start, end) = (start.unwrap_or(standard_ExecutorStart), end.unwrap_or(standard_ExecutorEnd));
-        NEXT_HOOKS.get_or_init(|| (start, end, access));
+        let (start, end, utility) = (ExecutorStart_hook, ExecutorEnd_hook, ProcessUtility_hook);
+        NEXT_HOOKS.get_or_init(|| Next {
+            start: start.unwrap_or(standard_ExecutorStart),
+            end: end.unwrap_or(standard_ExecutorEnd),
+            utility: utility.unwrap_or(standard_ProcessUtility),
+            access: object_access_hook,
+        });
         ExecutorStart_hook = Some(executor_start);
         ExecutorEnd_hook = Some(executor_end);
+        ProcessUtility_hook = Some(process_utility);
         object_access_hook = Some(object_access);
         RegisterXactCallback(transaction_event, std::ptr::null_mut());
         RegisterSubXactCallback(subtransaction_event, std::ptr::null_mut());
@@ -123,17 +148,38 @@ unsafe extern "C" fn executor_start(query: *mut c_void, flags: c_int) {
     // has nothing to drop.
     unsafe {
         footprint::executor_starts(CommandIsReadOnly((*query.cast::<Query>()).plan));
-        NEXT_HOOKS.wait().0(query, flags);
+        (NEXT_HOOKS.wait().start)(query, flags);
     }
     footprint::executor_has_started();
 }
 
 unsafe extern "C" fn executor_end(query: *mut c_void) {
     // SAFETY: as above.
-    unsafe { NEXT_HOOKS.wait().1(query) };
+    unsafe { (NEXT_HOOKS.wait().end)(query) };
     if !InNoForceRLSOperation() {
         gaps::statement_ends();
     }
+}
+
+unsafe extern "C" fn process_utility(
+    plan: *mut c_void,
+    text: *const c_char,
+    is_read_only: bool,
+    context: c_int,
+    parameters: *mut c_void,
+    environment: *mut c_void,
+    receiver: *mut c_void,
+    completion: *mut c_void,
+) {
+    /// `PROCESS_UTILITY_TOPLEVEL`.
+    const TOP_LEVEL: c_int = 0;
+    // A command in a trigger or a `DO` block, such as `SET`, has no tag in the reply.
+    if context != TOP_LEVEL {
+        footprint::becomes_opaque();
+    }
+    let next = NEXT_HOOKS.wait().utility;
+    // SAFETY: these are the server's own arguments. An error jumps over this frame, which has nothing to drop.
+    unsafe { next(plan, text, is_read_only, context, parameters, environment, receiver, completion) }
 }
 
 /// The server announces a function when it initialises an expression that calls it.
@@ -151,7 +197,7 @@ unsafe extern "C" fn object_access(access: c_int, class: u32, id: u32, part: c_i
         }
         _ => footprint::object_changes(),
     }
-    if let Some(next) = NEXT_HOOKS.wait().2 {
+    if let Some(next) = NEXT_HOOKS.wait().access {
         // SAFETY: these are the server's own arguments.
         unsafe { next(access, class, id, part, argument) };
     }

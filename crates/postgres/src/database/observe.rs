@@ -13,6 +13,7 @@ use crate::cluster::backend::{Backend, Input};
 use crate::orders::{Action, Footprint, Wait};
 use crate::script::has_only_tracked_commands;
 use crate::state::{Image, Session, State};
+use crate::variant::Variant;
 use crate::wire::{self, Summary};
 
 /// The sessions that wait for locks.
@@ -65,7 +66,7 @@ impl Database {
         let Footprint { may_write, is_opaque, .. } = effects.footprint;
         let is_whole = |it: &Input| it.action == Action::Send && wire::is_self_contained(&it.request, &sent.output);
         effects.is_quiet = !may_write
-            && !is_opaque
+            && (!is_opaque || Variant::MemoisesOpaqueReads.is_active() && !effects.has_marked)
             && summary.status.is_some()
             && has_only_tracked_commands(&summary)
             && input.as_ref().is_some_and(is_whole);

@@ -121,6 +121,15 @@ const TRAPS: &[(&[&str], &[Variant])] = &[
         &["begin / insert into note values (1) / select sum(n) from cell / rollback", "begin / lock cell nowait"],
         &[Variant::OmitsLockingReads],
     ),
+    (&["copy note from 'PG_VERSION'", "truncate note / select count(*) from note"], &[Variant::KeepsVersions]),
+    (&["select last_value from event_id_seq", "select setval('event_id_seq', 5)"], &[Variant::MemoisesOpaqueReads]),
+    (
+        &[
+            "begin / insert into note values (1) / do 'begin set local shop.tenant = 1; end' / show shop.tenant",
+            "begin / insert into note values (1) / do 'begin set local shop.tenant = 2; end' / show shop.tenant",
+        ],
+        &[Variant::MemoForgetsOwnWrites],
+    ),
 ];
 
 #[test]
