@@ -12,6 +12,8 @@ from typing import Any
 
 # `IMPORTS_DESCRIPTOR` of the preloaded library.
 _DESCRIPTOR = 0x4F5A_0001
+# A number with at least so many random bits, such as the first counter of an `ObjectId`, is an id and not a choice.
+_MIN_ID_BITS = 20
 
 
 @contextlib.contextmanager
@@ -46,7 +48,7 @@ class _Generators:
         with (
             _after(random.Random, "seed", self._note_seed),
             _after(random.SystemRandom, "random", self._note_choice),
-            _after(random.SystemRandom, "getrandbits", self._note_choice),
+            _after(random.SystemRandom, "getrandbits", self._note_bits),
         ):
             yield
 
@@ -65,8 +67,11 @@ class _Generators:
         if a is None:
             self.seeded[id(generator)] = (generator, _state(generator))
 
-    def _note_choice(self, *_arguments: object, **_keywords: object) -> None:
+    def _note_choice(self, _generator: random.Random) -> None:
         self.has_asked_kernel = True
+
+    def _note_bits(self, _generator: random.Random, k: int) -> None:
+        self.has_asked_kernel |= k < _MIN_ID_BITS
 
 
 def _state(generator: random.Random) -> object:

@@ -76,3 +76,9 @@ def is_new():
 
 def assert_is_new():
     assert is_new()
+
+
+def connect_only_if_new():
+    """A client that ends before it connects is not checkable."""
+    assert abs(time.time() - STARTED) < 0.5
+    db.rpush("times", time.time())

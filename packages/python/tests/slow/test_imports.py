@@ -23,15 +23,24 @@ def options(request):
     [
         (stateful.enter_with_token, NOT_SERIAL),
         (stateful.enter_with_process_id, NOT_SERIAL),
-        (stateful.enter_with_id, NOT_SERIAL | {"crashes": 1, "restarts": 1}),
         (stateful.enter_with_id_and_draw, NOT_SERIAL),
         (stateful.assert_is_new, NOT_SERIAL),
+        (stateful.connect_only_if_new, NOT_SERIAL),
         (stateful.is_new, {}),
     ],
     ids=lambda value: getattr(value, "__name__", ""),
 )
 def test_each_client_has_what_its_own_imports_have_read(overtake, options, client, more):
     assert not ASSUMPTION.search(overtake.check(client, **options, **more).text)
+
+
+def test_an_id_from_the_imports_is_no_constant_although_copies_repeat_it(overtake, tmp_path):
+    log = tmp_path / "starts"
+    log.touch()
+    env = {"STARTS": str(log), "PYTHONDONTWRITEBYTECODE": "1"}
+    # A restarted client has another seed.
+    overtake.check(stateful.enter_with_id, redis=True, crashes=1, restarts=1, threads=1, env=env, **NOT_SERIAL)
+    assert len(log.read_text().split()) == 2
 
 
 def test_clients_that_start_together_have_the_same_start_time(overtake, options):
