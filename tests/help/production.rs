@@ -157,6 +157,21 @@ fn a_strict_scenario_selects_instants() {
 }
 
 #[test]
+fn a_background_worker_has_a_heartbeat() {
+    async fn beats(host: Context) {
+        loop {
+            host.mark("alive");
+            tokio::time::sleep(5 * SECOND).await;
+            host.unmark("alive");
+            tokio::time::sleep(5 * SECOND).await;
+        }
+    }
+    let with_worker = || one(works).redis().client("worker", beats).background().depth(24);
+    provoke("background workers are never idle", with_worker())
+        .proved_by("`.idle_time(", with_worker().idle_time(SECOND));
+}
+
+#[test]
 fn histories_exceed_the_budget() {
     let chooses = || {
         async fn endless(host: Context) {

@@ -237,7 +237,10 @@ impl Coverage {
             }
         });
         let preemptions = self.preemptions.map(|max| {
-            format!("{} of a client that could proceed; a late start counts as one", count(max.into(), "preemption"))
+            format!(
+                "{} of a client that could proceed; a late or reordered start counts as one",
+                count(max.into(), "preemption")
+            )
         });
         let late = usize::from(self.long_waits.min(self.preemptions.unwrap_or(u8::MAX))).min(clients - 1);
         let starts = (clients > 1).then(|| match self.start_window {
@@ -251,7 +254,7 @@ impl Coverage {
         });
         let workers = scenario.has_background().then(|| {
             let idle_time = seconds(scenario.idle_millis());
-            format!("background workers are idle after {idle_time} without a change, before the clients start and at the end")
+            format!("background workers are idle after {idle_time} without a change; then clients start at one of their polls, or the run ends")
         });
         let reorderings = count(self.reorderings.into(), "reordering");
         let threads = scenario.has_processes().then(|| {
@@ -270,7 +273,7 @@ impl Coverage {
         });
         let bursts = cuts.bursts.then(|| {
             let max = MAX_UNORDERED_CONNECTIONS.get();
-            format!("if a client opens or closes more than {max} connections at once, they keep their order")
+            format!("while a client opens or closes more than {max} connections at once, they keep their order")
         });
         let turns = self.overtakes.filter(|_| !cuts.overtakes_by_sessions.is_empty()).map(|most| {
             format!("a client's sessions take turns in the order of sending, with {}", count(most.into(), "overtake"))

@@ -117,8 +117,8 @@ pub(crate) struct Deepening<'a> {
 
     /// The last complete level that has raised a bound. A pass reports its bounds.
     passed: Option<Passed<'a>>,
-    /// The bound on preemptions of a complete preview.
-    previewed: Option<u8>,
+    /// What a complete preview has left out, unless it has cut a run.
+    previewed: Option<Cuts>,
     pending: Option<(Pending, Attempt)>,
     /// The depth of the last complete level that was required.
     required_depth: u16,
@@ -253,7 +253,7 @@ impl<'a> Deepening<'a> {
                 self.passed = Some(passed);
                 self.note_default_level();
             }
-            Purpose::Preview => self.previewed = passed.level.selection.preemptions,
+            Purpose::Preview => self.previewed = Some(passed.cuts).filter(|cuts| cuts.horizon.is_none()),
             Purpose::Overtake => self.passed = Some(passed),
             Purpose::Side => {}
             // A complete search with random instants does the job of the random runs.
@@ -307,7 +307,7 @@ impl<'a> Deepening<'a> {
         let selection = self.world.selection().expect("the world has a clock");
         let has_many_states = self.states > self.world.automaton().observed();
         let factor = Factor::largest(self.scenario, self.world, &selection, has_many_states);
-        self.previewed.into_iter().fold(factor, |factor, covered| factor.with_covered(self.scenario, covered))
+        self.previewed.iter().fold(factor, |factor, cuts| factor.after_one_preemption(self.scenario, cuts))
     }
 
     pub fn is_interrupted(&self) -> bool {

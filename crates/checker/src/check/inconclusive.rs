@@ -38,6 +38,8 @@ pub(crate) enum Reason {
         has_covered_prompt: bool,
         factor: Factor,
     },
+    /// The background workers were not idle within the bounds, so no other client has started.
+    WorkersNeverIdle,
     /// The scenario is strict, and holds only within these bounds.
     NotExhaustive(Vec<String>),
     /// A violation disappeared when its state was evaluated again.
@@ -53,6 +55,7 @@ impl Reason {
             | Self::Vacuous(_)
             | Self::UnboundedClientState(_)
             | Self::OverBudget { .. }
+            | Self::WorkersNeverIdle
             | Self::Client(ProgramError::Stopped)
             | Self::NotExhaustive(_) => Verdict::Inconclusive(self.message(source)),
             Self::ShorteningCutOff(_) | Self::Irreproducible | Self::Client(_) => {
@@ -98,6 +101,11 @@ impl Reason {
                     format!("lower a bound: {help}"),
                 )
             }
+            Self::WorkersNeverIdle => Diagnostic::new(
+                "background workers are never idle",
+                "they keep changing data or marks for as long as they are followed, so no other client has started",
+                format!("lower {} below the interval of their heartbeats", source.name(Setting::Time("idle-time"))),
+            ),
             Self::NotExhaustive(bounds) => Diagnostic::new(
                 "holds only within bounds",
                 format!(

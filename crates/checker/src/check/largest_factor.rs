@@ -2,9 +2,8 @@
 
 use overtake_platform::advice::Setting;
 use overtake_sim::program::Branching;
-use overtake_sim::world::{Fault, Selection, World};
+use overtake_sim::world::{Cuts, Fault, Selection, World};
 
-use crate::plan::log::counted;
 use crate::scenario::Scenario;
 
 /// A cause with a smaller part in the histories, in percent, is not the largest factor.
@@ -30,10 +29,11 @@ impl Factor {
         Self { evidence: format!("the largest factor is {what}"), help }
     }
 
-    /// Adds that a search with this bound on preemptions was complete, and how to accept that as a pass.
-    pub(super) fn with_covered(self, scenario: &Scenario, preemptions: u8) -> Self {
-        let covered = format!("no run with at most {} has a violation", counted(preemptions.into(), "preemption"));
-        let setting = scenario.wording().set(Setting::Time("preemptions"), preemptions);
+    /// Adds that the search with one preemption was complete, and how to accept that bound.
+    pub(super) fn after_one_preemption(self, scenario: &Scenario, cuts: &Cuts) -> Self {
+        let order = if cuts.overtakes { " and no overtaking request" } else { "" };
+        let covered = format!("the search with at most 1 preemption{order} was complete, and has found no violation");
+        let setting = scenario.wording().set(Setting::Time("preemptions"), 1);
         Self {
             evidence: format!("{}\n{covered}", self.evidence),
             help: format!("{setting}, which accepts that bound; or {}", self.help),
@@ -79,7 +79,7 @@ fn of_interleaving(scenario: &Scenario, selection: &Selection) -> (String, Strin
     if let Some(preemptions @ 2..) = selection.preemptions {
         return ("the number of preemptions".into(), source.set(Setting::Time("preemptions"), preemptions - 1));
     }
-    if clients > 2 {
+    if let clients @ 3.. = scenario.foreground_size() {
         return (format!("the interleaving of {clients} clients"), source.set(Setting::Clients, clients - 1));
     }
     let depth = (0..clients).map(|slot| selection.max_steps(slot)).max().unwrap_or_default();

@@ -14,14 +14,14 @@ use super::wire::Redis;
 const ENQUEUE: &str = "LPUSH jobs order";
 const COMMIT: &str = "SET order placed";
 
-/// Takes three seconds to start, polls every second, and mails the state of the order after a delay.
+/// Takes three seconds to start, polls every seven seconds, and mails the state of the order after a delay.
 async fn worker(host: Context, delay: Duration) -> Result<()> {
     sleep(secs(3)).await;
     let mut redis = Redis::connect(&host).await?;
     redis.call("SET worker ready").await?;
     loop {
         if redis.call("RPOP jobs").await? == "nil" {
-            sleep(secs(1)).await;
+            sleep(secs(7)).await;
             continue;
         }
         if !delay.is_zero() {
@@ -79,6 +79,50 @@ fn a_job_can_run_before_its_data_is_written() {
     let coverage = checked.coverage.unwrap();
     assert_eq!((coverage.reservation(), coverage.has_complete_run, &coverage.untested), (None, true, &vec![]));
     assert!(coverage.lines().iter().any(|line| line.starts_with("background workers are idle after 10 s")));
+}
+
+/// Looks for jobs in every fourth round only, after another request.
+async fn worker_with_two_polls(host: Context) -> Result<()> {
+    let mut redis = Redis::connect(&host).await?;
+    for round in 1.. {
+        sleep(secs(1)).await;
+        redis.call("GET commands").await?;
+        if round % 4 == 0 && redis.call("RPOP jobs").await? != "nil" {
+            let order = redis.call("GET order").await?;
+            redis.call(&format!("RPUSH mails {order}")).await?;
+        }
+    }
+    Ok(())
+}
+
+#[test]
+fn the_clients_meet_each_kind_of_poll() {
+    let shop = |commands: &'static [&'static str]| {
+        let clients = scenario("polls").redis().client("request", move |host| request(host, commands));
+        expecting_one_mail(clients.client("worker", worker_with_two_polls).background())
+    };
+    breaks(shop(&[ENQUEUE, COMMIT]));
+    holds(shop(&[COMMIT, ENQUEUE]));
+}
+
+#[test]
+fn two_workers_can_pass_a_job_back() {
+    let relay = |moves: &'static [&'static str]| {
+        move |host: Context| async move {
+            let mut redis = Redis::connect(&host).await?;
+            loop {
+                for queues in moves {
+                    redis.call(&format!("RPOPLPUSH {queues}")).await?;
+                }
+                sleep(secs(4)).await;
+            }
+            #[expect(unreachable_code, reason = "this gives the block its type")]
+            Result::Ok(())
+        }
+    };
+    let clients = scenario("relay").redis().client("request", |host| request(host, &[ENQUEUE]));
+    let first = clients.client("first", relay(&["jobs asked", "answered done"])).background();
+    holds(first.client("second", relay(&["asked answered"])).background().serializable().deny_warnings());
 }
 
 #[test]

@@ -146,7 +146,7 @@ fn a_check_without_a_verdict_names_the_bound_that_it_has_covered() {
         scenario.check().verdict.why().expect("the budget is spent").to_owned()
     };
     let covered = why(0);
-    assert!(covered.contains("no run with at most 1 preemption has a violation"), "{covered}");
+    assert!(covered.contains("the search with at most 1 preemption was complete"), "{covered}");
     assert!(covered.contains(".preemptions(1)"), "{covered}");
     assert!(!why(u64::MAX).contains("preemption"));
     holds(as_long(atomic().preemptions(1)));

@@ -81,10 +81,7 @@ impl Scene<'_> {
         let clock = &mut advance.to.clock;
         (clock.is_opening, clock.is_quiet, clock.ticked) = (false, true, Sparse(0));
         clock.set_running(None);
-        if selection.bounds.horizon.is_some_and(|horizon| clock.now > horizon)
-            && !clock.is_stalled
-            && !self.follows_trace()
-        {
+        if self.horizon().is_some_and(|horizon| clock.now > horizon) && !clock.is_stalled && !self.follows_trace() {
             world.cuts_mut().cut_at(selection.bounds.horizon?);
             return None;
         }
@@ -114,11 +111,16 @@ impl Scene<'_> {
                 world.cuts_mut().cut_at(time);
                 return None;
             }
-            let stops_workers = scene.idle_deadline() == Some(time) && !scene.is_warming_up();
+            let are_workers_idle = scene.idle_deadline() == Some(time) && scene.clock.openings.0.is_empty();
+            let is_warming_up = scene.is_warming_up();
             drop(scene);
             advance.to.clock.now = time;
-            advance.to.clock.is_stalled = stops_workers;
             advance.to.services.stores.set_time(START + time as i64);
+            if are_workers_idle && is_warming_up {
+                let openings = advance.to.scene(world, selection).find_openings();
+                advance.to.clock.openings.0 = openings;
+            }
+            advance.to.clock.is_stalled = are_workers_idle && !is_warming_up;
             let mut after = advance.to.clone();
             let instant = (cause == Cause::WakeUp).then(|| world.run_instant(selection, &mut after));
             let Some(Instant::Idle(rounds)) = instant else { return Some(()) };
@@ -217,7 +219,7 @@ impl Scene<'_> {
             next = next.into_iter().chain(time.filter(|time| *time > now).map(|time| (time, cause))).min();
         }
         // With a horizon, a free wait can last until then.
-        let horizon = self.selection.bounds.horizon.filter(|horizon| now < *horizon && !self.follows_trace());
+        let horizon = self.horizon().filter(|horizon| now < *horizon && !self.follows_trace());
         let horizon = horizon.filter(|_| waits.is_bounded || waits.is_unbounded);
         next.map(|next| horizon.map_or(next, |horizon| next.min((horizon, Cause::Bound))))
     }
@@ -286,8 +288,14 @@ impl Scene<'_> {
         running.filter_map(|slot| Some(self.origin(slot) + self.selection.bounds.ends_within? + 1))
     }
 
+    /// With background workers, the horizon counts from the end of their warm-up.
+    fn horizon(&self) -> Option<u64> {
+        let horizon = self.selection.bounds.horizon.filter(|_| !self.is_warming_up())?;
+        Some(self.clock.opened_at.0 + horizon)
+    }
+
     fn is_before_stated_instant(&self) -> bool {
-        let mut instants = self.missed_deadlines().chain(self.selection.bounds.horizon).chain(self.idle_deadline());
+        let mut instants = self.missed_deadlines().chain(self.horizon()).chain(self.idle_deadline());
         instants.any(|time| time > self.clock.now)
     }
 

@@ -4,8 +4,17 @@
 //! stall cannot decide that, because most workers write something at long intervals, and because its outcome depends on
 //! the selection, whereas searches, serial orders and replays must agree. `engine/warm_up.rs` has the steps before the
 //! other clients start.
+//!
+//! Requests take no time, so a worker that polls can only come between two of them if they are sent in the instant of a
+//! poll. The other clients therefore start at an *opening*: the first instant of each kind of poll of the idle workers.
 
-use super::{Phase, Scene};
+use std::hash::BuildHasher;
+
+use rustc_hash::FxBuildHasher;
+
+use super::idle::{Instant, Poll, Round};
+use super::scene::world_time;
+use super::{Phase, START, Scene};
 use crate::world::state::Row;
 use crate::world::{Config, World};
 
@@ -57,20 +66,73 @@ impl Scene<'_> {
         self.world.workers.any() && self.foreground().any(is_early)
     }
 
-    /// Whether the other clients may start.
+    /// Whether the other clients may start now.
     pub fn is_warm(&self) -> bool {
-        let is_idle = self.clock.now >= self.clock.changed_at.0 + self.world.workers.idle_time;
-        is_idle || self.clock.opened_at.0 > 0 || self.living_workers().next().is_none()
+        self.clock.openings.0.first() == Some(&self.clock.now) || self.must_open()
     }
 
-    /// When the workers become idle unless something changes, if the run waits for that.
+    /// Whether there is no later time for that.
+    pub fn must_open(&self) -> bool {
+        self.clock.openings.0 == [self.clock.now]
+            || self.clock.opened_at.0 > 0
+            || self.living_workers().next().is_none()
+    }
+
+    /// The next opening, or else when the workers become idle unless something changes, if the run waits for that.
     pub fn idle_deadline(&self) -> Option<u64> {
         self.living_workers().next()?;
+        if let Some(opening) = self.clock.openings.0.iter().find(|time| **time > self.clock.now) {
+            return Some(*opening);
+        }
         let is_awaited = self.is_warming_up() || self.foreground().all(|slot| self.is_over(slot));
-        let is_held_up = |slot| self.is_frozen(slot) || self.work_since(slot).is_some();
+        let is_held_up = |slot| self.phase(slot) != Phase::Running || self.work_since(slot).is_some();
         let deadline = self.clock.changed_at.0 + self.world.workers.idle_time;
         (is_awaited && !self.living_workers().any(is_held_up)).then_some(deadline.max(self.clock.now + 1))
     }
+
+    /// Follows workers that have just become idle for another idle time. Returns the openings in ascending order, of
+    /// which there is at least one.
+    pub(super) fn find_openings(&self) -> Vec<u64> {
+        let (world, mut future) = (self.world, self.snapshot());
+        let (mut openings, mut known) = (Vec::new(), Vec::new());
+        loop {
+            let now = future.clock.now;
+            let Instant::Idle(rounds) = world.run_instant(self.selection, &mut future) else {
+                // A periodic job is one more thing to race with, and the workers are not idle after it.
+                openings.push(now);
+                break;
+            };
+            let before = known.len();
+            for kind in rounds.iter().enumerate().flat_map(|(slot, round)| kinds_of_polls(slot, round)) {
+                known.extend((!known.contains(&kind)).then_some(kind));
+            }
+            openings.extend((known.len() > before).then_some(now));
+
+            let scene = future.scene(world, self.selection);
+            let blocked = scene.slots().filter_map(|slot| scene.blocked_until(slot));
+            let wake_ups =
+                blocked.chain(scene.next_timer()).chain(scene.services.stores.next_timeout().map(world_time));
+            let next =
+                wake_ups.filter(|time| (now + 1..=self.clock.now + world.workers.idle_time).contains(time)).min();
+            drop(scene);
+            let Some(next) = next else { break };
+            future.clock.now = next;
+            future.services.stores.set_time(START + next as i64);
+        }
+        if openings.is_empty() { vec![self.clock.now] } else { openings }
+    }
+}
+
+/// A hash of each request. Words with digits are left out, because they may be times or tokens.
+fn kinds_of_polls(slot: usize, round: &Round) -> impl Iterator<Item = u64> {
+    round.all_polls.iter().map(move |poll| {
+        let text = match poll {
+            Poll::Call(call) => call.to_string(),
+            Poll::Request(request) => request.to_string(),
+        };
+        let words = text.split_whitespace().filter(|word| !word.contains(|it: char| it.is_ascii_digit()));
+        FxBuildHasher.hash_one((slot, words.collect::<Vec<_>>()))
+    })
 }
 
 impl World {

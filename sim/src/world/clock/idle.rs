@@ -22,6 +22,8 @@ pub(super) enum Poll {
 pub(super) struct Round {
     pub has_woken: bool,
     pub poll: Option<Poll>,
+    /// Every request, but only before the other clients of background workers start.
+    pub all_polls: Vec<Poll>,
 }
 
 pub(super) enum Instant {
@@ -128,10 +130,12 @@ impl World {
             return None;
         } else if let Some((at, connection)) = sending.find(|(_, connection)| connection.link == Link::Up) {
             round.poll.get_or_insert_with(|| Poll::Request(connection.out[0].clone()));
+            round.all_polls.extend(scene.is_warming_up().then(|| Poll::Request(connection.out[0].clone())));
             let served = (self.setup.followers == 0).then(|| self.serve(scene.services, client, slot, at))?;
             (Some(served.services), served.client.filter(|_| served.effects.sent.is_empty())?)
         } else if let Some((at, called)) = called() {
             round.poll.get_or_insert_with(|| Poll::Call(self.call_at(client, slot, at).0));
+            round.all_polls.extend(scene.is_warming_up().then(|| Poll::Call(self.call_at(client, slot, at).0)));
             (Some(called.services), called.client)
         } else if let Some(timer) = scene.due_timers(slot).next() {
             round.has_woken = true;

@@ -146,6 +146,8 @@ pub struct Cuts {
     pub overtakes_by_calls: bool,
     /// The client states in which that was a step of a ZooKeeper session, each with the index of the connection.
     pub overtakes_by_sessions: BTreeSet<(NodeId, u8)>,
+    /// Whether a client has started after the warm-up of background workers.
+    pub has_opened: bool,
     /// The connections of a burst have kept their order.
     pub bursts: bool,
     /// A client could not preempt another or start late, because that budget was spent.

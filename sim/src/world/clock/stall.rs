@@ -127,7 +127,7 @@ impl Scene<'_> {
         }
     }
 
-    fn next_timer(&self) -> Option<u64> {
+    pub(super) fn next_timer(&self) -> Option<u64> {
         let times = |slot| self.timers(slot).filter_map(move |timer| self.fire_time(slot, timer, u64::MAX));
         self.slots().flat_map(times).filter(|time| *time > self.clock.now).min()
     }

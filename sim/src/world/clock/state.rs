@@ -33,6 +33,8 @@ pub(in crate::world) struct Clock {
     /// With background workers: the time of the last visible change, and that at which their warm-up has ended.
     pub changed_at: Sparse<u64>,
     pub opened_at: Sparse<u64>,
+    /// The instants that are left at which the warm-up can end, once the workers are idle.
+    pub openings: Sparse<Vec<u64>>,
 }
 
 /// A value that hashes nothing while it has its default. Hashes break ties between counterexamples, so a field that a
@@ -151,6 +153,7 @@ impl Clock {
             ticked: Sparse(0),
             changed_at: Sparse(0),
             opened_at: Sparse(0),
+            openings: Sparse(Vec::new()),
         }
     }
 

@@ -50,6 +50,10 @@ impl Engine<'_> {
             let running = step.client().filter(|slot| event.is_none() && scene.time(*slot).is_some());
             running.into_iter().for_each(|slot| world.cuts_mut().note_wake_up(clock.now - scene.origin(slot)));
         }
+        // Any other step in the instant of an opening has passed it by.
+        if !matches!(event, Some(ClockEvent::Reorder(_))) {
+            clock.openings.0.retain(|opening| *opening > scene.clock.now);
+        }
         if world.workers.any() && !clock.is_quiet {
             clock.changed_at.0 = clock.now;
         }
@@ -136,7 +140,8 @@ impl Engine<'_> {
         let leaves_standby =
             matches!(event, ClockEvent::Hold | ClockEvent::Start) && scene.phase(slot) == Phase::Standby;
         if leaves_standby && clock.opened_at.0 == 0 {
-            clock.opened_at.0 = now;
+            (clock.opened_at.0, clock.openings.0) = (now, Vec::new());
+            self.world.cuts_mut().has_opened = true;
         }
         match event {
             ClockEvent::Hold if leaves_standby => clock.clients[slot].phase = Phase::Unstarted,

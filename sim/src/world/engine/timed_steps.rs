@@ -263,10 +263,9 @@ impl TimedSteps {
     /// Adds the choices of late starts, skewed clocks and reorderings.
     fn add_choices(&mut self, scene: &Scene<'_>) {
         let (selection, clock, automaton) = (scene.selection, scene.clock, &scene.world.automaton);
-        // With background workers, the warm-up offers the late starts and has no other choice before its end.
+        // With background workers, the warm-up offers the late starts.
         let has_workers = scene.world.workers.any();
         let may_hold = may_start_late(scene) && !has_workers;
-        let has_one_order = scene.is_warming_up() && !scene.is_warm();
         // At most one client has a skewed clock.
         let may_skew = clock.clients.iter().all(|client| client.skew == 0);
         for slot in scene.slots() {
@@ -282,7 +281,8 @@ impl TimedSteps {
             }
             let may_reorder =
                 clock.reorderings < selection.reorderings && scene.key(slot).is_some_and(|key| !key.ended);
-            if may_reorder && !has_one_order && (selection.reorders_everywhere || automaton.reordering_sites() > 0) {
+            let is_early_worker = scene.is_warming_up() && scene.world.workers.contains(slot);
+            if may_reorder && !is_early_worker && (selection.reorders_everywhere || automaton.reordering_sites() > 0) {
                 let observations =
                     self.steps.iter().filter(|(step, _)| step.client() == Some(slot) && reaches_client(scene, *step));
                 let nodes: Vec<_> = observations.map(|(step, _)| observer(scene, slot, *step)).collect();

@@ -1,7 +1,7 @@
 //! The beginning of a run with [background workers](crate::world::clock::Workers), which has one order and no faults.
 //!
-//! The other clients are put on standby. The workers then run until they are idle. Finally each client on standby
-//! either starts or becomes a late starter, and the run continues as if it had begun at that time.
+//! The other clients are put on standby. The workers then run until they are idle, and on to one of the openings.
+//! There each client on standby starts or becomes a late starter, and the run continues as if it had begun at that time.
 
 use super::timed_steps::{TimedSteps, may_start_late};
 use crate::world::clock::{ClockEvent, Phase, Scene, Urgency};
@@ -17,6 +17,8 @@ impl TimedSteps {
         } else if let Some(slot) = first_in(Phase::Standby).filter(|_| scene.is_warm()) {
             self.steps.push((ClockEvent::Start.step(slot), Urgency::Urgent));
             self.steps.extend(may_start_late(scene).then(|| (ClockEvent::Hold.step(slot), Urgency::Optional)));
+            // A step of a worker passes this opening by.
+            self.steps.extend(of_workers.filter(|_| !scene.must_open()).map(|step| (step, Urgency::Urgent)));
         } else {
             self.steps.extend(of_workers.map(|step| (step, Urgency::Urgent)));
         }

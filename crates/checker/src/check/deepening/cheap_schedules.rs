@@ -51,7 +51,7 @@ impl Deepening<'_> {
         self.decide(Searched::new(seen, Conclusion::Falsified(vec![finding])))
     }
 
-    /// The default bounds, in runs with at most one preemption.
+    /// The first level with a long wait, in runs with at most one preemption.
     pub fn with_one_preemption(&self) -> Level {
         let mut selection = self.first_level().selection;
         selection.long_waits = self.scenario.time().long_waits.unwrap_or(1);

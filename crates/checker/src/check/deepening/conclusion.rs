@@ -29,6 +29,9 @@ impl Deepening<'_> {
     }
 
     fn judge(&mut self, Passed { level, cuts, seen, space, .. }: Passed<'_>) -> Searched {
+        if self.scenario.has_background() && !cuts.has_opened {
+            return Searched::new(seen, Conclusion::Undecided(Reason::WorkersNeverIdle));
+        }
         let further = FurtherRuns { has_tried_other_instants: *self.has_sampled, moving_runs: self.moving_runs };
         let (world, scenario) = (self.world, self.scenario);
         let limits = Limits { threads: 1, ..self.options.limits.since(self.start) };

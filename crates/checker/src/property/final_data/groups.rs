@@ -57,6 +57,13 @@ fn runs(groups: &[Group], order: &[usize], group: usize) -> usize {
     counted.filter(|it| **it == group).count()
 }
 
+/// Different workers can pass a job back and forth, so they alternate for as many rounds as there are groups of them.
+fn may_run(groups: &[Group], order: &[usize], at: usize) -> bool {
+    let rounds = if groups[at].is_background { groups.iter().filter(|it| it.is_background).count() } else { 1 };
+    let in_a_row = order.iter().rev().take_while(|it| **it == at).count();
+    runs(groups, order, at) < rounds * groups[at].allowed && in_a_row < groups[at].allowed
+}
+
 /// The number of turns of clients that are no background workers.
 pub(super) fn foreground_turns(groups: &[Group], order: &[usize]) -> usize {
     order.iter().filter(|group| !groups[**group].is_background).count()
@@ -73,8 +80,8 @@ pub(super) fn any_order(
     order: &mut Vec<usize>,
     test: &mut impl FnMut(&[usize]) -> Result<bool, ProgramError>,
 ) -> Result<bool, ProgramError> {
-    for (at, group) in groups.iter().enumerate() {
-        if runs(groups, order, at) < group.allowed {
+    for at in 0..groups.len() {
+        if may_run(groups, order, at) {
             order.push(at);
             if any_order(groups, order, test)? {
                 return Ok(true);

@@ -151,8 +151,10 @@ fn fewer_clients(
     // Clients with programs of their own stay.
     let others = full.clone().with_clients(0).size();
     let within = |size: usize| full.clone().with_clients(size - others);
+    // Background workers need a client that gives them work.
+    let fewest = others.max(1 + full.size() - full.foreground_size());
     let mut open = Vec::new();
-    for size in others.max(1)..full.size() {
+    for size in fewest..full.size() {
         match counterexample(&within(size), property, allowance)? {
             Ok(None) => {}
             Ok(Some(smaller)) if repair_holds(repair, size, full.budget(), property, allowance)? => {
@@ -164,7 +166,7 @@ fn fewer_clients(
         }
     }
     // Where a search was cut off, the others may do without one of them.
-    while !open.is_empty() && found.scenario.size() > others.max(1) {
+    while !open.is_empty() && found.scenario.size() > fewest {
         let size = found.scenario.size() - 1;
         let without =
             |slot| steps::retake(&within(size), &steps::without_client(&found.steps(), slot), property, allowance);
