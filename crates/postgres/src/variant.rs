@@ -13,6 +13,8 @@ pub enum Variant {
     CommutesOpaqueSteps,
     /// A wait commutes with the writes to its tables.
     CommutesWaits,
+    /// Writes to a deferrable index are treated like any others.
+    CommutesDeferredChecks,
     /// The steps that take transaction ids commute.
     CommutesTransactionIds,
     /// A read is not logged even if it takes a table lock.

@@ -26,6 +26,9 @@ const ANCESTORS: &str = "
     )
     select inhrelid, inhparent::regclass from line";
 
+/// The tables with a deferrable unique or exclusion constraint.
+const DEFERRABLE: &str = "select indrelid from pg_index where not indimmediate";
+
 /// The columns that `COPY` has.
 const COLUMNS: &str = "
     select attrelid, attname, typcategory in ('N', 'B'),
@@ -65,6 +68,8 @@ pub struct Table {
     pub ancestors: Vec<String>,
     /// It is a materialized view.
     pub is_view: bool,
+    /// One of its unique or exclusion constraints is deferrable.
+    pub has_deferrable_index: bool,
     pub columns: Vec<Column>,
     /// `None` if no index has an order of its own.
     pub order_columns: Option<index_order::Columns>,
@@ -106,6 +111,7 @@ impl Catalog {
         let relations = admin.rows(RELATIONS)?;
         let of_kind = |kinds: &'static str| relations.iter().filter(move |row| kinds.contains(&row[2]));
         let (ancestors, order_columns) = (admin.rows(ANCESTORS)?, admin.rows(index_order::COLUMNS)?);
+        let deferrable = admin.rows(DEFERRABLE)?;
         let mut tables = Vec::from_iter(of_kind("rm").map(|row| {
             let is_own = |other: &&Row| other[0] == row[0];
             let columns = |it: &Row| index_order::Columns { indexed: it[1].clone(), updatable: it[2].clone() };
@@ -114,6 +120,7 @@ impl Catalog {
                 name: row[1].clone(),
                 ancestors: ancestors.iter().filter(is_own).map(|it| it[1].clone()).collect(),
                 is_view: row[2] == "m",
+                has_deferrable_index: deferrable.iter().any(|it| it[0] == row[0]),
                 columns: Vec::new(),
                 order_columns: order_columns.iter().find(is_own).map(columns),
                 rows: Bytes::default(),

@@ -10,9 +10,10 @@
 //! | a seat that has committed | while a snapshot is older than its end |
 //! | another one | only under SERIALIZABLE, where it can have doomed a transaction, and then for as long |
 //!
-//! An uncommitted write is invisible to other transactions unless they wait for it, and its effect records the
-//! committed rows and the sequence values that it has used. So two open transactions form a grid of states, not a tree
-//! of interleavings. The order of the rows that they write may differ within a class. These steps are dependent:
+//! An uncommitted write that is not opaque is invisible to other transactions unless they wait for it. Its effect
+//! records the committed rows and the sequence values that it has used. So two open transactions form a grid of states,
+//! not a tree of interleavings. The order of the rows that they write may differ within a class. These steps are
+//! dependent:
 //!
 //! | a step that | keeps its order with |
 //! |---|---|

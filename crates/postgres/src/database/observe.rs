@@ -63,6 +63,7 @@ impl Database {
 
         let summary = Summary::of(&sent.output);
         let mut effects = Effects { census, blockers, ..self.reported(&state.sessions[at], at, &summary) };
+        effects.footprint.is_opaque |= self.may_have_deferred_check(image, &state.sessions[at], &effects.footprint);
         let Footprint { may_write, is_opaque, .. } = effects.footprint;
         let is_whole = |it: &Input| it.action == Action::Send && wire::is_self_contained(&it.request, &sent.output);
         effects.is_quiet = !may_write
@@ -87,6 +88,18 @@ impl Database {
         };
         footprint.is_opaque |= has_ended_writer || summary.error.is_some();
         Effects { footprint, has_marked: has_ended_writer, ..Effects::default() }
+    }
+
+    /// Whether the session's transaction has written to a table with a deferrable index, in this step or before.
+    ///
+    /// Of two conflicting writes to such an index, only the second one queues a check, which later waits for the first.
+    /// No reply shows that order, and the check runs without an executor.
+    fn may_have_deferred_check(&self, image: &Image, session: &Session, footprint: &Footprint) -> bool {
+        let catalog = &self.tables.as_ref().expect("the setup is over").catalog;
+        let own = image.log.items().into_iter().filter(|entry| Some(entry.seat) == session.seat);
+        let mut written =
+            own.flat_map(|entry| entry.effect.written.clone()).chain(catalog.tables_in(&footprint.written));
+        written.any(|table| catalog.tables[table].has_deferrable_index) && !Variant::CommutesDeferredChecks.is_active()
     }
 
     /// Finds the sequences that the step has advanced, and returns their new values.

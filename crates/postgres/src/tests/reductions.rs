@@ -121,6 +121,17 @@ const TRAPS: &[(&[&str], &[Variant])] = &[
         &["begin / insert into note values (1) / select sum(n) from cell / rollback", "begin / lock cell nowait"],
         &[Variant::OmitsLockingReads],
     ),
+    (
+        &[
+            "begin / update cell set n = 1 where id = 1 / insert into slot values (7) / commit",
+            "begin / insert into note values (1) / insert into slot values (7) / update cell set n = 2 where id = 1",
+        ],
+        &[Variant::CommutesDeferredChecks],
+    ),
+    (
+        &["begin / insert into slot values (7) / set constraints all immediate / rollback"; 2],
+        &[Variant::CommutesDeferredChecks],
+    ),
     (&["copy note from 'PG_VERSION'", "truncate note / select count(*) from note"], &[Variant::KeepsVersions]),
     (&["select last_value from event_id_seq", "select setval('event_id_seq', 5)"], &[Variant::MemoisesOpaqueReads]),
     (
@@ -135,7 +146,7 @@ const TRAPS: &[(&[&str], &[Variant])] = &[
 #[test]
 #[ignore = "needs PostgreSQL"]
 fn the_comparison_catches_each_mutant() {
-    let server = after_setup(SCHEMA);
+    let server = after_setup(&format!("{SCHEMA}; create table slot (n int unique deferrable initially deferred)"));
     for (clients, mutants) in TRAPS {
         let programs = programs(clients);
         let graph = Graph::unreduced(&server, &programs);
