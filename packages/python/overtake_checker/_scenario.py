@@ -99,7 +99,8 @@ class Scenario:
 
 def _worker_calls(options: Mapping[str, Any]) -> list[Call]:
     workers = options.get("background", [])
-    return [as_call(one, "a background worker") for one in (workers if isinstance(workers, list | tuple) else [workers])]
+    listed = workers if isinstance(workers, list | tuple) else [workers]
+    return [as_call(one, "a background worker") for one in listed]
 
 
 def _client_calls(client: object, options: Mapping[str, Any]) -> list[Call]:

@@ -129,9 +129,9 @@ pub(super) fn seed(request: &RunRequest<'_>) -> u64 {
     pack_seed(perturbed, learnt.stream.load(Ordering::Relaxed), spec.program, spec.born)
 }
 
-/// The seed of the first client of a check, or that of its first perturbed run.
-pub(super) fn first_seed(is_perturbed: bool) -> u64 {
-    pack_seed(is_perturbed.into(), 0, 0, 1)
+/// The seed of a program's first run in a check, or that of its first perturbed run.
+pub(super) fn first_seed(program: u16, is_perturbed: bool) -> u64 {
+    pack_seed(is_perturbed.into(), 0, program, 1)
 }
 
 fn pack_seed(perturbed: u64, stream: u64, program: u16, born: u8) -> u64 {

@@ -39,8 +39,9 @@ pub struct ProcessSetup {
 /// A process that has run its imports, and whose copies stand for clients with any seed and start time.
 ///
 /// A command has two: one for the search, and one for the runs that verify it. They differ in everything that a copy
-/// inherits: process id, hash keys, monotonic clock, and the random bytes and the time that the imports have read. So a
-/// client that depends on any of those diverges in its verification, and is started in full from then on.
+/// inherits: process id, hash keys, monotonic clock, and the random bytes and the time that the imports have read. A
+/// client that diverges in its verification is started in full from then on. Two templates can agree by chance on one of
+/// few values, such as the order of a small set, so a pass lists them among its assumptions.
 ///
 /// A copy's wall clock jumps. It jumps forward from the first template and backward from the second, so both cannot
 /// agree on a wrong answer to whether some time has elapsed since the imports.
@@ -57,9 +58,9 @@ pub struct Template {
 
 impl Template {
     /// Both are also the full starts with which a check without the shortcut begins, and so are never wasted.
-    fn new(verifies: bool) -> Self {
+    fn new(program: u16, verifies: bool) -> Self {
         let wall_clock = (START + if verifies { WALL_SHIFT } else { 0 }) as u64;
-        Self { seed: first_seed(verifies), wall_clock, verifies }
+        Self { seed: first_seed(program, verifies), wall_clock, verifies }
     }
 }
 
@@ -89,7 +90,7 @@ impl ProcessSetup {
             is_shifted: offset != 0,
             purpose,
             has_rivals: request.program.has_rivals,
-            template: Template::new(spec.verifies()),
+            template: Template::new(spec.program, spec.verifies()),
         }
     }
 }
