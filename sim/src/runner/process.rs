@@ -40,8 +40,8 @@ pub struct ProcessSetup {
 ///
 /// A command has two: one for the search, and one for the runs that verify it. They differ in everything that a copy
 /// inherits: process id, hash keys, monotonic clock, and the random bytes and the time that the imports have read. A
-/// client that diverges in its verification is started in full from then on. Two templates can agree by chance on one of
-/// few values, such as the order of a small set, so a pass lists them among its assumptions.
+/// client that diverges in its verification is started in full from then on. Two templates can agree by chance on one
+/// of few values, such as the order of a small set, so a pass lists them among its assumptions.
 ///
 /// A copy's wall clock jumps. It jumps forward from the first template and backward from the second, so both cannot
 /// agree on a wrong answer to whether some time has elapsed since the imports.

@@ -82,8 +82,8 @@ impl fmt::Display for Assumption {
             ),
             Self::SampledFinalisers => f.write_str("the finalisers at CPython's exit need no second seed or order"),
             Self::SharedImports => f.write_str(
-                "no client depends on the order of its sets, or on the random numbers or the time that its imports have \
-                 read; two starts were tried",
+                "no client depends on the order of its sets, or on the random numbers or the time that its imports \
+                 have read; two starts were tried",
             ),
             Self::RealServer(assumption) => f.write_str(assumption),
             Self::OneServer(addresses) => write!(f, "{} are the same server", addresses.join(" and ")),

@@ -254,7 +254,8 @@ impl Coverage {
         });
         let workers = scenario.has_background().then(|| {
             let idle_time = seconds(scenario.idle_millis());
-            format!("background workers are idle after {idle_time} without a change; then clients start at one of their polls, or the run ends")
+            let then = "the clients start at one of their polls, or the run ends";
+            format!("background workers are idle after {idle_time} without a change, and then {then}")
         });
         let reorderings = count(self.reorderings.into(), "reordering");
         let threads = scenario.has_processes().then(|| {

@@ -1,7 +1,7 @@
 //! The beginning of a run with [background workers](crate::world::clock::Workers), which has one order and no faults.
 //!
 //! The other clients are put on standby. The workers then run until they are idle, and on to one of the openings.
-//! There each client on standby starts or becomes a late starter, and the run continues as if it had begun at that time.
+//! There each client on standby starts or becomes a late starter, and the run continues as if it had begun then.
 
 use super::timed_steps::{TimedSteps, may_start_late};
 use crate::world::clock::{ClockEvent, Phase, Scene, Urgency};
