@@ -57,10 +57,11 @@ pub struct Template {
 }
 
 impl Template {
-    /// Both are also the full starts with which a check without the shortcut begins, and so are never wasted.
-    fn new(program: u16, verifies: bool) -> Self {
+    /// Both are also the full starts with which a check without the shortcut begins, and so are never wasted. Each
+    /// group has its own seeds, so that two functions need not agree on the order of a set.
+    fn new(group: u16, verifies: bool) -> Self {
         let wall_clock = (START + if verifies { WALL_SHIFT } else { 0 }) as u64;
-        Self { seed: first_seed(program, verifies), wall_clock, verifies }
+        Self { seed: first_seed(group, verifies), wall_clock, verifies }
     }
 }
 
@@ -90,7 +91,7 @@ impl ProcessSetup {
             is_shifted: offset != 0,
             purpose,
             has_rivals: request.program.has_rivals,
-            template: Template::new(spec.program, spec.verifies()),
+            template: Template::new(request.program.group, spec.verifies()),
         }
     }
 }

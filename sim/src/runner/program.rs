@@ -69,12 +69,19 @@ pub struct Program {
     stand_ins: Vec<Program>,
     /// Whether its runs report the source line of each request.
     pub(crate) reports_origins: bool,
+    /// The index of its clients' group. Unlike that of the program, it is the same for all that run the same code.
+    pub(super) group: u16,
     /// Set if its clients are background workers.
     idle_time: Option<u64>,
 }
 
 #[doc(hidden)]
 impl Program {
+    /// The same program for the group of clients with this index.
+    pub fn in_group(self, group: u16) -> Self {
+        Self { group, ..self }
+    }
+
     /// Makes its clients background workers, which are idle after this many milliseconds without a change.
     pub fn in_background(self, idle_time: u64) -> Self {
         Self { idle_time: Some(idle_time), ..self }
@@ -167,6 +174,7 @@ impl Program {
             learnt: Arc::default(),
             stand_ins: Vec::new(),
             reports_origins: false,
+            group: 0,
             idle_time: None,
         }
     }

@@ -166,11 +166,9 @@ impl Scenario {
         let (mut clients, mut programs) = (Vec::new(), Vec::new());
         let shortcuts = if self.has_clock() { self.shortcuts } else { Shortcuts::NONE };
         let has_rivals = self.size() > 1 || budget.restarts > 0;
-        for group in &self.groups {
-            let program = match only_stores {
-                true => self.program_of(group).without_zookeeper(),
-                false => self.program_of(group),
-            };
+        for (group, index) in self.groups.iter().zip(0..) {
+            let program = self.program_of(group).in_group(index);
+            let program = if only_stores { program.without_zookeeper() } else { program };
             for at in 0..group.count {
                 if at == 0 || program.draws_numbers() {
                     programs.push(program.clone().with_rivals(has_rivals).with_shortcuts(shortcuts));
