@@ -31,7 +31,7 @@ fn named(name: &str) -> Scenario {
     all().into_iter().find(|s| s.name() == name).unwrap_or_else(|| panic!("no scenario {name:?}"))
 }
 
-/// The size of a sample: `full` under `OVERTAKE_THOROUGH`, which CI sets.
+/// The size of a sample: `full` under `OVERTAKE_THOROUGH`, which `.ci/full` sets.
 fn sample<T>(quick: T, full: T) -> T {
     if std::env::var_os("OVERTAKE_THOROUGH").is_some() { full } else { quick }
 }

@@ -28,7 +28,7 @@ mod shortcuts;
 mod tally;
 mod wire;
 
-/// The size of a sample: `full` under `OVERTAKE_THOROUGH`, which CI sets.
+/// The size of a sample: `full` under `OVERTAKE_THOROUGH`, which `.ci/full` sets.
 fn sample<T>(quick: T, full: T) -> T {
     if std::env::var_os("OVERTAKE_THOROUGH").is_some() { full } else { quick }
 }
