@@ -1,6 +1,7 @@
 import psycopg
 import pytest
 from orders import create_tables, place_order, place_order_fixed, work
+
 from overtake_checker import Violation
 
 
